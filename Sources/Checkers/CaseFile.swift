@@ -95,10 +95,12 @@ public struct CaseFile: Sendable {
         for (row, operation) in operations.enumerated() {
             guard let write = operation.write else { continue }
             let index = Int(write.number)
-            if self.writers[index] != Self.none {
-                self.isShared[index] = true
-            } else {
+            // What was refused wrote nothing: when it is tried again, the name means that attempt.
+            let former = self.writers[index]
+            if former == Self.none || !operations[Int(former)].mayHaveWritten {
                 self.writers[index] = UInt32(row)
+            } else if operation.mayHaveWritten {
+                self.isShared[index] = true
             }
             if let stamp = operation.stamp { self.stamps[index] = stamp }
         }
