@@ -63,13 +63,61 @@ public enum ByteOrder {
         _ part: UnsafeRawBufferPointer
     ) -> Bool {
         guard let first = part.first else { return true }
+        // Most windows differ at once. Where many begin alike, comparing each would take the
+        // product of both lengths: minutes for one request.
+        var patience = 4 * whole.count
         var offset = 0
         while offset + part.count <= whole.count {
             if whole[offset] == first {
-                let window = UnsafeRawBufferPointer(rebasing: whole[offset..<offset + part.count])
-                if self.areEqual(window, part) { return true }
+                guard patience > 0 else {
+                    let rest = UnsafeRawBufferPointer(rebasing: whole[offset...])
+                    return self.containsRepetitive(rest, part)
+                }
+                let shared = self.sharedCount(rest: whole, from: offset, part)
+                if shared == part.count { return true }
+                patience -= shared
             }
             offset += 1
+        }
+        return false
+    }
+
+    /// How many bytes of `part` stand at a place that has room for all of them.
+    private static func sharedCount(
+        rest: UnsafeRawBufferPointer,
+        from start: Int,
+        _ part: UnsafeRawBufferPointer
+    ) -> Int {
+        var count = 0
+        while count + 8 <= part.count {
+            let left = rest.loadUnaligned(fromByteOffset: start + count, as: UInt64.self)
+            let right = part.loadUnaligned(fromByteOffset: count, as: UInt64.self)
+            if left != right { return count + (left ^ right).trailingZeroBitCount / 8 }
+            count += 8
+        }
+        while count < part.count, rest[start + count] == part[count] { count += 1 }
+        return count
+    }
+
+    /// Looks at each byte of `whole` about twice, however often `part` nearly occurs (Knuth, Morris,
+    /// Pratt 1977).
+    private static func containsRepetitive(
+        _ whole: UnsafeRawBufferPointer,
+        _ part: UnsafeRawBufferPointer
+    ) -> Bool {
+        // By length of a beginning of `part`: of its own beginnings the longest that it ends with.
+        var borders = [Int32](repeating: 0, count: part.count + 1)
+        var border = 0
+        for index in 1..<part.count {
+            while border > 0, part[index] != part[border] { border = Int(borders[border]) }
+            if part[index] == part[border] { border += 1 }
+            borders[index + 1] = Int32(border)
+        }
+        var matched = 0
+        for byte in whole {
+            while matched > 0, byte != part[matched] { matched = Int(borders[matched]) }
+            if byte == part[matched] { matched += 1 }
+            if matched == part.count { return true }
         }
         return false
     }
