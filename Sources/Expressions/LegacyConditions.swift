@@ -98,7 +98,7 @@ public struct LegacyConditions: Equatable, Sendable {
 
     /// Bounds the tree that they become; the service tells of no such bound, but requests of any
     /// sense stay far below.
-    public static let weightMax = 10_000
+    public static let weightMax = 1_000
 
     /// How many conditions and values there are.
     public var weight: Int { self.conditions.reduce(0) { $0 + 1 + $1.values.count } }

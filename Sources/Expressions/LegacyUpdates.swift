@@ -91,8 +91,12 @@ extension UpdateExpression {
 }
 
 extension ProjectionExpression {
+    /// Bounds what `AttributesToGet` becomes.
+    public static let attributesMax = 10_000
+
     /// The projection that `AttributesToGet` means: whole attributes, each once.
     public init(attributes: [[UInt8]]) {
+        precondition(attributes.count <= Self.attributesMax, "checked by the decoder")
         var paths = PathTable()
         let references = attributes.map { paths.begin(with: $0) }
         self.init(references, paths)

@@ -23,13 +23,14 @@ struct BatchMembers {
             if reader.json.isText(name, "RequestItems") {
                 guard self.tables == nil else { throw reader.duplicate() }
                 var tables: [String] = []
+                var seen: Set<String> = []
                 try reader.beginObject(.map(of: element))
                 while let table = try reader.nextName() {
                     let table = try RequestedTable.name(
                         reader.json.string(of: table),
                         in: reader.region
                     )
-                    guard !tables.contains(table) else { throw reader.duplicate() }
+                    guard seen.insert(table).inserted else { throw reader.duplicate() }
                     tables.append(table)
                     try readTable(&reader, table)
                 }

@@ -37,9 +37,10 @@ struct IndexUpdateParameters {
             throw .invalid("List of GlobalSecondaryIndexUpdates is empty")
         }
         var all: [Update] = []
+        var indexes: Set<String> = []
         for entry in self.entries ?? [] {
             let update = try Self.update(entry)
-            guard !all.contains(where: { $0.index == update.index }) else {
+            guard indexes.insert(update.index).inserted else {
                 throw .invalid(
                     "Only one global secondary index update per index is allowed simultaneously. "
                         + "Index: \(update.index)"

@@ -140,6 +140,9 @@ extension ItemParameters {
         _ style: ValidationStyle
     ) throws(ServiceError) {
         guard let attributes, attributes.count > 1 else { return }
+        guard attributes.count <= ProjectionExpression.attributesMax else {
+            throw style.error(AttributeReader.invalid + "Too many attributes in the request")
+        }
         let sorted = attributes.sorted { ByteOrder.isLess($0, $1) }
         for (left, right) in zip(sorted, sorted.dropFirst()) where left == right {
             throw style.error(

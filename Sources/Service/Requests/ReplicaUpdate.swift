@@ -40,7 +40,7 @@ extension ReplicaUpdate {
                 )
             }
             // The same action for the same region again is no second one.
-            if !updates.contains(only) { updates.append(only) }
+            if updates.count < 2, !updates.contains(only) { updates.append(only) }
         }
         guard updates.count < 2 else {
             throw .validation(

@@ -21,11 +21,10 @@ extension Tag {
             }
             tags.append(Tag(key: key, value: value))
         }
-        for position in tags.indices.dropFirst()
-        where tags[..<position].contains(where: { $0.key == tags[position].key }) {
+        var keys: Set<String> = []
+        for tag in tags where !keys.insert(tag.key).inserted {
             throw .validation(
-                "Duplicate Tag Keys provided as input: Duplicate Tag Key found "
-                    + tags[position].key
+                "Duplicate Tag Keys provided as input: Duplicate Tag Key found \(tag.key)"
             )
         }
         guard tags.count <= TableLimits.tagsMax else { throw .tooManyTags }

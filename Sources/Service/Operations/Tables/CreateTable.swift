@@ -104,8 +104,11 @@ extension CreateTableRequest {
             return
         }
         var used: [String] = []
-        for key in keys + indexes.keys where !used.contains(key.name) { used.append(key.name) }
-        guard definitions.contains(where: { !used.contains($0.name) }) else { return }
+        var seen: Set<String> = []
+        for key in keys + indexes.keys where seen.insert(key.name).inserted {
+            used.append(key.name)
+        }
+        guard definitions.contains(where: { !seen.contains($0.name) }) else { return }
         throw .invalid(
             "Some AttributeDefinitions are not used. AttributeDefinitions: ["
                 + definitions.map(\.name).joined(separator: ", ") + "], keys used: ["
