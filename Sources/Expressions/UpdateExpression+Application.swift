@@ -12,9 +12,13 @@ extension UpdateExpression {
         var changes: [AttributeChange] = []
         var inner: [InnerChange] = []
         changes.reserveCapacity(self.actions.count)
+        // All that is put stays in the item: it need not be made when it is too much before.
+        var room = Self.valueBytesMax
         for action in self.actions {
             let path = action.path
             let edit = try self.edit(action, of: base)
+            room -= edit?.value?.range.count ?? 0
+            guard room >= 0 else { throw Self.tooLarge }
             if path.count == 1 {
                 if let edit {
                     changes.append(
@@ -38,6 +42,10 @@ extension UpdateExpression {
         else { throw Self.tooLarge }
         return updated
     }
+
+    /// Values with a longer packed form are too large for an item in any case: no packed form is
+    /// four times what is counted.
+    private static let valueBytesMax = 4 * ItemLimits.itemBytesMax
 
     // MARK: One action
 
@@ -111,6 +119,9 @@ extension UpdateExpression {
             let head = try self.value(first, item)
             let tail = try self.value(second, item)
             guard head.type == .list, tail.type == .list else { throw self.incorrectType }
+            guard head.range.count + tail.range.count <= Self.valueBytesMax else {
+                throw Self.tooLarge
+            }
             return head.appending(tail)
         case .plus(let first, let second):
             return try self.result(of: DecimalNumber.adding, first, second, item)
