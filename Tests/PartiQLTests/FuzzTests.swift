@@ -75,7 +75,10 @@ import Testing
         switch statement {
         case .select(let selection), .exists(let selection):
             _ = try? ReadPlan(selection, keys: self.schema, isIndex: false)
-        case .insert(let insertion): try? insertion.check(self.schema)
+        case .insert(let insertion):
+            // Other nodes check what is sent to them, and could never take it.
+            #expect(throws: Never.self) { try Item(validating: insertion.item.bytes) }
+            try? insertion.check(self.schema)
         case .update(let change), .delete(let change): _ = try? change.key(self.schema)
         }
         return true
@@ -98,6 +101,20 @@ import Testing
         let seed = Self.seeds[index]
         for end in seed.indices { _ = Self.exercise(Array(seed[..<end])) }
         #expect(Self.exercise(seed))
+    }
+
+    @Test("lists and maps of any depth are refused, or can be stored", arguments: 28...34)
+    func nesting(levels: Int) {
+        for (start, end) in [("[", "]"), ("{'a': ", "}")] {
+            for core in ["1", "[]", "{}", "<<1>>"] {
+                let value =
+                    String(repeating: start, count: levels) + core
+                    + String(repeating: end, count: levels)
+                let text = "INSERT INTO music VALUE {'pk': 'a', 'x': \(value)}"
+                let isStorable = levels + (["[]", "{}"].contains(core) ? 1 : 0) <= 31
+                #expect(Self.exercise(Array(text.utf8)) == isStorable, "\(text)")
+            }
+        }
     }
 
     @Test("texts of one repeated fragment are handled", arguments: fragments.indices)

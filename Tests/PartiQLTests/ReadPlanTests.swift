@@ -26,7 +26,7 @@ import Testing
 
     private static func condition(_ random: inout SplitMix64, depth: Int) -> String {
         let number = random.below(4) + 1
-        switch random.below(depth > 0 ? 14 : 9) {
+        switch random.below(depth > 0 ? 16 : 11) {
         case 0...2: return "pk = '\(["a", "b", "c"][Int(random.below(3))])'"
         case 3: return "sk = \(number)"
         case 4: return "sk \([">", "<=", "<>"][Int(random.below(3))]) \(number)"
@@ -34,8 +34,14 @@ import Testing
         case 6: return "x = \(random.below(2) + 1)"
         case 7: return "pk IN ['a', '\(["b", "c"][Int(random.below(2))])']"
         case 8: return "sk IN [\(number), 5]"
-        case 9: return "NOT (\(self.condition(&random, depth: depth - 1)))"
-        case 10, 11:
+        // What a call holds is not what it gives.
+        case 9:
+            return
+                "\(["pk", "sk"][Int(random.below(2))]) = size('\(["a", "bb"][Int(random.below(2))])')"
+        case 10:
+            return "sk \(["IN [1, size('abc')]", "BETWEEN 1 AND size('ab')"][Int(random.below(2))])"
+        case 11: return "NOT (\(self.condition(&random, depth: depth - 1)))"
+        case 12, 13:
             let left = self.condition(&random, depth: depth - 1)
             return "(\(left) OR \(self.condition(&random, depth: depth - 1)))"
         default:

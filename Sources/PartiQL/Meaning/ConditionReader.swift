@@ -125,7 +125,7 @@ struct ConditionReader {
         let paths = first + second
         let value = self.clause.values.count == valuesBefore + 1 ? self.clause.values.last : nil
         if let value, paths.count == 1, paths[0].steps.isEmpty,
-            Self.isPath(left) || Self.isPath(right),
+            Self.isPath(left) && Self.isValue(right) || Self.isValue(left) && Self.isPath(right),
             let bounds = Self.bounds(symbol, value, isMirrored: !Self.isPath(left))
         {
             return .bounds(name: paths[0].attribute, bounds)
@@ -181,8 +181,7 @@ struct ConditionReader {
         }
         self.clause.append(")")
         let found = Array(self.clause.values.dropFirst(valuesBefore))
-        if Self.isPath(value), paths.count == 1, paths[0].steps.isEmpty, found.count == terms.count
-        {
+        if Self.isPath(value), paths[0].steps.isEmpty, terms.allSatisfy(Self.isValue) {
             return .isIn(name: paths[0].attribute, found)
         }
         return .other(names: paths.map(\.attribute), nested: Self.nested(paths))
@@ -200,7 +199,7 @@ struct ConditionReader {
         self.clause.append(" AND ")
         paths += try self.operand(high)
         let found = Array(self.clause.values.dropFirst(valuesBefore))
-        if Self.isPath(value), paths.count == 1, paths[0].steps.isEmpty, found.count == 2 {
+        if Self.isPath(value), paths[0].steps.isEmpty, Self.isValue(low), Self.isValue(high) {
             return .bounds(name: paths[0].attribute, .between(found[0], found[1]))
         }
         return .other(names: paths.map(\.attribute), nested: Self.nested(paths))
@@ -323,13 +322,21 @@ struct ConditionReader {
         guard case .call(let name, let arguments) = term.shape,
             name.elementsEqual("begins_with".utf8), arguments.count == 2, Self.isPath(arguments[0]),
             paths.count == 1, paths[0].steps.isEmpty, clause.names.count == namesBefore + 1,
-            !Self.isCall(arguments[1]), let value = clause.values.last
+            Self.isValue(arguments[1]), let value = clause.values.last
         else { return nil }
         return .bounds(name: paths[0].attribute, .beginsWith(value))
     }
 
-    private static func isCall(_ term: Term) -> Bool {
-        if case .call = term.shape { true } else { false }
+    /// Whether a term is a value itself.
+    ///
+    /// A call may hold one that is not what it gives: `id = size('abc')`.
+    private static func isValue(_ term: Term) -> Bool {
+        switch term.shape {
+        case .text, .number, .bool, .null, .list, .bag, .structure, .ion, .parameter: true
+        case .missing, .name, .path, .prefix, .infix, .between, .isType, .call, .foreign,
+            .statement:
+            false
+        }
     }
 }
 

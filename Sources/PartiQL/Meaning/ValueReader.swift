@@ -42,7 +42,8 @@ struct ValueReader {
         _ path: String,
         depth: Int
     ) throws(StatementError) -> AttributeValue {
-        guard depth <= ItemLimits.nestingMax else {
+        // An empty list or map is a level too, with nothing in it that would be refused.
+        guard depth + (term.isEmptyContainer ? 1 : 0) <= ItemLimits.nestingMax else {
             throw StatementError("Nesting Levels have exceeded supported limits under \(path)")
         }
         switch term.shape {
@@ -205,5 +206,15 @@ struct ValueReader {
             )
         }
         return texts.isEmpty ? .numberSet(numbers) : .stringSet(texts)
+    }
+}
+
+extension Term {
+    fileprivate var isEmptyContainer: Bool {
+        switch self.shape {
+        case .list(let terms): terms.isEmpty
+        case .structure(let members): members.isEmpty
+        default: false
+        }
     }
 }
