@@ -8,7 +8,10 @@ import Glibc
 /// alive until its `onClose`, whoever drops it.
 public final class TCPConnection: LoopHandle {
     /// Output that may wait before the connection is aborted: its peer has stopped reading.
-    public static let outboundBytesMaxDefault = 64 << 20
+    ///
+    /// An answer of 16 MB of items has to fit: an empty text in a list counts one byte there, and
+    /// takes nine as JSON.
+    public static let outboundBytesMaxDefault = 160 << 20
     private static let lingerNanoseconds: UInt64 = 1_000_000_000
     /// For a connection that is always busy; see ``retainedBytesMax``.
     public static let busyRetainedBytes = 256 << 10
