@@ -100,8 +100,7 @@ extension Node {
         guard iterator.region == self.settings.region.rank else {
             return self.fail(origin, .validation("Invalid ShardIterator"))
         }
-        guard self.turn.wall.nanoseconds < iterator.issuedAt.nanoseconds + ShardIterator.patience
-        else {
+        guard iterator.isValid(at: self.turn.wall) else {
             let text = "Shard iterator has expired. Use GetShardIterator to get a new one."
             return self.fail(origin, ServiceError(.expiredIterator, text))
         }

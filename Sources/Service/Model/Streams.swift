@@ -40,7 +40,12 @@ public struct ShardIterator: Equatable, Sendable {
     public var issuedAt: WallTime
 
     /// The service forgets them after fifteen minutes.
-    public static let patience: UInt64 = 15 * 60_000_000_000
+    private static let patience: UInt64 = 15 * 60_000_000_000
+
+    /// Another node's clock may be ahead, and a client may send whatever it likes.
+    public func isValid(at now: WallTime) -> Bool {
+        now < self.issuedAt || now.nanoseconds - self.issuedAt.nanoseconds < Self.patience
+    }
 
     public init(
         region: UInt8,
