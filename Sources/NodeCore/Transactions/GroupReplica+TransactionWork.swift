@@ -141,9 +141,13 @@ extension GroupReplica {
         if case .proposals(let proposals, let stamps) = try self.decide(id, writes, kept, &turn) {
             return self.reply(.committed(stamps), after: try self.propose(proposals, &turn), turn)
         }
-        // Marks of the home partition go with the decision only.
-        if note != nil, bug != .decidedTwice, try self.decided(on: id, turn)?.isCommitted != true {
-            return self.reply(.cancelled, turn)
+        // Marks of the home partition go with the decision only; others have lifted theirs as well
+        // when they found that partition's table deleted.
+        if bug != .decidedTwice {
+            let isCommitted = try self.decided(on: id, turn)?.isCommitted
+            if isCommitted == false || isCommitted == nil && note != nil {
+                return self.reply(.cancelled, turn)
+            }
         }
         return self.reply(.committed([]), turn)
     }

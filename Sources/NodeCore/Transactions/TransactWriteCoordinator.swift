@@ -391,7 +391,10 @@ struct TransactWriteCoordinator {
         case .transaction(.committed(let stamps)):
             self.note(stamps, of: part)
             self.parts[part].progress = .done
-        case .transaction(.cancelled): self.parts[part].progress = .done
+        case .transaction(.cancelled):
+            // The home partition's table was deleted after the decision, which is lost with it.
+            if self.phase == .committing { self.refusal = .error(.internalServer) }
+            self.parts[part].progress = .done
         default: self.parts[part].progress = .unsent
         }
     }
@@ -430,7 +433,12 @@ struct TransactWriteCoordinator {
             } else {
                 self.beginCancelling()
             }
-        case .committing: self.finish(self.success())
+        case .committing:
+            if case .error(let error) = self.refusal {
+                self.finish(.failure(error))
+            } else {
+                self.finish(self.success())
+            }
         case .cancelling: self.endCancelled(mayGoOn: true)
         case .checkingToken, .over: preconditionFailure("no partition was asked")
         }

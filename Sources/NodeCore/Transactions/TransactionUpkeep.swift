@@ -79,9 +79,12 @@ struct TransactionUpkeep {
                 // This copy of the catalog may be too old to know it. Else its table is gone, and
                 // with it what was decided there.
                 guard id < catalog.map.nextPartition else { continue }
-                if case .settle(let ids) = self.parts[place].work {
-                    let decided = ids.map { DecidedTransaction($0, isCommitted: false) }
-                    _ = self.take(.transaction(.settled(decided)), of: place)
+                if case .recover(_, let partition) = self.errand, partition != id,
+                    case .settle = self.parts[place].work
+                {
+                    // Whoever has marks decides, and remembers it: a coordinator that knows of
+                    // another decision must not take this part for done.
+                    self.parts[place] = Part(partition: partition, work: self.parts[place].work)
                     return self.next(catalog, now: now)
                 }
                 self.parts[place].state = .done
@@ -107,8 +110,10 @@ struct TransactionUpkeep {
         switch result {
         case .transaction(.settled(let decided)):
             self.parts[part].state = .done
-            // The home partition did for itself what it decided.
-            if case .recover(let home, let partition) = self.errand, home != partition {
+            // Who decided has done its own part.
+            if case .recover(_, let partition) = self.errand,
+                self.parts[part].partition != partition
+            {
                 self.parts = [Part(partition: partition, work: .carryOut(decided))]
                 return true
             }
