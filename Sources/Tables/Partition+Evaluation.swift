@@ -103,6 +103,8 @@ public enum Evaluated: Equatable, Sendable {
     case unchanged(WriteOutcome, dependsOn: UInt64?)
     /// The condition failed against `item` with its stamp, if there is one; `dependsOn` as above.
     case conditionFailed(item: Item?, stamp: Stamp?, dependsOn: UInt64?)
+    /// The write does not fit an item that may still be lost: an error once `dependsOn` is applied.
+    case impossible(WriteError, dependsOn: UInt64)
 }
 
 extension Partition {
@@ -132,6 +134,8 @@ extension Partition {
         case .possible(let found): judged = found
         case .conditionFailed(let item, let stamp, let dependsOn):
             return .conditionFailed(item: item, stamp: stamp, dependsOn: dependsOn)
+        case .impossible(let error, let dependsOn):
+            return .impossible(error, dependsOn: dependsOn)
         }
         guard judged.changesItem else {
             return .unchanged(judged.outcome, dependsOn: judged.dependsOn)
@@ -195,6 +199,7 @@ extension Partition {
     enum Judgement {
         case possible(Judged)
         case conditionFailed(item: Item?, stamp: Stamp?, dependsOn: UInt64?)
+        case impossible(WriteError, dependsOn: UInt64)
     }
 
     /// Holds a write against the latest state.
@@ -204,6 +209,20 @@ extension Partition {
         precondition(self.isLeading, "only a leader decides")
         precondition(self.range.contains(write.key.token), "a key of another partition")
         let (record, dependsOn) = try self.read(write.key, store)
+        do throws(WriteError) {
+            return try self.judge(write, over: record, dependsOn, store)
+        } catch {
+            guard let dependsOn else { throw error }
+            return .impossible(error, dependsOn: dependsOn)
+        }
+    }
+
+    private func judge(
+        _ write: WriteRequest,
+        over record: ItemRecord?,
+        _ dependsOn: UInt64?,
+        _ store: any Store
+    ) throws(WriteError) -> Judgement {
         let old = write.needsOld ? record?.item : nil
         if case .put(let item) = write.action, self.isIndexed {
             try self.checkIndexKeys(item, isUpdate: false)

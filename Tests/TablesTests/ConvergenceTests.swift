@@ -53,7 +53,7 @@ private struct Sea {
             self.writes[stamp] = Write(key: key, stamp: stamp, past: past, image: outcome.new)
             self.held[region][key] = stamp
         case .unchanged: break
-        case .conditionFailed: Issue.record("no condition was given")
+        case .conditionFailed, .impossible: Issue.record("nothing can be refused")
         }
     }
 

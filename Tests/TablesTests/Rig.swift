@@ -209,7 +209,7 @@ extension Evaluated {
     var outcome: WriteOutcome? {
         switch self {
         case .proposal(_, let outcome), .unchanged(let outcome, _): outcome
-        case .conditionFailed: nil
+        case .conditionFailed, .impossible: nil
         }
     }
 
@@ -217,6 +217,7 @@ extension Evaluated {
         switch self {
         case .proposal: nil
         case .unchanged(_, let index), .conditionFailed(_, _, let index): index
+        case .impossible(_, let index): index
         }
     }
 }

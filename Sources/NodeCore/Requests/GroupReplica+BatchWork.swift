@@ -82,6 +82,7 @@ extension GroupReplica {
         case .unchanged(let outcome, let index):
             if let index { batch.dependsOn = max(batch.dependsOn ?? 0, index) }
             batch.add(outcome)
+        case .impossible(let error, _): throw ServiceError(error)
         case .conditionFailed: preconditionFailure("a batch has no conditions")
         }
     }

@@ -158,9 +158,7 @@ extension Node {
             if case .held = error, let table = group.home {
                 self.requests.transactions.count(table) { $0.conflicts += 1 }
             }
-            // What is put is refused in other words than what an update makes.
-            if case .itemTooLarge = error, case .put = plan.action { throw .itemTooLarge }
-            throw ServiceError(error)
+            throw ServiceError(error, plan)
         }
         switch decision {
         case .proposal(let proposal, let outcome):
@@ -191,6 +189,10 @@ extension Node {
             }
             guard let dependsOn else { throw error }
             group.wait(under: dependsOn, self.ticket(for: .refusal(origin, error)))
+        case .impossible(let error, let dependsOn):
+            guard isAlone else { return false }
+            let refusal = ServiceError(error, plan)
+            group.wait(under: dependsOn, self.ticket(for: .refusal(origin, refusal)))
         }
         return true
     }
@@ -300,6 +302,15 @@ extension ServiceError {
         case .payloadTooLarge, .notLeader, .transferring, .configurationPending,
             .configurationInvalid, .learnerBehind, .notVoter:
             self = .internalServer
+        }
+    }
+
+    fileprivate init(_ error: WriteError, _ plan: ItemPlan) {
+        // What is put is refused in other words than what an update makes.
+        if case .itemTooLarge = error, case .put = plan.action {
+            self = .itemTooLarge
+        } else {
+            self.init(error)
         }
     }
 

@@ -89,6 +89,9 @@ extension Partition {
                 case .conditionFailed(let item, let stamp, let index):
                     if let index { dependsOn = max(dependsOn ?? 0, index) }
                     verdicts.append(.conditionFailed(item: item, stamp: stamp))
+                case .impossible(let error, let index):
+                    dependsOn = max(dependsOn ?? 0, index)
+                    verdicts.append(.impossible(error))
                 }
             } catch {
                 if case .store(let failure) = error { throw failure }
