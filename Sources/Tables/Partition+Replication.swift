@@ -86,7 +86,8 @@ public struct ChangeCollector: Sendable {
         let changes = try payload.map { (payload) throws(StoreError) in
             try CommittedChange.all(in: payload)
         }
-        if let pace, let first = changes?.first {
+        // What was committed "later than now" is from before the machine was started anew.
+        if let pace, let first = changes?.first, first.change.committedAt <= pace.now {
             let release = pace.delay.release(
                 committedAt: first.change.committedAt,
                 way: pace.way
