@@ -7,6 +7,7 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     // Last-writer-wins.
     case tieByArrival
     case tombstoneDropped
+    case tombstoneAgedByFault
     case stampFromWallClock
     case clockKeepsAhead
     case backfillOverwrites
@@ -122,6 +123,11 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "tombstone-dropped",
             "A delete in a global table leaves no tombstone behind.",
             "no resurrection, convergence; deletes, slow links between regions"
+        ),
+        Entry(
+            "tombstone-aged-by-fault",
+            "A clock that is set a day ahead makes all tombstones old at once.",
+            "convergence; clocks of a region, restarts, replication that pauses"
         ),
         Entry(
             "stamp-from-wall-clock",

@@ -323,8 +323,8 @@ public struct Swarm: Sendable {
             return .silence(node: node, inbound: way != 1, outbound: way != 0)
         case .regionClock:
             let region = Int(self.random.below(UInt64(plan.regions.count)))
-            // A second or an hour, ahead as often as behind.
-            return .regionClock(region: region, by: self.signed(self.spread(1 << 30, 1 << 42)))
+            // A second or a week, ahead as often as behind.
+            return .regionClock(region: region, by: self.signed(self.spread(1 << 30, 1 << 49)))
         case .endpoint:
             let region = Int(self.random.below(UInt64(plan.regions.count)))
             let delay = self.spread(1_000_000, 2_000_000_000)

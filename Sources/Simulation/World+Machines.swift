@@ -17,6 +17,7 @@ extension World {
             seed: self.nodeRandom.next()
         )
         settings.replicationDelay = self.plan.replicationDelay
+        settings.exactClockZero = WallClock.epoch
         self.adjust(&settings)
         return settings
     }

@@ -96,6 +96,8 @@ extension Swarm.Given {
             faults = .kinds([.silence])
             rate = 5
         case .copyCountedEarly: faults = .kinds([.wipe])
+        case .tombstoneAgedByFault:
+            faults = .kinds([.regionClock, .crash, .replication])
         case .streamMissesRemote, .streamForgottenByLeader, .streamMissesExpiry,
             .shardBeginsLate, .logDroppedBeforeShard, .placeBeforeFunction:
             tables = .full

@@ -154,9 +154,13 @@ extension Node {
     }
 
     /// Drops old tombstones that no late write can contradict any more.
+    ///
+    /// By a clock that is set a day ahead all of them would be old at once.
     mutating func sweepTombstones() {
-        guard self.turn.wall.nanoseconds > GroupTiming.tombstoneAge else { return }
-        let before = self.turn.wall.nanoseconds - GroupTiming.tombstoneAge
+        let isSkewed = self.settings.bug == .tombstoneAgedByFault
+        let now = (isSkewed ? self.turn.wall : self.turn.clocks.exact).nanoseconds
+        guard now > GroupTiming.tombstoneAge else { return }
+        let before = now - GroupTiming.tombstoneAge
         for case let group? in self.groups.slots {
             group.sweepTombstones(before: before, &self.turn)
         }
