@@ -5,6 +5,8 @@ public struct Attempt: Equatable, Sendable {
     public enum Answer: UInt8, Sendable {
         /// The service did its work; also where it says that a condition does not hold.
         case served
+        /// It has no such table: a mistake of the client's, unless nobody gets anything else.
+        case absent
         /// It answered with an error of its own.
         case failed
         /// Nothing came, or nothing yet.
@@ -37,7 +39,10 @@ public struct Attempt: Equatable, Sendable {
     public static let patience: HistoryTime = 1_000_000_000
 
     /// It was served in time.
-    var isGood: Bool { self.answer == .served && self.end - self.start <= Self.patience }
+    var isGood: Bool {
+        (self.answer == .served || self.answer == .absent)
+            && self.end - self.start <= Self.patience
+    }
 
     /// When its client knows how it went: at its end, or when patience is over.
     var knownAt: HistoryTime { min(self.end, self.start + Self.patience) }
@@ -70,14 +75,23 @@ public enum RequestKind: UInt8, CaseIterable, Sendable {
 }
 
 /// Errors by which the service answers a request that it has understood: the client's own affair.
-enum ServedErrors {
-    static let all: Set<String> = [
+public enum ServedErrors {
+    private static let all: Set<String> = [
         "ConditionalCheckFailedException", "TransactionCanceledException",
         "TransactionConflictException", "ValidationException",
         "ItemCollectionSizeLimitExceededException", "IdempotentParameterMismatchException",
         "DuplicateItemException", "SerializationException", "Unprocessed", "ResourceInUseException",
         "ReplicatedWriteConflictException",
     ]
+
+    public static func contains(_ name: some Sequence<UInt8>) -> Bool {
+        self.all.contains(String(decoding: Array(name), as: UTF8.self)) || self.isAbsence(name)
+    }
+
+    /// It asked for a table that is not there.
+    static func isAbsence(_ name: some Sequence<UInt8>) -> Bool {
+        name.elementsEqual("ResourceNotFoundException".utf8)
+    }
 
     /// Errors that a gateway notes where no answer reached the client.
     static let silence: Set<String> = [

@@ -63,6 +63,10 @@ public struct Measures: Sendable {
 
     private func findSilence() -> String? {
         guard !self.attempts.isEmpty else { return "no request was made" }
+        guard self.attempts.contains(where: { $0.answer != .absent }) else {
+            return "every request was for a table that is not there; a run begins without tables, "
+                + "so the program has to make its own"
+        }
         for outage in self.outages {
             let met = self.attempts.filter {
                 $0.start <= outage.until ?? .max && $0.end >= outage.from

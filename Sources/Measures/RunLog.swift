@@ -127,8 +127,10 @@ public struct RunLog: Sendable {
     }
 
     private static func answer(_ error: TextName, _ names: HistoryNames) -> Attempt.Answer {
-        let text = String(decoding: names.bytes(of: error), as: UTF8.self)
-        if ServedErrors.all.contains(text) { return .served }
+        let name = names.bytes(of: error)
+        if ServedErrors.isAbsence(name) { return .absent }
+        if ServedErrors.contains(name) { return .served }
+        let text = String(decoding: name, as: UTF8.self)
         return ServedErrors.silence.contains(text) ? .none : .failed
     }
 }

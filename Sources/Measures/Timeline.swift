@@ -77,9 +77,10 @@ extension Measures {
             let first = place(attempt.start)
             if attempt.answer != .none { spans[first].append(attempt.end - attempt.start) }
             switch attempt.answer {
-            case .served where attempt.isGood: traffic.served[first] += 1
+            case .served where attempt.isGood, .absent where attempt.isGood:
+                traffic.served[first] += 1
             case .failed: traffic.failed[first] += 1
-            case .served, .none:
+            case .served, .absent, .none:
                 for bin in first...place(attempt.end) { traffic.unanswered[bin] += 1 }
             }
         }

@@ -1,6 +1,7 @@
 import Fleet
 import Glibc
 import History
+import Measures
 
 /// Follows a record while it is written: when the first request came, and how things go now.
 ///
@@ -80,7 +81,8 @@ struct LiveTraffic {
         case .left(let departure):
             self.end(departure.id, failedAt: departure.time)
         case .fail(let refusal):
-            self.end(refusal.id, failedAt: refusal.time)
+            let isServed = ServedErrors.contains(self.reader.names.bytes(of: refusal.error))
+            self.end(refusal.id, failedAt: isServed ? nil : refusal.time)
         case .info(let doubt):
             self.end(doubt.id, failedAt: doubt.time)
         default: break
