@@ -12,7 +12,11 @@ struct KeptRun {
     /// Finds `lose-a-region-3`, or the latest `lose-a-region`; without a word the latest of all.
     static func named(_ word: String?) throws(ClusterError) -> KeptRun {
         let runs = RunDirectory.names
-        guard let directory = RunDirectory.latest(word), let report = directory.report else {
+        // What was broken by hand has a report and no film.
+        let latest = RunDirectory.latest(word) {
+            word != nil || Files.exists($0.film) || Files.exists($0.scenario)
+        }
+        guard let directory = latest, let report = directory.report else {
             let whatElse = "A seed plays without one: atoll replay --seed 17"
             throw ClusterError(
                 word.map { "no run is called \($0)" } ?? "there are no runs here",

@@ -67,10 +67,14 @@ struct RunDirectory: Sendable {
     }
 
     /// The newest of a name, or of all; a word may also name one run, such as `lose-a-region-3`.
-    static func latest(_ word: String?) -> RunDirectory? {
+    static func latest(
+        _ word: String?,
+        where isWanted: (RunDirectory) -> Bool = { _ in true }
+    ) -> RunDirectory? {
         let all = self.names.flatMap { self.all($0) }.filter { Files.exists($0.json) }
         let wanted = all.filter { run in
-            word.map { $0 == run.name || $0 == "\(run.name)-\(run.number)" } ?? true
+            let isMeant = word.map { $0 == run.name || $0 == "\(run.name)-\(run.number)" }
+            return isMeant ?? true && isWanted(run)
         }
         return wanted.max { Files.modified($0.json) < Files.modified($1.json) }
     }
