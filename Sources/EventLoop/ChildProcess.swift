@@ -39,6 +39,14 @@ public final class ChildProcess: LoopHandle {
             self.output = output
             self.shared = shared
         }
+
+        /// Has the kernel send a signal when this process ends, however it does.
+        public mutating func endWithParent(signal: String) {
+            let keeper = "/usr/bin/setpriv"
+            guard access(keeper, X_OK) == 0 else { return }
+            self.arguments = ["--pdeathsig", signal, "--", self.program] + self.arguments
+            self.program = keeper
+        }
     }
 
     fileprivate(set) public var pid: Int32 = 0

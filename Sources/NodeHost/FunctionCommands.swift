@@ -105,6 +105,7 @@ final class FunctionCommands {
         command.output = output.descriptor
         command.errors = errors.descriptor
         command.ownSession = false
+        command.endWithParent(signal: "KILL")
         do throws(LoopError) {
             let child = try self.loop.spawn(command) { [unowned self] status, signal in
                 self.ended(order.call, status, signal)

@@ -353,9 +353,10 @@ import Topology
             } else if program.end == nil, !self.isInterrupted {
                 self.progress.say("all is over: ending the program; --wait lets it end by itself")
             }
-            await program.stop()
+            if await !program.stop() { self.events.isCutShort = true }
             // How it takes a Ctrl-C is no verdict on what it did.
-            self.events.programEnd = self.events.isCutShort ? .stopped : program.end
+            let isNoVerdict = self.events.isCutShort || self.isInterrupted
+            self.events.programEnd = isNoVerdict ? .stopped : program.end
         }
         if let load = self.load { self.events.attempts = await load.stop() }
     }

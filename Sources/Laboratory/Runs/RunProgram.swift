@@ -45,10 +45,8 @@ import Topology
                 hint: "Name one on the PATH, or a file: -- ./test.sh"
             )
         }
-        // The kernel ends it when this process is killed.
-        let keeper = ["/usr/bin/setpriv", "--pdeathsig", "TERM", "--"]
-        let whole = (Files.exists(keeper[0]) ? keeper : []) + words
-        var command = ChildProcess.Command(whole[0], Array(whole.dropFirst()))
+        var command = ChildProcess.Command(words[0], Array(words.dropFirst()))
+        command.endWithParent(signal: "TERM")
         command.environment = environment.lines
         command.directory = directory
         command.output = output
@@ -97,9 +95,12 @@ import Topology
     }
 
     /// Asks it and its children to end, and insists after ten seconds.
-    func stop() async {
-        guard self.end == nil else { return }
-        self.ending.end = .stopped
+    ///
+    /// What it makes of that counts: it may look at once more whether all is as it should be.
+    ///
+    /// - Returns: false when it had to be killed, and has not said all.
+    @discardableResult func stop() async -> Bool {
+        guard self.end == nil else { return true }
         // It leads a session of its own.
         Glibc.kill(-self.process.pid, SIGTERM)
         let deadline = self.loop.now + 10_000_000_000
@@ -107,5 +108,11 @@ import Topology
             await self.loop.sleep(milliseconds: 20)
         }
         Glibc.kill(-self.process.pid, SIGKILL)
+        let hasEnded = self.end != nil
+        // Most programs make nothing of it, and shells tell that by a number.
+        if [nil, .signal(SIGTERM), .status(Int64(128 + SIGTERM))].contains(self.end) {
+            self.ending.end = .stopped
+        }
+        return hasEnded
     }
 }
