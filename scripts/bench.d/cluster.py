@@ -162,8 +162,15 @@ class Cluster:
 
     def atoll(self, *arguments, timeout=120):
         """Runs a command on this cluster and returns what it printed."""
+        done = self.run(*arguments, timeout=timeout)
+        if done.returncode != 0:
+            raise BenchError(f"atoll {' '.join(arguments)} failed:\n{done.stdout}{done.stderr}")
+        return done.stdout
+
+    def run(self, *arguments, timeout=120):
+        """The same, however the command ends."""
         try:
-            done = subprocess.run(
+            return subprocess.run(
                 [str(self.binary), *arguments, "--cluster", self.name], cwd=self.directory,
                 env=self.environment, capture_output=True, text=True, timeout=timeout, check=False,
                 # A terminal's Ctrl-C is for the program that runs this, which decides what ends.
@@ -172,9 +179,6 @@ class Cluster:
         except subprocess.TimeoutExpired:
             raise BenchError(
                 f"atoll {' '.join(arguments)} did not end within {timeout} s") from None
-        if done.returncode != 0:
-            raise BenchError(f"atoll {' '.join(arguments)} failed:\n{done.stdout}{done.stderr}")
-        return done.stdout
 
     # Facts
 
@@ -215,9 +219,13 @@ class Cluster:
 
     def create_table(self, name, sort=False, regions=(), stream=None):
         """Creates a table in the first region, with replicas in `regions`; waits for ACTIVE."""
-        home = self.regions[0]
+        self.create_defined_table(table_definition(name, sort, stream), regions)
+
+    def create_defined_table(self, definition, regions=()):
+        """The same for a request of CreateTable."""
+        name, home = definition["TableName"], self.regions[0]
         with Connection(self.region_port(home), 30) as connection:
-            connection.call("CreateTable", table_definition(name, sort, stream), home)
+            connection.call("CreateTable", definition, home)
             wait_until(lambda: is_active(connection, name, home), 30, f"table {name} ACTIVE")
             for region in regions:
                 if region == home:

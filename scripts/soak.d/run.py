@@ -1,4 +1,5 @@
 """One run: a cluster, its load and its faults, round after round, and the verdict on all of it."""
+import itertools
 import json
 import os
 import pathlib
@@ -7,6 +8,7 @@ import signal
 import subprocess
 import time
 
+import accounts
 import clients
 import trends
 from cluster import BenchError, Cluster
@@ -22,6 +24,12 @@ PATIENCE_SECONDS = 90
 # Of each hour, or of a run that is shorter, processes die in this part only: what they use is judged
 # by lives of some length.
 DEADLY_SHARE = 0.25
+# Now and then an experiment breaks things instead: one that ends no process.
+EXPERIMENT_ROUNDS = 8
+EXPERIMENTS = (
+    "cut-and-heal", "region-errors", "one-way-cut", "clock-skew", "region-refuses", "gray-link",
+    "region-slow")
+EXPERIMENT_REGIONS = {"us-east-1", "eu-west-1"}
 # Samples of each process, however long the run is.
 SAMPLES = 600
 # The load of a long run is thinned, so that its history is no larger than this.
@@ -94,6 +102,8 @@ class Run:
         """Makes the tables in every region."""
         cluster.create_table(clients.SHARED, regions=cluster.regions)
         cluster.create_table(clients.STANDING, sort=True, regions=cluster.regions)
+        cluster.create_defined_table(accounts.definition(), regions=cluster.regions)
+        accounts.open_accounts(cluster)
         clients.stand(cluster)
         cluster.wait_drained(clients.STANDING)
 
@@ -107,18 +117,32 @@ class Run:
             Sampler(cluster, max(2, seconds / SAMPLES)) as self.sampler,
             Traffic(cluster, self.settings.seed, slowness) as self.load,
         ):
+            self.load.functions.add_triggers(cluster)
             self.diary.tell(f"{len(cluster.nodes)} nodes serve {len(self.load.clients)} clients")
             # Once, and early: from then on its memory is watched.
             cluster.kill_gateway()
             nemesis = Nemesis(cluster, self.settings.seed, self.diary.tell, self.goes_on)
+            experiments = itertools.cycle(EXPERIMENTS)
+            rounds = itertools.count(1)
             while time.monotonic() < start + seconds and self.is_well:
                 now = time.monotonic()
-                nemesis.rage(
-                    min(start + seconds, now + ROUND_SECONDS), is_deadly(now - start, seconds))
+                if next(rounds) % EXPERIMENT_ROUNDS == 0 and EXPERIMENT_REGIONS <= set(cluster.regions):
+                    self.experiment(cluster, next(experiments))
+                else:
+                    nemesis.rage(
+                        min(start + seconds, now + ROUND_SECONDS), is_deadly(now - start, seconds))
                 self.heal_and_compare(cluster, nemesis)
         self.results |= {
             "seconds": time.monotonic() - start, "faults": nemesis.counts,
             "outcomes": {region: self.load.outcomes(region) for region in cluster.regions}}
+
+    def experiment(self, cluster, name):
+        """What it measures is told only: this machine has other work."""
+        done = cluster.run("run", name, timeout=600)
+        lines = done.stdout.splitlines()
+        self.diary.tell(f"experiment {name}: " + next((line for line in lines if line), "no verdict"))
+        if done.returncode not in (0, 1):
+            self.found(f"the experiment {name} did not run", done.stdout + done.stderr)
 
     @property
     def is_well(self):
@@ -156,6 +180,9 @@ class Run:
             return self.found(
                 f"{len(unserved)} clients get nothing done although all is healed",
                 "\n".join(f"{client.name}: {client.state}" for client in unserved))
+        uninformed = self.load.uninformed(PATIENCE_SECONDS)
+        if uninformed:
+            return self.found("changes do not reach those who follow them", "\n".join(uninformed))
         with self.load.quiet():
             start = time.monotonic()
             try:

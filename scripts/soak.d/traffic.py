@@ -4,7 +4,10 @@ import contextlib
 import threading
 import time
 
+from accounts import Banker, Follower
+from client import Connection
 from clients import Mover, Reader, Rival
+from followers import Functions, Watcher
 from makers import Maker
 
 
@@ -12,7 +15,9 @@ class Traffic:
     """All clients; they run while the `with` block does."""
 
     # Kind of client, how many in each region, seconds between two things that it does.
-    CLIENTS = ((Rival, 2, 0.12), (Mover, 1, 0.25), (Reader, 1, 0.6), (Maker, 1, 0.4))
+    CLIENTS = (
+        (Rival, 2, 0.12), (Mover, 1, 0.25), (Reader, 1, 0.6), (Maker, 1, 0.4), (Banker, 1, 0.3),
+        (Follower, 1, 1))
 
     def __init__(self, cluster, seed, slowness=1):
         self.port = cluster.gateway_port
@@ -27,16 +32,20 @@ class Traffic:
             for region in self.regions
             for kind, count, pause in self.CLIENTS
             for number in range(count)]
+        self.functions = Functions(self, cluster.regions)
+        self.watcher = Watcher(self, cluster.state["controlPort"])
 
     def __enter__(self):
-        for client in self.clients:
-            client.start()
+        self.functions.start()
+        for thread in [*self.clients, self.watcher]:
+            thread.start()
         return self
 
     def __exit__(self, *_):
         self.ended.set()
-        for client in self.clients:
-            client.join()
+        for thread in [*self.clients, self.watcher]:
+            thread.join()
+        self.functions.stop()
 
     @contextlib.contextmanager
     def quiet(self):
@@ -45,6 +54,24 @@ class Traffic:
             for client in self.clients:
                 stack.enter_context(client.turn)
             yield
+
+    def uninformed(self, seconds):
+        """Who has not been told of every change of the accounts within some time, in words."""
+        ledgers = [client.ledger for client in self.clients if isinstance(client, Follower)]
+        ledgers += self.functions.ledgers.values()
+        deadline = time.monotonic() + seconds
+        with contextlib.ExitStack() as stack, Connection(self.port, timeout=12) as connection:
+            for client in self.clients:
+                if isinstance(client, Banker):
+                    stack.enter_context(client.turn)
+            while True:
+                missing = {
+                    f"{ledger.name} of {ledger.region}": ledger.missing(connection)
+                    for ledger in ledgers}
+                found = [f"{name}: {', '.join(keys)}" for name, keys in missing.items() if keys]
+                if not found or time.monotonic() > deadline:
+                    return found
+                time.sleep(0.2)
 
     def outcomes(self, region=None):
         """How often each kind of answer was given, by a region or by all."""
