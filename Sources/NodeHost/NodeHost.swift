@@ -32,6 +32,8 @@ public struct NodeOptions: Sendable {
     public var charter: String?
     /// Where functions are defined by name.
     public var functions: String?
+    /// Tells data that were put back from an earlier day; nil where nobody counts starts.
+    public var start: StartNumber?
     /// Goes over what the topology says.
     public var replicationDelay: ReplicationDelay?
 
@@ -173,12 +175,14 @@ public final class NodeHost {
                 return Opened(disk: disk, node: node)
             }
             let incarnation = known?.incarnation ?? 1
+            if known != nil { try options.start?.admit(options.data) }
             let disk = try NodeDisk(
                 options.data,
                 Self.identity(options, found.charter, incarnation),
                 create: known == nil,
                 isSynced: topology.durability == .disk
             )
+            try options.start?.note(in: options.data)
             let settings = Self.settings(options, found.charter, topology, member, incarnation)
             let node = try Node(settings: settings, storage: disk.storage, now: instant)
             return Opened(disk: disk, node: node)
@@ -490,6 +494,7 @@ public final class NodeHost {
                 create: true,
                 isSynced: self.isSynced
             )
+            try self.options.start?.note(in: self.options.data)
             let settings = Self.settings(
                 self.options,
                 self.charter,

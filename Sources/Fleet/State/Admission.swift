@@ -31,6 +31,7 @@ public struct Admission: Equatable, Sendable {
     ) throws(ClusterError) {
         self.charter = Charter(founding: topology, cluster: cluster)
         self.beginsAnew = true
+        try directory.checkAccess()
         guard !isFresh, let known = try Self.charter(in: directory, reader) else { return }
         guard known.cluster == cluster else {
             throw ClusterError(

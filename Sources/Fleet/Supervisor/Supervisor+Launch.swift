@@ -36,6 +36,19 @@ extension Supervisor {
             FilmEvent(at: self.camera.time(self.loop.now), .note, "\(count) ready")
         )
         self.camera.run { self.isStopping }
+        self.loop.timer(afterNanoseconds: Self.stateWatch, everyNanoseconds: Self.stateWatch) {
+            [unowned self] in self.keepState()
+        }
+    }
+
+    private static let stateWatch: UInt64 = 2_000_000_000
+
+    /// Writes `cluster.json` again when somebody has spoilt it: commands find the cluster by it.
+    private func keepState() {
+        guard !self.isStopping, ClusterState.read(from: self.directory)?.pid != getpid() else {
+            return
+        }
+        self.saveState()
     }
 
     /// Who has these ports and how to stop that; and how to start on others.
@@ -110,6 +123,7 @@ extension Supervisor {
         }
         do throws(FileError) {
             try self.saveCharter()
+            try Files.write(Array("\(self.lastStart + 1)\n".utf8), to: self.directory.starts)
         } catch {
             self.say(self.style.yellow("warning: ") + error.description)
         }
@@ -134,6 +148,7 @@ extension Supervisor {
                 "--replication", self.topology.replication.text,
                 "--functions", self.directory.functions,
             ]
+            arguments += ["--start", "\(self.lastStart + 1)", "--last-start", "\(self.lastStart)"]
             if !self.charter.isSettled(node.region) { arguments.append("--bootstrap") }
             arguments += self.recordingWords
             // Of faults it hears once it answers.

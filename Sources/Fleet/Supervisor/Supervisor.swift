@@ -38,6 +38,8 @@ public struct SupervisorOptions: Sendable {
     let options: SupervisorOptions
     /// Under which numbers the data know regions and nodes.
     var charter: Charter
+    /// The last start that came to serve; zero of a new cluster.
+    let lastStart: UInt64
     let ports: ClusterPorts
     let directory: ClusterDirectory
     let http: HTTPClient
@@ -91,6 +93,7 @@ public struct SupervisorOptions: Sendable {
         self.topology = topology
         self.options = options
         self.charter = options.admission.charter
+        self.lastStart = ClusterDirectory(cluster: options.cluster).lastStart
         self.ports = ports
         self.style = style
         self.directory = ClusterDirectory(cluster: options.cluster)
