@@ -7,8 +7,10 @@ public enum Event: Sendable {
     /// A client's operation, or one that another node handed over, decoded by the host.
     case operation(Operation, Origin)
     case message(Message, from: NodeID)
-    /// The ordered stream from or to a node was (re)opened; what was under way is lost.
+    /// The ordered stream to a node was (re)opened; what was under way is lost.
     case connected(NodeID)
+    /// The ordered stream from a node was (re)opened; what it had sent on the former one is lost.
+    case heard(NodeID)
     case disconnected(NodeID)
     /// At least every ``NodeTiming/tick``.
     case tick
@@ -61,6 +63,8 @@ public enum Effect: Sendable {
     indirect case call(FunctionCall)
     /// Nobody waits any more for how that call goes.
     case endCall(UInt64)
+    /// What should never be, for the log: another node sent what this one cannot take.
+    case complaint(String)
     /// A probe came back.
     case probed(NodeID, id: UInt64, sentAt: Instant, arrivedAt: Instant, returnedAt: Instant)
 }

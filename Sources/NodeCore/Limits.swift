@@ -43,7 +43,7 @@ public enum NodeLimits {
     /// Snapshot streams that one node sends at once.
     public static let snapshotStreamsMax = 4
     /// Batches of other regions that wait for a leader: bytes in all, and how long.
-    public static let heldBatchesBytes = 4 << 20
+    public static let heldBatchesBytes = 16 << 20
     public static let heldBatchPatience: Nanoseconds = .milliseconds(2_000)
     /// Changes that the leader of a catalog makes by itself while so many wait.
     public static let catalogChangesMax = 64

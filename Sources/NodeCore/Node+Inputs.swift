@@ -10,7 +10,12 @@ extension Node {
         switch event {
         case .operation(let operation, let origin): self.begin(operation, origin)
         case .message(let message, let sender): self.receive(message, from: sender)
-        case .connected(let node): self.streamOpened(node)
+        case .connected(let node):
+            self.turn.peers.connected(to: node)
+            self.streamOpened(node)
+        case .heard(let node):
+            self.failCalls(to: node)
+            self.streamOpened(node)
         case .disconnected(let node): self.streamClosed(node)
         case .tick: self.tick()
         case .probe(let node, let id):
@@ -107,8 +112,8 @@ extension Node {
         }
     }
 
-    mutating func streamOpened(_ node: NodeID) {
-        self.turn.peers.connected(to: node)
+    /// One way or the other: messages or their answers were lost with the former stream.
+    private mutating func streamOpened(_ node: NodeID) {
         let region = self.settings.layout.member(node).region
         // Chunks were lost with the former stream: the receiver has given the snapshot up.
         for stream in self.outgoingSnapshots.ids(where: { $0.peer.node == node }) {

@@ -31,6 +31,10 @@ public struct NodeLoop: ~Copyable {
                 self.missed.removeAll { $0.streamEnd == node }
                 self.missed.append(event)
                 return true
+            case .heard(let node):
+                self.missed.removeAll { $0.isHeard(node) }
+                self.missed.append(event)
+                return true
             case .answered:
                 self.missed.append(event)
                 return true
@@ -84,7 +88,11 @@ public struct NodeLoop: ~Copyable {
 }
 
 extension Event {
-    /// The node whose stream opened or broke.
+    fileprivate func isHeard(_ node: NodeID) -> Bool {
+        if case .heard(node) = self { true } else { false }
+    }
+
+    /// The node to which a stream opened or broke.
     fileprivate var streamEnd: NodeID? {
         switch self {
         case .connected(let node), .disconnected(let node): node

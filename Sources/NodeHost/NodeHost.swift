@@ -480,6 +480,7 @@ public final class NodeHost {
             self.network.send(.operation(call: call, request: request), to: node, sentAt: sentAt)
         case .adoptIncarnation(let incarnation):
             self.adopt(incarnation)
+        case .complaint(let text): log(text)
         case .probed(let node, let id, let sentAt, let arrivedAt, let returnedAt):
             self.probeReturned(node, id, sentAt, arrivedAt, returnedAt)
         }

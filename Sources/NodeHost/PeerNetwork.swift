@@ -216,7 +216,7 @@ public final class PeerNetwork {
         for other in self.incoming where other !== stream && other.sender == sender {
             self.close(other)
         }
-        self.changed(.connected(sender))
+        self.changed(.heard(sender))
     }
 
     private func received(_ frame: ReceivedFrame, from stream: InboundStream) {

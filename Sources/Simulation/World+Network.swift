@@ -104,7 +104,7 @@ extension World {
         if case .hello = frame.content {
             guard frame.epoch == self.paths[place].epoch, !machine.isSuspended else { return }
             self.trace.note(self.now, machine.index, .connected, UInt64(place))
-            machine.inbox.append(.connected(sender))
+            machine.inbox.append(.heard(sender))
             return
         }
         guard !self.paths[place].isCut else {

@@ -342,6 +342,7 @@ final class World {
         case .call(let call):
             let (place, delay) = self.functions.begin(call, on: machine.index, life: machine.life)
             self.agenda.plan(.functionEnds, place, at: self.now + delay)
+        case .complaint(let text): self.refusals.append("\(self.name(machine.index)): \(text)")
         // An address may go on with a call that nobody waits for.
         case .probed, .endCall: break
         }

@@ -23,6 +23,8 @@ public struct RemoteCounts: Equatable, Sendable {
     public var conflicts = 0
     /// Only the changes up to this ordinal fit into one command; what follows is to be sent again.
     public var cutAt: UInt64?
+    /// Of a backfill, whose changes have no ordinals, so many fit; the rest is a batch of its own.
+    public var decided: Int?
 }
 
 extension Partition {
@@ -106,7 +108,7 @@ extension Partition {
         let decided =
             batch.extent.isBackfill
             ? 0 : self.proposedInbound.ordinal(source: batch.source, epoch: batch.epoch)
-        for change in batch.changes {
+        for (place, change) in batch.changes.enumerated() {
             guard batch.extent.isBackfill || change.ordinal > decided else {
                 decision.counts.superseded += 1
                 continue
@@ -124,8 +126,13 @@ extension Partition {
                     decision.command.transactions.append(transaction)
                 }
             }
-            guard decision.isFull, change.ordinal > 0, change.ordinal < decision.command.ordinal
-            else { continue }
+            guard decision.isFull, place < batch.changes.count - 1 else { continue }
+            if batch.extent.isBackfill {
+                decision.command.ordinal = 0
+                decision.counts.decided = place + 1
+                break
+            }
+            guard change.ordinal < decision.command.ordinal else { continue }
             decision.command.ordinal = change.ordinal
             decision.counts.cutAt = change.ordinal
             break

@@ -19,10 +19,7 @@ extension Node {
         let partition = partitions[Int(message.position)]
         guard let group = self.writable(partition.id) else {
             guard !message.isRelayed, let node = self.workNode(for: partition)
-            else {
-                let until = until ?? self.turn.now + NodeLimits.heldBatchPatience
-                return self.requests.heldBatches.hold(message, until: until)
-            }
+            else { return self.hold(message, until: until) }
             var relayed = message
             relayed.isRelayed = true
             self.outbox.send(.replicate(relayed), to: node)
@@ -30,7 +27,13 @@ extension Node {
         }
         var reader = ByteReader(message.batch)
         guard let batch = try? ChangeBatch(from: &reader) else { return }
-        self.take(batch, message, group)
+        self.take(batch, message, group, until)
+    }
+
+    /// Keeps changes that could not be taken in now, to be tried again.
+    mutating func hold(_ message: ReplicationBatch, until: Instant? = nil) {
+        let until = until ?? self.turn.now + NodeLimits.heldBatchPatience
+        self.requests.heldBatches.hold(message, until: until)
     }
 
     /// Tries again what found no leader.
@@ -58,7 +61,8 @@ extension Node {
     private mutating func take(
         _ batch: ChangeBatch,
         _ message: ReplicationBatch,
-        _ group: GroupReplica
+        _ group: GroupReplica,
+        _ until: Instant?
     ) {
         var answer = ReplicationAnswer(
             epoch: PartitionID(batch.epoch),
@@ -79,14 +83,27 @@ extension Node {
                 answer.outcome = .gap(have: have)
                 self.outbox.send(.replicated(answer), to: message.sourceNode)
             case .malformed:
-                return
+                let region = self.settings.layout.member(message.sourceNode).region
+                self.outbox.add(
+                    .complaint(
+                        "changes of \(message.table) that \(self.settings.layout.name(of: region)) sent "
+                            + "cannot be taken in"
+                    )
+                )
             case .proposal(let proposal, let counts):
-                guard let index = try? group.propose(proposal, &self.turn) else { return }
+                guard let index = try? group.propose(proposal, &self.turn) else {
+                    return self.hold(message, until: until)
+                }
                 if let ordinal = counts.cutAt { answer.outcome = .gap(have: ordinal) }
+                if let count = counts.decided {
+                    var rest = batch
+                    rest.changes.removeFirst(count)
+                    return self.take(rest, message, group, until)
+                }
                 if self.settings.bug == .cursorBeforeCommit {
                     return self.outbox.send(.replicated(answer), to: message.sourceNode)
                 }
-                let pending = Pending.replication(to: message.sourceNode, answer)
+                let pending = Pending.replication(message, answer)
                 group.wait(for: index, self.ticket(for: pending))
             }
         } catch {

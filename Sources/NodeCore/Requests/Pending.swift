@@ -11,8 +11,8 @@ enum Pending {
     case refusal(Origin, ServiceError)
     /// Part of a batch, with what is to be said of it.
     case work(WorkOrigin, WorkResult)
-    /// Changes of another region.
-    case replication(to: NodeID, ReplicationAnswer)
+    /// Changes of another region, and what is answered.
+    case replication(ReplicationBatch, ReplicationAnswer)
     /// A change of the catalog.
     case catalog(CatalogWaiter)
 }
@@ -63,7 +63,8 @@ extension Node {
             self.succeed(origin, response, note: note)
         case .refusal(let origin, let error): self.fail(origin, error)
         case .work(let origin, let result): self.workFinished(origin, result)
-        case .replication(let node, let answer): self.outbox.send(.replicated(answer), to: node)
+        case .replication(let batch, let answer):
+            self.outbox.send(.replicated(answer), to: batch.sourceNode)
         case .catalog:
             preconditionFailure("catalog commands are answered where they are applied")
         }
@@ -79,7 +80,8 @@ extension Node {
         case .catalog(let waiter): self.refuse(waiter)
         case .work(let origin, _):
             self.workFinished(origin, wasRead ? .notLeader(hint: nil) : .unknown)
-        case .replication: break
+        // Whoever leads next may lack them; taking them twice changes nothing.
+        case .replication(let batch, _): self.hold(batch)
         }
     }
 }
