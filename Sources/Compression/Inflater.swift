@@ -13,6 +13,8 @@ public enum CompressionError: Error, Equatable, Sendable {
 public enum Inflater {
     /// The most that a request's body may hold.
     public static let requestBytesMax = 64 << 20
+    /// Each costs memory of its own, however little it holds: a million empty ones take seconds.
+    public static let membersMax = 4_096
 
     /// A request's body, by its `Content-Encoding`: gzip, deflate or identity.
     public static func request(
@@ -31,18 +33,21 @@ public enum Inflater {
     ///
     /// Bytes behind the last member that begin no other are passed over, as the service does.
     ///
-    /// - Throws: bytes that are no gzip, or more than `limit` bytes.
+    /// - Throws: bytes that are no gzip, more than `limit` bytes, or too many members.
     public static func gzip(
         _ bytes: ArraySlice<UInt8>,
         limit: Int
     ) throws(CompressionError) -> [UInt8] {
         var out: [UInt8] = []
         var rest = bytes
+        var members = 0
         repeat {
             guard rest.starts(with: [0x1F, 0x8B]) else {
                 guard out.isEmpty else { return out }
                 throw .malformed
             }
+            members += 1
+            guard members <= self.membersMax else { throw .tooLarge }
             // 15 bits of window, and gzip's framing.
             try self.member(&rest, 15 + 16, into: &out, limit: limit)
         } while !rest.isEmpty

@@ -43,6 +43,15 @@ struct CompressionTests {
         #expect(try Inflater.gzip(([1, 2] + one)[2...], limit: 100) == Array("{\"Table".utf8))
     }
 
+    @Test("members are counted, also those that hold nothing") func manyMembers() throws {
+        let empty = try #require(Deflater.compress([], as: .gzip))
+        let most = Array(repeatElement(empty, count: Inflater.membersMax).joined())
+        #expect(try Inflater.gzip(most[...], limit: 100) == [])
+        #expect(throws: CompressionError.tooLarge) {
+            try Inflater.gzip((most + empty)[...], limit: 100)
+        }
+    }
+
     @Test("a body in two members that meet anywhere is the same body")
     func membersMeetAnywhere() throws {
         let body = self.sample(1_500, seed: 9)
