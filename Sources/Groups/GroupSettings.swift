@@ -35,6 +35,9 @@ public enum GroupLimits {
     public static let logAtRest: UInt64 = 64
     /// Bytes of changes in one batch, to another region or to an index.
     public static let batchBytes = 256 << 10
+    /// Bytes of batches on their way to indexes with which a node sends no more, but short ones.
+    public static let indexWindowBytes = 1 << 20
+    public static let indexBatchShortBytes = 32 << 10
     /// Records that one part of an index's backfill reads at most.
     public static let indexBackfillRecords = 512
     /// A page ends when its partition has read so many records, tombstones included.
@@ -51,6 +54,8 @@ public enum GroupTiming {
     /// maximum.
     public static let indexRetry: Nanoseconds = .milliseconds(20)
     public static let indexRetryMax: Nanoseconds = .milliseconds(160)
+    /// How long a batch that does not arrive keeps others from leaving.
+    public static let indexWindowPatience: Nanoseconds = .seconds(1)
     /// How often it is put on record how far an index is, while it changes.
     public static let indexRecord: Nanoseconds = .seconds(1)
     /// A part of a backfill that is not acknowledged is sent again after this, doubling up to the

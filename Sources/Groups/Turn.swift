@@ -23,6 +23,7 @@ public struct Turn {
     public var inboundLag = LagMeters()
     public var arrivals = TransactionArrivals()
     public var indexLag = IndexMeters()
+    var indexWindow = IndexWindow()
     private var outputs: [GroupOutput] = []
     /// Reused for consensus' effects.
     private var scratch: [RaftEffect] = []

@@ -17,7 +17,7 @@ public struct IndexChange: Equatable, Sendable {
         self.image = image
     }
 
-    var size: Int { self.key.count + (self.image?.count ?? 0) + 24 }
+    public var size: Int { self.key.count + (self.image?.count ?? 0) + 24 }
 }
 
 /// Changes of one partition of a table for one partition of one of its indexes.

@@ -1,6 +1,7 @@
 import DataModel
 import NodeCore
 import Primitives
+import Replication
 import Service
 import Simulation
 import Testing
@@ -66,6 +67,38 @@ import Testing
                 sum.isDrained && sum.led == cluster.plan.partitionsPerTable
                     && sum.wantedCount == sum.foundCount && sum.wantedSum == sum.foundSum
             }
+    }
+
+    @Test("large items reach many indexes a megabyte at a time", arguments: [1, 3])
+    func window(nodes: Int) {
+        var plan = Cluster.Plan(seed: 1)
+        plan.nodesPerRegion = nodes
+        plan.replicationFactor = nodes
+        plan.partitionsPerTable = 1
+        plan.near = .milliseconds(20)
+        let cluster = Cluster(plan)
+        var request = CreateTableRequest(table: "music", schema: Requests.plain)
+        request.billingMode = .payPerRequest
+        request.globals = (0..<12).map { Self.index("index-\($0)") }
+        cluster.insist(.table(.create(request)), of: 0)
+        #expect(cluster.run(within: .seconds(9)) { cluster.isActive("music", in: 0) } != nil)
+        let item = Requests.item("large", value: 1, padding: 390_000)
+            .setting(Self.group.name, .string([0x67]))
+        let leader = cluster.leader(of: "music", partition: 0) ?? 0
+        cluster.ask(Requests.put("music", item), of: leader) { _ in }
+        func reached() -> Int {
+            let now = cluster.now
+            let lags = cluster.machines[leader].process?.loop.node.indexLag(
+                lastSeconds: 10,
+                now: now
+            )
+            return lags?.count { $0.histogram.count > 0 } ?? 0
+        }
+        #expect(cluster.run(within: .seconds(2)) { reached() > 0 } != nil)
+        // Four rounds of three; sent at once, the last would be two ways behind the first at most.
+        let rest = cluster.run(within: .seconds(2)) { reached() == 12 }
+        #expect(rest ?? 0 > .milliseconds(nodes == 1 ? 0 : 100))
+        #expect(cluster.violations == [])
     }
 
     @Test("indexes are what the items say, whatever fails meanwhile") func chaos() {

@@ -70,7 +70,11 @@ extension GroupReplica {
         else { return }
         // Looked at again with the next tick.
         turn.schedule.lookAgain(self)
-        guard flight.retryAt <= turn.now else { return }
+        guard flight.retryAt <= turn.now,
+            flight.isAdmitted
+                || turn.indexWindow.admits(flight.sequence, bytes: flight.bytes, now: turn.now)
+        else { return }
+        self.feed.indexes[place].flight!.isAdmitted = true
         self.feed.indexes[place].flight!.retryAt = turn.now + flight.patience
         self.feed.indexes[place].flight!.patience =
             min(2 * flight.patience, GroupTiming.indexRetryMax)
@@ -233,6 +237,7 @@ extension GroupReplica {
     private func arrived(_ place: Int, _ turn: inout Turn) {
         guard let flight = self.feed.indexes[place].flight else { return }
         self.feed.indexes[place].flight = nil
+        turn.indexWindow.arrived(flight.sequence)
         switch self.feed.indexes[place].phase {
         case .backfilling:
             self.feed.indexes[place].phase =

@@ -53,9 +53,15 @@ struct IndexReader {
         var next: ItemKey?
         var committedAt: [Instant]
         var parts: [Part]
+        /// The node's ``IndexWindow`` has let it leave.
+        var isAdmitted = false
         /// When parts that found no leader are sent again, and how long after that once more.
         var retryAt: Instant = .zero
         var patience = GroupTiming.indexRetry
+
+        var bytes: Int {
+            self.parts.reduce(0) { $1.batch.changes.reduce($0) { $0 + $1.size } }
+        }
     }
 
     init(_ index: MaintainedIndex, now: Instant) {
