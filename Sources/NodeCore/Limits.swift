@@ -9,6 +9,9 @@ public enum NodeLimits {
     public static let pageBytes = 1 << 20
     /// A BatchGetItem answer stops at this many bytes; the rest is returned as unprocessed.
     public static let batchBytes = 16 << 20
+    /// And at this many as JSON, which may be sixty times longer: `1e125` counts for two bytes.
+    public static let batchTextBytes = 32 << 20
+    public static let textBytesPerByteMax = 70
     /// A partition reads so many bytes at a time for a BatchGetItem.
     public static let batchReadBytes = 1 << 20
     /// What a TransactGetItems may answer with.

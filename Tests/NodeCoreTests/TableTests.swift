@@ -336,6 +336,25 @@ import Testing
         }
     }
 
+    @Test("a batch whose items are long as JSON leaves the rest unprocessed") func batchText() {
+        var plan = Cluster.Plan(seed: 1)
+        plan.nodesPerRegion = 1
+        plan.replicationFactor = 1
+        let cluster = Cluster.withTable("films", plan)
+        let keys = (0..<16).map { Requests.key("p\($0)") }
+        // Each byte takes six in JSON.
+        let text = AttributeValue.string([UInt8](repeating: 1, count: 400_000))
+        for key in keys { cluster.insist(Requests.put("films", key.setting([0x77], text)), of: 0) }
+        let request = BatchGetItemRequest(tables: [BatchGetTable(table: "films", keys: keys)])
+        guard case .batchGetItem(let answer)? = cluster.ask(.batchGetItem(request), of: 0).response
+        else {
+            Issue.record("the batch failed")
+            return
+        }
+        #expect(answer.results[0].items.count == 14)
+        #expect(answer.unprocessed.flatMap(\.keys) == Array(keys.suffix(2)))
+    }
+
     @Test("a table of more than a page is scanned in pages of a megabyte") func bigPages() {
         var plan = Cluster.Plan(seed: 2)
         plan.partitionsPerTable = 2

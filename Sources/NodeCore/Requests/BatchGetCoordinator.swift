@@ -95,6 +95,7 @@ struct BatchGetCoordinator {
         var unprocessed: [BatchGetTable] = []
         var consumed: [ConsumedCapacity] = []
         var bytes = 0
+        var text = TextBudget(itemBytes: self.bytes)
         for (index, share) in self.request.tables.enumerated() {
             var items: [Item] = []
             var left: [Item] = []
@@ -104,7 +105,10 @@ struct BatchGetCoordinator {
             for position in self.found[index].indices {
                 let found = self.found[index][position].map { Item(trusted: $0) }
                 let size = found?.size ?? 0
-                if unread.contains(position) || bytes + size > NodeLimits.batchBytes {
+                let shown = found.map { self.plans[index].projection?.apply(to: $0) ?? $0 }
+                guard !unread.contains(position), bytes + size <= NodeLimits.batchBytes,
+                    text.takes(shown)
+                else {
                     left.append(share.keys[position])
                     continue
                 }
@@ -113,8 +117,7 @@ struct BatchGetCoordinator {
                     bytes: size,
                     isConsistent: share.consistentRead ?? false
                 )
-                guard let item = found else { continue }
-                items.append(self.plans[index].projection?.apply(to: item) ?? item)
+                if let shown { items.append(shown) }
             }
             results.append(BatchGetResult(table: share.table, items: items))
             if !left.isEmpty {
@@ -131,5 +134,24 @@ struct BatchGetCoordinator {
             }
         }
         return BatchGetItemResponse(results: results, unprocessed: unprocessed, consumed: consumed)
+    }
+}
+
+/// Keeps the JSON of an answer short enough to be written in one turn, and to be sent.
+private struct TextBudget {
+    /// Nil when the items are too few to come to that much, and need not be measured.
+    private var left: Int?
+
+    init(itemBytes: Int) {
+        let isLong = itemBytes * NodeLimits.textBytesPerByteMax > NodeLimits.batchTextBytes
+        self.left = isLong ? NodeLimits.batchTextBytes : nil
+    }
+
+    /// The item that exceeds it is the last that is taken.
+    mutating func takes(_ item: Item?) -> Bool {
+        guard let left = self.left, let item else { return true }
+        guard left > 0 else { return false }
+        self.left = left - ResponseEncoder.encode(item).count
+        return true
     }
 }
