@@ -26,6 +26,9 @@ public final class EventLoop {
     /// The monotonic clock in nanoseconds, read afresh.
     public var now: UInt64 { uv_hrtime() }
 
+    /// The number of the turn under way.
+    public var turn: UInt64 { self.state.turn }
+
     /// Called when a turn's callbacks have run, right before buffered output is flushed.
     ///
     /// At most twice an iteration: after I/O, and before blocking when something else (a timer)
@@ -52,6 +55,7 @@ final class LoopState {
     @exclusivity(unchecked) var onTurnEnd: (() -> Void)?
     /// Whether a callback ran since the last turn end.
     @exclusivity(unchecked) var hasRun = true
+    @exclusivity(unchecked) private(set) var turn: UInt64 = 0
     /// Zero-delay timers made inside timer callbacks would starve I/O.
     var isInTimers = false
     private(set) var isShutDown = false
@@ -80,6 +84,7 @@ final class LoopState {
         if self.hasRun {
             self.hasRun = false
             self.onTurnEnd?()
+            self.turn &+= 1
         }
         if self.unflushed.isEmpty { return }
         // Flushing calls no user code, so nothing is appended meanwhile.

@@ -9,8 +9,8 @@ import Glibc
 public final class TCPConnection: LoopHandle {
     /// Output that may wait before the connection is aborted: its peer has stopped reading.
     ///
-    /// An answer of 16 MB of items has to fit: an empty text in a list counts one byte there, and
-    /// takes nine as JSON.
+    /// The longest answer has to fit. Ten megabytes of items may be ninety as JSON: an empty text
+    /// in a list counts one byte, and takes nine.
     public static let outboundBytesMaxDefault = 160 << 20
     private static let lingerNanoseconds: UInt64 = 1_000_000_000
     /// For a connection that is always busy; see ``retainedBytesMax``.
@@ -223,6 +223,22 @@ public final class TCPConnection: LoopHandle {
     /// Closes at once and drops what is buffered.
     public func abort() { self.beginClose() }
 
+    /// Bounds the output that waits in many connections together: aborts those whose peers have
+    /// left it unread for longest, but none before `patience` is over.
+    public static func shed(_ connections: [TCPConnection], beyond bytesMax: Int, patience: UInt64)
+    {
+        let stuck = connections.compactMap { connection in
+            connection.isOpen ? connection.inflight.map { (connection, since: $0.since) } : nil
+        }
+        var bytes = stuck.reduce(0) { $0 + $1.0.pendingBytes }
+        let now = uv_hrtime()
+        for (connection, since) in stuck.sorted(by: { $0.since < $1.since }) {
+            guard bytes > bytesMax, now - since >= patience else { return }
+            bytes -= connection.pendingBytes
+            connection.abort()
+        }
+    }
+
     private func closeWhenDrained() {
         guard self.isClosing, self.pendingBytes == 0 else { return }
         if self.isLingering { self.linger() } else { self.beginClose() }
@@ -267,6 +283,8 @@ private final class WriteRequest {
     private let connection: TCPConnection
     private let request: UnsafeMutablePointer<uv_write_t>
     private let bytes: UnsafeMutableRawBufferPointer
+
+    let since = uv_hrtime()
 
     var count: Int { self.bytes.count }
 
