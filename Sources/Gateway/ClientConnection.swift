@@ -37,6 +37,8 @@ final class ClientConnection {
     private var unanswered: (any RequestRecord)?
     /// Whether bytes of the request under way may have reached a node.
     private var isSent = false
+    /// Its share of ``Gateway/requestBytes``.
+    private var heldBytes = 0
 
     init(_ gateway: Gateway, _ tcp: TCPConnection, portRegion: Region?) {
         self.gateway = gateway
@@ -202,12 +204,33 @@ final class ClientConnection {
             self.askedAt = self.gateway.loop.now
             self.route()
         }
+        self.hold(self.state == .closed ? 0 : self.parser.bytes.count)
+        if isIncomplete, self.isTooMuch { return self.refuseUnfinished() }
         let isAhead = self.parser.pendingBytes > self.gateway.limits.pipelinedBytesMax
         if isIncomplete || !isAhead {
             if self.state == .idle || self.state == .busy { self.tcp.resumeReading() }
         } else {
             self.tcp.pauseReading()
         }
+    }
+
+    private func hold(_ bytes: Int) {
+        self.gateway.requestBytes += bytes - self.heldBytes
+        self.heldBytes = bytes
+    }
+
+    private var isTooMuch: Bool {
+        self.gateway.requestBytes > self.gateway.limits.requestBytesMax
+            && self.parser.pendingBytes > self.gateway.limits.shortRequestBytes
+    }
+
+    /// Ends the connection of a request for whose rest there is no room.
+    private func refuseUnfinished() {
+        self.parser = RequestParser()
+        self.request = nil
+        self.hold(0)
+        self.state = .busy
+        self.answer(.unavailable("Too many bytes of requests are under way; send fewer at once."))
     }
 
     private func route() {
@@ -289,7 +312,9 @@ final class ClientConnection {
 
     /// No request is under way, and nothing was heard for a while.
     func isSpare(now: UInt64) -> Bool {
-        self.state == .idle && self.pace.isQuiet(now: now, self.gateway.limits.patience)
+        // One that is closed still has its place while its last answer is not read.
+        (self.state == .idle || self.state == .closed)
+            && self.pace.isQuiet(now: now, self.gateway.limits.patience)
     }
 
     private func closed() {
@@ -301,6 +326,7 @@ final class ClientConnection {
         } else {
             self.takeRecord()?.refused("the client has gone")
         }
+        self.hold(0)
         self.gateway.clientClosed(self)
     }
 }

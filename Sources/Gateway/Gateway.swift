@@ -23,6 +23,8 @@ public final class Gateway {
     /// Open connections of clients; there is room for so many.
     private var clients: [ObjectIdentifier: ClientConnection] = [:]
     private var sweeper: LoopTimer?
+    /// What the connections of clients hold of their requests.
+    var requestBytes = 0
 
     public init(
         _ configuration: GatewayConfiguration,
@@ -120,10 +122,15 @@ public final class Gateway {
         return true
     }
 
-    /// Closes the connections of requests that do not become whole.
+    /// Closes the connections of requests that do not become whole, and of answers nobody reads.
     private func sweep() {
         let now = self.loop.now
         for client in self.clients.values where client.isOverdue(now: now) { client.tcp.abort() }
+        TCPConnection.shed(
+            self.clients.values.map(\.tcp),
+            beyond: self.limits.unreadBytesMax,
+            patience: self.limits.patience.idle
+        )
     }
 
     // MARK: Requests

@@ -73,7 +73,14 @@ public struct GatewayLimits: Sendable {
     public var pipelinedBytesMax = 1 << 20
     /// Bytes waiting for a slow client before its next request is begun.
     public var clientBacklogBytesMax = 1 << 20
-    public var connectionsPerNodeMax = 256
+    /// Bytes of answers that may wait for all clients together, beyond their patience when idle.
+    public var unreadBytesMax = 128 << 20
+    /// Bytes of all clients' requests, whole or not; beyond it a long one that grows is refused.
+    public var requestBytesMax = 1 << 30
+    /// A request up to this length is taken whatever the others hold.
+    public var shortRequestBytes = 32 << 10
+    /// Many: a node lets short work pass long work, and the queue here does not.
+    public var connectionsPerNodeMax = 1024
     /// Requests of a region that wait for a connection.
     public var waitingRequestsMax = 4096
     public var healthInterval: UInt64 = 200_000_000
@@ -89,7 +96,7 @@ public struct GatewayLimits: Sendable {
 }
 
 extension HTTPLimits {
-    /// 16 MB of items may be several times that as JSON: binaries a third more, small values most.
+    /// Whatever a node can send: items may be many times as long in JSON as they count.
     static let ofAnswers: HTTPLimits = {
         var limits = HTTPLimits()
         limits.bodyBytesMax = TCPConnection.outboundBytesMaxDefault

@@ -14,8 +14,11 @@ final class HealthCheck {
     private var parser = ResponseParser()
     private var isConnecting = false
     private var isStopped = false
-    /// When the question under way was asked; nil between questions.
+    /// When the question under way was asked, later by what the gateway itself stood still for;
+    /// nil between questions.
     private var askedAt: UInt64?
+    /// When the timer should fire.
+    private var dueAt: UInt64 = 0
     private var timer: LoopTimer?
 
     init(
@@ -48,13 +51,18 @@ final class HealthCheck {
     private func again(after delay: UInt64) {
         guard !self.isStopped else { return }
         self.timer?.cancel()
+        self.dueAt = self.loop.now + delay
         self.timer = self.loop.timer(afterNanoseconds: delay) { self.ask() }
     }
 
     private func ask() {
         guard !self.isStopped else { return }
-        if let askedAt = self.askedAt {
-            let silence = self.loop.now - askedAt
+        if var askedAt = self.askedAt {
+            let now = self.loop.now
+            // A gateway that was paused or busy has not listened: the answer may be here, unread.
+            askedAt += now - min(now, max(self.dueAt, askedAt))
+            self.askedAt = askedAt
+            let silence = now - askedAt
             if silence >= self.limits.downAfter {
                 self.report(.down)
                 self.tcp?.abort()

@@ -89,6 +89,95 @@ import Testing
         #expect(client.answers.allSatisfy { $0.body.utf8.count == long.utf8.count })
     }
 
+    @Test("answers that nobody reads are not kept beyond a bound")
+    func unread() throws {
+        let world = try World { limits in
+            limits.unreadBytesMax = 1 << 20
+            limits.patience.idle = 0
+            limits.patience.sweepInterval = 1_000_000
+            limits.downAfter = 60_000_000_000
+        }
+        let long = String(repeating: "x", count: 12 << 20)
+        world.west[0].responder = { _, _ in FakeNode.Response(200, long) }
+        let client = world.client(port: world.gateway.port(of: "eu-west-1"))
+        #expect(world.wait { client.tcp != nil })
+        client.tcp?.pauseReading()
+        client.send()
+        // Who does not read learns of the end by writing.
+        #expect(
+            world.wait {
+                client.send([0x0D, 0x0A])
+                return client.isClosed
+            }
+        )
+    }
+
+    @Test("requests of all clients together are bounded: a long one is refused, a short one is not")
+    func requestBytes() throws {
+        let world = try World { limits in
+            limits.requestBytesMax = 3_000
+            limits.shortRequestBytes = 1_000
+            limits.downAfter = 60_000_000_000
+        }
+        let long = HTTPRequestBuilder.dynamoDB("PutItem", host: "h")
+            .bytes(body: [UInt8](repeating: 0x20, count: 2_500))
+        let (first, second, short) = (world.client(), world.client(), world.client())
+        first.send(Array(long.dropLast()))
+        _ = try world.status()
+        second.send(Array(long.dropLast()))
+        #expect(world.wait { second.isClosed })
+        #expect(second.answers.map(\.status) == [503])
+        short.send()
+        first.send([0x20])
+        #expect(world.wait { first.answers.count == 1 && short.answers.count == 1 })
+        // What was answered counts no more.
+        short.send(Array(long.dropLast()))
+        _ = try world.status()
+        short.send([0x20])
+        #expect(world.wait { short.answers.count == 2 })
+        #expect((first.answers + short.answers).map(\.status) == [200, 200, 200])
+    }
+
+    @Test("a connection whose last answer is not read makes room as an idle one does")
+    func lastAnswerUnread() throws {
+        let world = try World { limits in
+            limits.clientsMax = 1
+            limits.patience.idle = 0
+            limits.downAfter = 60_000_000_000
+        }
+        let long = String(repeating: "x", count: 12 << 20)
+        world.west[0].responder = { _, _ in FakeNode.Response(200, long) }
+        let deaf = world.client(port: world.gateway.port(of: "eu-west-1"))
+        #expect(world.wait { deaf.tcp != nil })
+        deaf.tcp?.pauseReading()
+        deaf.send(Array("POST / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n".utf8))
+        #expect(world.wait { world.west[0].requests == 1 })
+        var other: FakeClient?
+        #expect(
+            world.wait {
+                if other?.answers.isEmpty == false { return true }
+                if other?.isClosed == false { return false }
+                other = world.client()
+                other?.send()
+                return false
+            }
+        )
+    }
+
+    @Test("the time that the gateway itself stood still is not a node's silence")
+    func stoodStill() throws {
+        let world = try World { $0.downAfter = 400_000_000 }
+        world.west[0].behaviour = .hang
+        let client = world.client(port: world.gateway.port(of: "eu-west-1"))
+        client.send()
+        try world.waitForHealth(1, ["suspect"])
+        let end = world.loop.now + 400_000_000
+        while world.loop.now < end {}
+        #expect(try world.health(1) == ["suspect"])
+        #expect(client.answers.isEmpty)
+        #expect(world.wait { client.answers.map(\.status) == [500] })
+    }
+
     @Test("an HTTP/1.0 request without a host reaches a node, which gets one")
     func withoutHost() throws {
         let world = try World()
