@@ -9,8 +9,6 @@ public import Service
 /// A client's request that waits for its answer.
 struct PendingRequest {
     var connection: ClientConnection
-    /// Its place in the order of the connection's answers.
-    var place: UInt64
     var keepsAlive: Bool
     var isHead: Bool
     /// How the answer may be compressed.
@@ -33,6 +31,7 @@ public final class ClientFront {
 
     private let loop: EventLoop
     private let limits: FrontLimits
+    private let lanes: ClientLanes
     private var listener: TCPListener?
     @exclusivity(unchecked) private var writer: ResponseWriter
     @exclusivity(unchecked) private var pending: [UInt64: PendingRequest] = [:]
@@ -49,12 +48,14 @@ public final class ClientFront {
         seed: UInt64,
         endpoint: ServiceEndpoint,
         limits: FrontLimits = FrontLimits(),
+        bytesRead: @escaping () -> UInt64,
         hearing: @escaping () -> Hearing,
         onOperation: @escaping (Operation, RequestID) -> Void,
         onControl: @escaping (ControlRequest) -> Void
     ) {
         self.loop = loop
         self.limits = limits
+        self.lanes = ClientLanes(loop, limits, bytesRead: bytesRead)
         self.writer = ResponseWriter(seed: seed)
         self.endpoint = endpoint
         self.hearing = hearing
@@ -87,7 +88,7 @@ public final class ClientFront {
         }
         connection.onDrain = { [unowned self, unowned client] in
             client.pace.seen(now: self.loop.now)
-            self.resumeIfRoom(client)
+            self.readRequests(of: client)
         }
         // Keeps the client until then.
         connection.onClose = { [unowned self] _ in
@@ -109,64 +110,59 @@ public final class ClientFront {
         return true
     }
 
-    /// Closes the connections of requests that do not become whole.
+    /// Closes the connections of requests that do not become whole, and of answers nobody reads.
     private func sweep() {
         let now = self.loop.now
         for client in self.connections where client.isOverdue(now: now, self.limits.patience) {
             client.connection.abort()
         }
+        TCPConnection.shed(
+            self.connections.map(\.connection),
+            beyond: self.limits.unreadBytesMax,
+            patience: self.limits.patience.idle
+        )
     }
 
+    /// Takes requests until one has to wait for its answer or none is whole.
     private func readRequests(of client: ClientConnection) {
+        client.isAdvancing = true
+        defer { client.isAdvancing = false }
         do throws(HTTPError) {
-            while !client.isLast {
-                guard client.takesMore(self.limits) else {
-                    client.isPaused = true
-                    return client.connection.pauseReading()
-                }
+            while client.takesMore(self.limits) {
                 guard let request = try client.parser.next() else {
                     client.pace.left(client.parser.pendingBytes, now: self.loop.now)
                     if client.parser.takeContinue() {
                         client.connection.append { ResponseWriter.appendContinue(to: &$0) }
                     }
-                    return
+                    return client.connection.resumeReading()
                 }
                 client.pace.taken()
+                client.isBusy = true
                 // RFC 9112 §9.6: what comes behind the last request is not carried out.
                 client.isLast = !request.keepsAlive
                 self.take(request, of: client)
             }
+            if !client.isLast, client.parser.pendingBytes > self.limits.pipelinedBytesMax {
+                client.connection.pauseReading()
+            }
         } catch {
             client.isLast = true
-            let place = client.nextPlace
-            client.nextPlace += 1
             self.tellTime()
-            client.answer(place, keepsAlive: false) { self.writer.append(error, to: &$0) }
+            client.answer { self.writer.append(error, to: &$0) }
         }
-    }
-
-    private func resumeIfRoom(_ client: ClientConnection) {
-        guard client.isPaused, client.waiting <= self.limits.pipelinedMax / 2,
-            client.takesMore(self.limits)
-        else { return }
-        client.isPaused = false
-        client.connection.resumeReading()
-        self.readRequests(of: client)
     }
 
     private func take(_ request: HTTPRequest, of client: ClientConnection) {
         let id = RequestID(self.nextRequest)
         self.nextRequest += 1
         let bytes = client.parser.bytes
-        var waiting = PendingRequest(
+        let waiting = PendingRequest(
             connection: client,
-            place: client.nextPlace,
             keepsAlive: request.keepsAlive,
             isHead: request.method == .head,
             encoding: request.acceptEncoding.isEmpty
                 ? nil : ContentEncoding.preferred(bytes, request.acceptEncoding)
         )
-        client.nextPlace += 1
         let isLambda =
             request.path.count > 1
             && TriggerPath.isLambda(String(decoding: bytes[request.path], as: UTF8.self))
@@ -175,6 +171,64 @@ public final class ClientFront {
             self.pending[id.number] = waiting
             return self.takeOther(request, bytes, id)
         }
+        guard request.body.count <= self.limits.smallBodyBytesMax, request.contentEncoding.isEmpty
+        else { return self.takeLarge(request, isLambda: isLambda, id, waiting) }
+        guard let (operation, _) = self.decode(request, isLambda: isLambda, id, waiting) else {
+            return
+        }
+        let lane = self.lanes.lane(of: operation)
+        if lane.begin() {
+            self.pass(operation, id, lane)
+            return lane.end()
+        }
+        lane.add { [unowned self, unowned lane] isLate in
+            if self.isAwaited(id, isLate: isLate) { self.pass(operation, id, lane) }
+        }
+    }
+
+    private func pass(_ operation: Operation, _ id: RequestID, _ lane: Lane) {
+        if lane === self.lanes.scans { self.lanes.scansUnderWay.add(id, weight: 1) }
+        self.onOperation(operation, id)
+    }
+
+    /// To read it is work already: until its turn it stays where it arrived.
+    private func takeLarge(
+        _ request: HTTPRequest,
+        isLambda: Bool,
+        _ id: RequestID,
+        _ waiting: PendingRequest
+    ) {
+        self.pending[id.number] = waiting
+        let job: Lane.Job = { [unowned self] isLate in
+            guard self.isAwaited(id, isLate: isLate),
+                let (operation, bytes) = self.decode(request, isLambda: isLambda, id, waiting)
+            else { return }
+            self.lanes.largeUnderWay.add(id, weight: bytes)
+            self.onOperation(operation, id)
+        }
+        guard self.lanes.large.begin() else { return self.lanes.large.add(job) }
+        job(false)
+        self.lanes.large.end()
+    }
+
+    /// Whether a request that had to wait is still to be carried out; if not, it ends here.
+    private func isAwaited(_ id: RequestID, isLate: Bool) -> Bool {
+        guard let waiting = self.pending[id.number] else { return false }
+        guard isLate || !waiting.connection.connection.isOpen else { return true }
+        let text = "Too many requests wait in this node; this one was not carried out"
+        self.answer(id, .failure(ServiceError(.throttling, text)))
+        return false
+    }
+
+    /// What a request asks for, and how long its body is; nil when it was refused for that.
+    private func decode(
+        _ request: HTTPRequest,
+        isLambda: Bool,
+        _ id: RequestID,
+        _ waiting: PendingRequest
+    ) -> (operation: Operation, bytes: Int)? {
+        var waiting = waiting
+        let bytes = waiting.connection.parser.bytes
         do throws(ServiceError) {
             // Almost every request is taken where it lies.
             let (source, target, body) =
@@ -198,10 +252,11 @@ public final class ClientFront {
                 )
             }
             self.pending[id.number] = waiting
-            self.onOperation(request.tellsVersions ? operation.tellingVersions() : operation, id)
+            return (request.tellsVersions ? operation.tellingVersions() : operation, body.count)
         } catch {
             self.pending[id.number] = waiting
             self.answer(id, .failure(error))
+            return nil
         }
     }
 
@@ -283,7 +338,7 @@ public final class ClientFront {
     }
 
     public func answer(_ id: RequestID, _ answer: Answer) {
-        let encoded = AnswerEncoder.encode(answer)
+        let encoded = AnswerEncoder.encode(answer, bytesMax: self.limits.answerBytesMax)
         self.answer(id, status: Int(encoded.status), .amazonJSON, encoded.body, encoded.fields)
     }
 
@@ -294,6 +349,7 @@ public final class ClientFront {
         _ body: [UInt8],
         _ fields: [UInt8] = []
     ) {
+        self.lanes.answered(id)
         guard let waiting = self.pending.removeValue(forKey: id.number),
             waiting.connection.connection.isOpen
         else { return }
@@ -310,11 +366,13 @@ public final class ClientFront {
             fields += "\r\nContent-Encoding: \(encoding.name)".utf8
         }
         self.tellTime()
-        client.answer(waiting.place, keepsAlive: waiting.keepsAlive) { out in
-            self.writer.append(head, body: body, fields: fields, to: &out)
-        }
+        client.answer { self.writer.append(head, body: body, fields: fields, to: &$0) }
         client.pace.seen(now: self.loop.now)
-        self.resumeIfRoom(client)
+        guard !client.isAdvancing else { return }
+        // With nothing to read, the parser only gives back the room of what was answered.
+        guard client.parser.pendingBytes > 0 else { return self.readRequests(of: client) }
+        // Answers are given when a turn is over: what was sent ahead begins another.
+        self.loop.timer(afterNanoseconds: 0) { [unowned self] in self.readRequests(of: client) }
     }
 }
 
@@ -330,7 +388,21 @@ extension OperationResponse {
 
 /// Turns answers into HTTP status and body.
 enum AnswerEncoder {
-    static func encode(_ answer: Answer) -> (status: UInt16, fields: [UInt8], body: [UInt8]) {
+    typealias Encoded = (status: UInt16, fields: [UInt8], body: [UInt8])
+
+    /// An answer that is too long for its way becomes an error: it would end its connection.
+    ///
+    /// Items are bounded as the service counts them, and their JSON may be sixty times that.
+    static func encode(_ answer: Answer, bytesMax: Int) -> Encoded {
+        let encoded = self.encode(answer)
+        guard encoded.body.count > bytesMax else { return encoded }
+        let text =
+            "The answer would be \(encoded.body.count) bytes of JSON, and \(bytesMax) are the "
+            + "most; ask for fewer items or attributes at a time"
+        return self.encode(.failure(.validation(text)))
+    }
+
+    private static func encode(_ answer: Answer) -> Encoded {
         switch answer {
         case .success(let response, let note):
             // Few ask for versions.
@@ -350,7 +422,7 @@ enum AnswerEncoder {
 
     static func forPeer(_ answer: Answer) -> OperationAnswer {
         if case .notLeader(let hint) = answer { return .notLeader(hint: hint) }
-        let encoded = self.encode(answer)
+        let encoded = self.encode(answer, bytesMax: FrameFormat.frameMax - (1 << 20))
         return .answered(status: encoded.status, fields: encoded.fields, body: encoded.body)
     }
 }

@@ -1,15 +1,25 @@
+import EventLoop
 public import HTTP
 
 /// Bounds of a node's own DynamoDB port.
 ///
-/// The size of one request is bounded by the HTTP parser, that of one answer by the core.
+/// The size of one request is bounded by the HTTP parser.
 public struct FrontLimits: Sendable {
     public var connectionsMax = 4_096
-    /// Requests of one connection that may wait at once; beyond it the connection is not read.
-    public var pipelinedMax: UInt64 = 32
-    /// Bytes of answers that may wait for earlier answers or for a slow client before the next
-    /// request of the connection is taken.
+    /// Bytes of later requests that a client may send ahead before it is no longer read.
+    public var pipelinedBytesMax = 1 << 20
+    /// Bytes of answers that may wait for a slow client before its next request is taken.
     public var backlogBytesMax = 1 << 20
+    /// Bytes of answers that may wait for all clients together, beyond their patience when idle.
+    public var unreadBytesMax = 128 << 20
+    /// One answer: it has to fit into a connection's output, behind the backlog and with its head.
+    public var answerBytesMax = TCPConnection.outboundBytesMaxDefault - (2 << 20)
+    /// A longer body makes a request a large one.
+    public var smallBodyBytesMax = 32 << 10
+    /// With so many bytes of large requests under way, or so many scans, the next one waits.
+    public var largeBytesMax = 4 << 20
+    public var scansMax = 16
+    public var lanes = Lane.Limits()
     public var patience = ClientPatience()
 
     public init() {}

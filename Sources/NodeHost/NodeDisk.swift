@@ -36,6 +36,8 @@ struct NodeDisk {
     /// Nil of a node without a disk.
     var memoryUsage: StoreMemory? { self.items?.memoryUsage }
 
+    var bytesRead: UInt64 { self.items?.bytesRead ?? 0 }
+
     /// Gives memory that was freed back to the system.
     func trim() { self.items?.trimMemory() }
 

@@ -77,6 +77,12 @@ public final class NodeHost {
     @exclusivity(unchecked) private var effects: [Effect] = []
     private(set) lazy var network = self.makeNetwork()
     private(set) lazy var front = self.makeFront()
+    private lazy var peerLanes = PeerLanes(
+        self.loop,
+        nodes: self.topology.nodes.count,
+        bytesRead: { [unowned self] in self.disk.bytesRead },
+        backlog: { [unowned self] in self.network.backlog(to: $0) }
+    )
     private lazy var functions = self.makeFunctions()
     @exclusivity(unchecked) var wallClock: SkewedClock
     @exclusivity(unchecked) var probes: ProbeTable
@@ -277,6 +283,7 @@ public final class NodeHost {
                 region: self.topology.region(self.member.region).name,
                 address: "127.0.0.1:\(self.port(self.topology.region(self.member.region).port))"
             ),
+            bytesRead: { [unowned self] in self.disk.bytesRead },
             hearing: { [unowned self] in
                 self.turns.node.hearing(now: Instant(nanoseconds: self.loop.now))
             },
@@ -351,15 +358,26 @@ public final class NodeHost {
         guard !self.turns.isStalled else { return }
         self.count(message, from: sender, now: now)
         guard case .operation(let call, let request) = message else {
-            return self.take(.message(message, from: sender), now: now)
+            return self.takeInTurn(.message(message, from: sender), now: now)
         }
         let origin = Origin.peer(sender, call: call)
         do throws(ServiceError) {
             let operation = try Service.Operation(handedOver: request)
-            self.take(.operation(operation, origin))
+            self.takeInTurn(.operation(operation, origin), now: Instant(nanoseconds: self.loop.now))
         } catch {
             self.turns.add(.answer(origin, .failure(error)))
         }
+    }
+
+    /// Passes on what another node says; its reads may have to wait.
+    private func takeInTurn(_ event: Event, now: Instant) {
+        guard let lane = self.peerLanes.lane(of: event) else { return self.take(event, now: now) }
+        if lane.begin() {
+            self.take(event, now: now)
+            return lane.end()
+        }
+        // What is late has been given up by whoever asked.
+        lane.add { [unowned self] isLate in if !isLate { self.take(event) } }
     }
 
     /// Puts on disk what bursts of writes left in memory, and gives memory back once after each.

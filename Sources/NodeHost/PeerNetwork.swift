@@ -116,6 +116,11 @@ public final class PeerNetwork {
 
     func isConnected(to node: NodeID) -> Bool { self.outgoing[Int(node.index)].connection != nil }
 
+    /// Bytes that wait to be sent to a node.
+    func backlog(to node: NodeID) -> Int {
+        self.outgoing[Int(node.index)].connection?.pendingBytes ?? 0
+    }
+
     /// Queues a frame; without a stream it is dropped, as the core expects of a broken one.
     public func send(_ message: Message, to node: NodeID, sentAt: Instant) {
         let slot = Int(node.index)

@@ -92,7 +92,10 @@ extension RocksStore {
                 } else {
                     rocksdb_iter_seek(iterator, lower.baseAddress, lower.count)
                 }
-                walk(iterator, reverse: reverse, visit)
+                walk(iterator, reverse: reverse) { key, value in
+                    self.bytesRead &+= UInt64(value.count)
+                    return visit(key, value)
+                }
                 try attempt { rocksdb_iter_get_error(iterator, $0) }
             }
         }

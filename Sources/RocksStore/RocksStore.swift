@@ -23,6 +23,8 @@ public final class RocksStore: ItemStore {
     private let flushedReads: OpaquePointer
     var snapshots: [Snapshot] = []
     var snapshotsOpened: UInt64 = 0
+    /// Of the values that were read since it was opened.
+    @exclusivity(unchecked) public internal(set) var bytesRead: UInt64 = 0
 
     /// Opens a node's data directory; nobody else may have it open.
     ///
@@ -83,7 +85,12 @@ public final class RocksStore: ItemStore {
     // MARK: Reading
 
     public func get(_ space: Space, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
-        let key = StoredKey(space, key)
+        let value = try self.latest(StoredKey(space, key))
+        self.bytesRead &+= UInt64(value?.count ?? 0)
+        return value
+    }
+
+    private func latest(_ key: StoredKey) throws(StoreError) -> [UInt8]? {
         if !self.behind.isEmpty, let value = self.behind.value(key) { return value }
         if let value = self.recent.value(key) { return value }
         let value = try self.value(key, self.pointReads)

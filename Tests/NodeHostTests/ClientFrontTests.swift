@@ -11,32 +11,40 @@ import Testing
 private final class World {
     let loop: EventLoop
     let front: ClientFront
-    private let taken: Taken
+    let taken: Taken
 
     /// What the front passed on.
     final class Taken {
         var requests: [ClientFront.ControlRequest] = []
-        var operations = 0
+        /// With the turn in which each came.
+        var operations: [(id: RequestID, isScan: Bool, turn: UInt64)] = []
+        /// Each operation reads so many bytes of items.
+        var bytesEach: UInt64 = 0
     }
 
     init(_ limits: FrontLimits = FrontLimits()) throws {
         let taken = Taken()
         self.taken = taken
-        self.loop = try EventLoop()
+        let loop = try EventLoop()
+        self.loop = loop
         self.front = ClientFront(
             loop: self.loop,
             seed: 1,
             endpoint: ServiceEndpoint(region: "us-east-1"),
             limits: limits,
+            bytesRead: { taken.bytesEach * UInt64(taken.operations.count) },
             hearing: { .byAll },
-            onOperation: { _, _ in taken.operations += 1 },
+            onOperation: { [unowned loop] operation, id in
+                let isScan = if case .scan = operation { true } else { false }
+                taken.operations.append((id, isScan, loop.turn))
+            },
             onControl: { taken.requests.append($0) }
         )
         try self.front.listen(port: 0)
     }
 
     var requests: [ClientFront.ControlRequest] { self.taken.requests }
-    var operations: Int { self.taken.operations }
+    var operations: Int { self.taken.operations.count }
 
     func client() -> FakeClient { FakeClient(port: self.front.port ?? 0, on: self.loop) }
 
@@ -46,68 +54,166 @@ private final class World {
         self.front.answer(self.requests[index].id, status: 200, .json, Array(text.utf8))
     }
 
+    func answer(operation index: Int, bytes: Int = 2) {
+        let body = [UInt8](repeating: 0x20, count: bytes)
+        self.front.answer(
+            self.taken.operations[index].id,
+            .relayed(status: 200, fields: [], body: body)
+        )
+    }
+
+    /// So many connections, each with this request, which the front has read.
+    func crowd(_ count: Int, _ request: [UInt8]) -> [FakeClient] {
+        let clients = (0..<count).map { _ in self.client() }
+        #expect(self.wait { clients.allSatisfy { $0.tcp != nil } })
+        self.checkHealth()
+        for client in clients { client.send(request) }
+        self.checkHealth()
+        return clients
+    }
+
+    /// It is answered whatever waits; what was sent before it has been read by then.
+    func checkHealth() {
+        let check = self.client()
+        check.send(Self.get("/"))
+        #expect(self.wait { check.answers.count == 1 })
+    }
+
+    static let scan = World.operation("Scan")
+    static let getItem = World.operation("GetItem", #","Key":{"pk":{"S":"a"}}"#)
+
+    static func operation(_ name: String, _ members: String = "") -> [UInt8] {
+        HTTPRequestBuilder.dynamoDB(name, host: "h")
+            .bytes(body: Array((#"{"TableName":"music""# + members + "}").utf8))
+    }
+
     static func get(_ path: String) -> [UInt8] {
         HTTPRequestBuilder(method: "GET", target: path, host: "h").bytes()
     }
 }
 
 @Suite("A node's own port") struct ClientFrontTests {
-    @Test("answers leave in the order of the requests")
+    @Test("a request that was sent ahead begins when the one before is answered")
     func order() throws {
         let world = try World()
         let client = world.client()
         for index in 0..<5 { client.send(World.get("/_atoll/\(index)")) }
-        #expect(world.wait { world.requests.count == 5 })
-        for index in [3, 4, 1, 0, 2] { world.answer(index, "\(index)") }
+        for index in 0..<5 {
+            #expect(world.wait { world.requests.count > index })
+            #expect(world.requests.count == index + 1)
+            world.answer(index, "\(index)")
+        }
         #expect(world.wait { client.answers.count == 5 })
         #expect(client.answers.map(\.body) == ["0", "1", "2", "3", "4"])
     }
 
-    @Test("answers that wait behind a slow one are counted: no more requests are taken")
+    @Test("a client that does not read is given no more answers, and all of them once it does")
     func backlog() throws {
         let world = try World()
-        let client = world.client()
-        let count = 30
-        for index in 0..<count { client.send(World.get("/_atoll/\(index)")) }
-        let long = String(repeating: "x", count: 300_000)
-        // Each is answered at once but the first, so that they wait for it.
-        var answered = 1
-        let answers = world.loop.timer(afterNanoseconds: 0, everyNanoseconds: 1_000_000) {
-            while answered < world.requests.count {
-                world.answer(answered, long)
-                answered += 1
-            }
-        }
-        #expect(world.wait { answered >= 5 })
-        // As many as were taken before the first answer came, and no more.
-        let taken = world.requests.count
-        for index in 0..<count { client.send(World.get("/_atoll/late-\(index)")) }
-        let other = world.client()
-        other.send(World.get("/"))
-        #expect(world.wait { other.answers.count == 1 })
-        #expect(world.requests.count == taken && taken <= Int(FrontLimits().pipelinedMax))
-        world.answer(0, "first")
-        #expect(world.wait { client.answers.count == 2 * count })
-        answers.cancel()
-        #expect(client.answers[0].body == "first")
-        #expect(client.answers[1...].allSatisfy { $0.body.utf8.count == long.utf8.count })
-        #expect(world.requests.map(\.path).suffix(1) == ["/_atoll/late-\(count - 1)"])
+        let client = world.crowd(1, World.getItem + World.getItem)[0]
+        client.tcp?.pauseReading()
+        world.answer(operation: 0, bytes: 16 << 20)
+        world.checkHealth()
+        #expect(world.operations == 1)
+        client.tcp?.resumeReading()
+        #expect(world.wait { world.operations == 2 })
+        world.answer(operation: 1)
+        #expect(world.wait { client.answers.count == 2 })
     }
 
-    @Test("one connection has only so many requests under way")
-    func pipelined() throws {
+    @Test("answers that nobody reads are bounded over all connections: the oldest goes")
+    func unread() throws {
         var limits = FrontLimits()
-        limits.pipelinedMax = 4
+        limits.unreadBytesMax = 17 << 20
+        limits.patience.idle = 0
+        limits.patience.sweepInterval = 1_000_000
         let world = try World(limits)
-        let client = world.client()
-        for index in 0..<10 { client.send(World.get("/_atoll/\(index)")) }
-        #expect(world.wait { world.requests.count == 4 })
-        for index in 0..<10 {
-            #expect(world.wait { world.requests.count > index })
-            #expect(world.requests.count <= index + 4)
-            world.answer(index, "\(index)")
+        let clients = (0..<2).map { _ in world.crowd(1, World.getItem)[0] }
+        for (index, client) in clients.enumerated() {
+            client.tcp?.pauseReading()
+            world.answer(operation: index, bytes: 16 << 20)
+            world.checkHealth()
         }
-        #expect(world.wait { client.answers.count == 10 })
+        let turn = world.loop.turn
+        #expect(world.wait { world.loop.turn > turn + 10 })
+        for client in clients { client.tcp?.resumeReading() }
+        #expect(world.wait { clients[0].isClosed && clients[1].answers.count == 1 })
+        #expect(clients[0].answers.isEmpty)
+    }
+
+    @Test("an answer that is too long to be sent becomes an error that says so")
+    func tooLong() throws {
+        var limits = FrontLimits()
+        #expect(
+            limits.answerBytesMax + limits.backlogBytesMax < TCPConnection.outboundBytesMaxDefault
+        )
+        limits.answerBytesMax = 1_000
+        let world = try World(limits)
+        let client = world.crowd(1, World.getItem)[0]
+        world.answer(operation: 0, bytes: 1_001)
+        #expect(world.wait { client.answers.count == 1 })
+        #expect(client.answers[0].status == 400 && client.answers[0].body.contains("fewer items"))
+    }
+
+    @Test("a turn takes in a slice of what is ready, however much that is")
+    func slices() throws {
+        let world = try World()
+        world.taken.bytesEach = 1 << 20
+        _ = world.crowd(40, World.getItem)
+        #expect(world.wait { world.operations == 40 })
+        let turns = Dictionary(grouping: world.taken.operations, by: \.turn)
+        #expect(turns.values.allSatisfy { $0.count <= 2 })
+    }
+
+    @Test("only so much of scans and of large requests is under way, and others pass them")
+    func underWay() throws {
+        let padding = String(repeating: "x", count: 2_000)
+        let put = World.operation("PutItem", #","Item":{"pk":{"S":"\#(padding)"}}"#)
+        for request in [World.scan, put] {
+            var limits = FrontLimits()
+            limits.scansMax = 2
+            limits.smallBodyBytesMax = 1_000
+            limits.largeBytesMax = 3_000
+            let world = try World(limits)
+            let crowd = world.crowd(5, request)
+            #expect(world.wait { world.operations >= 2 })
+            let other = world.crowd(1, World.getItem)[0]
+            #expect(world.wait { world.operations >= 3 })
+            try #require(world.operations == 3 && !world.taken.operations[2].isScan)
+            world.answer(operation: 2)
+            #expect(world.wait { other.answers.count == 1 })
+            for index in [0, 1, 3, 4, 5] {
+                try #require(world.wait { world.operations > index })
+                world.answer(operation: index)
+            }
+            #expect(world.wait { crowd.allSatisfy { $0.answers.count == 1 } })
+        }
+    }
+
+    @Test("what has waited too long is refused, so that SDKs ask again, and is not carried out")
+    func late() throws {
+        var limits = FrontLimits()
+        limits.scansMax = 1
+        limits.lanes.patience = 1_000_000
+        let world = try World(limits)
+        let crowd = world.crowd(3, World.scan)
+        #expect(world.wait { crowd.flatMap(\.answers).count == 2 })
+        #expect(crowd.flatMap(\.answers).allSatisfy { $0.body.contains("ThrottlingException") })
+        #expect(world.operations == 1)
+    }
+
+    @Test("what waits for a client that has gone is not carried out")
+    func gone() throws {
+        var limits = FrontLimits()
+        limits.scansMax = 1
+        let world = try World(limits)
+        let clients = (0..<3).map { _ in world.crowd(1, World.scan)[0] }
+        clients[1].tcp?.abort()
+        world.checkHealth()
+        world.answer(operation: 0)
+        try #require(world.wait { world.operations == 2 })
+        world.answer(operation: 1)
+        #expect(world.wait { clients[2].answers.count == 1 })
     }
 
     @Test("nothing behind Connection: close is carried out, and the answer arrives")

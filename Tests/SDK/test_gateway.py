@@ -242,6 +242,17 @@ def test_pipelined_requests_are_answered_in_order(three_regions, table):
             assert [number_of(connection.answer()) for _ in range(60)] == list(range(60))
 
 
+def test_a_pipelined_read_sees_the_write_before_it(three_regions, table):
+    for place, port in every_port(three_regions).items():
+        key = {"pk": {"S": f"ahead-{place}"}}
+        with Connection(port) as connection:
+            connection.send(
+                request("PutItem", {"TableName": table, "Item": key}),
+                request("GetItem", {"TableName": table, "Key": key, "ConsistentRead": True}))
+            assert connection.answer().status == 200
+            assert connection.answer().json == {"Item": key}, place
+
+
 def test_requests_in_pieces_of_one_byte(three_regions, table):
     whole = request("DescribeTable", {"TableName": table}) * 2
     for port in every_port(three_regions).values():
