@@ -50,7 +50,9 @@ public final class Journal {
     /// What is on record of a group; nil when it has none here.
     public func facts(of group: PartitionID) -> GroupFacts? {
         guard let place = self.index.logs.place(of: group) else { return nil }
-        return self.index.logs[place].facts
+        // Not by the subscript: without optimization Swift 6.3 reads so large a value after the
+        // `_read` has freed it, and the term is then whatever malloc left there.
+        return self.index.logs.all[place].facts
     }
 
     /// All groups that there is anything of.
