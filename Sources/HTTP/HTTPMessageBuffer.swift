@@ -4,7 +4,7 @@ import CText
 enum BodyFraming: Equatable, Sendable {
     case length(Int)
     case chunked
-    /// A response that ends when the connection does: it is never complete here.
+    /// A response that ends when the connection does (``ResponseParser/last()``).
     case untilClose
 }
 

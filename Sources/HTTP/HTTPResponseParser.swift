@@ -83,6 +83,13 @@ public struct ResponseParser: Sendable {
         }
     }
 
+    /// The connection has ended: the response that named no length is whole now, any other never.
+    public mutating func last() -> HTTPResponse? {
+        guard self.failure == nil, self.phase == .body(.untilClose) else { return nil }
+        self.phase = .body(.length(self.buffer.bytes.count - self.buffer.cursor))
+        return try? self.next()
+    }
+
     private mutating func advance(answersHead: Bool) throws(HTTPError) -> HTTPResponse? {
         while true {
             switch self.phase {

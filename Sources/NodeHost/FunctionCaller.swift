@@ -133,6 +133,9 @@ final class FunctionCaller {
                 return true
             },
             done: { [unowned self] failure in
+                if case .closed = failure, let response = parser.last() {
+                    answer = read(response, parser.bytes)
+                }
                 self.answered(id, answer ?? .failed(Self.text(of: failure, port)))
             }
         )

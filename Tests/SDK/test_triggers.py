@@ -30,6 +30,7 @@ class Function:
     def __init__(self, handler=lambda event: None):
         self.handler = handler
         self.events = []
+        self.tells_length = True
         function = self
 
         class Requests(BaseHTTPRequestHandler):
@@ -42,7 +43,8 @@ class Function:
                     answer = {"errorMessage": str(error), "errorType": type(error).__name__}
                 body = json.dumps(answer).encode()
                 self.send_response(200)
-                self.send_header("Content-Length", str(len(body)))
+                if function.tells_length:
+                    self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
 
@@ -119,6 +121,16 @@ def test_a_function_gets_what_happens(cluster, function):
         return report["known"] and report["taken"] == 4 and report["oldestAgeNs"] is None
 
     wait_until(lambda: is_done(source.report), 10, "the report")
+
+
+def test_an_answer_may_end_with_its_connection(cluster, function):
+    """As it does with the simplest servers; what it says counts as any other's."""
+    function.tells_length = False
+    function.handler = lambda event: 1 / (len(function.events) - 1)
+    source = Source(cluster, function)
+    source.put("a", 1)
+    wait_until(lambda: source.report["taken"] == 1, 10, "the change being taken")
+    assert function.values() == [1, 1]
 
 
 def test_the_api_keeps_mappings(cluster, function):
