@@ -17,6 +17,10 @@ public struct LoopError: Error, Equatable, Sendable, CustomStringConvertible {
 
     public var isRefused: Bool { self.code == UV_ECONNREFUSED.rawValue }
     public var isAddressInUse: Bool { self.code == UV_EADDRINUSE.rawValue }
+    /// This process has no descriptor or port left: it says nothing of the peer.
+    public var isOutOfSockets: Bool {
+        [UV_EMFILE, UV_ENFILE, UV_EADDRNOTAVAIL].contains { $0.rawValue == self.code }
+    }
     public var isOutboundOverflow: Bool { self.code == UV_ENOBUFS.rawValue }
 }
 

@@ -60,16 +60,22 @@ final class NodePool {
 
     /// Begins a client's request if a connection is free or may be made.
     func take(_ client: ClientConnection) -> Bool {
-        while let connection = self.idle.popLast() {
-            guard connection.tcp.isOpen else { continue }
-            connection.begin(client)
-            return true
-        }
+        if self.takeOnIdle(client) { return true }
         guard self.all.count + self.connecting < self.limits.connectionsPerNodeMax else {
             return false
         }
         self.connect(for: client)
         return true
+    }
+
+    /// Begins a client's request if a connection is free.
+    func takeOnIdle(_ client: ClientConnection) -> Bool {
+        while let connection = self.idle.popLast() {
+            guard connection.tcp.isOpen else { continue }
+            connection.begin(client)
+            return true
+        }
+        return false
     }
 
     private func connect(for client: ClientConnection) {
@@ -81,6 +87,8 @@ final class NodePool {
                 let connection = NodeConnection(self, tcp)
                 self.all[ObjectIdentifier(connection)] = connection
                 connection.begin(client)
+            case .failure(let error) where error.isOutOfSockets:
+                self.region.makeDo(client)
             case .failure:
                 // Nothing was sent, so another node may be asked.
                 self.become(.down)

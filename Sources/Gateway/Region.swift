@@ -57,6 +57,24 @@ final class Region {
             client.answer(.unavailable("No node of \(self.name) answers."))
             return
         }
+        self.queue(client)
+    }
+
+    /// The gateway can open no more connections: a request goes on one of those that there are.
+    func makeDo(_ client: ClientConnection) {
+        let nodes = self.nodes.filter { $0.health == self.best }
+        guard !nodes.contains(where: { $0.takeOnIdle(client) }) else { return }
+        guard nodes.allSatisfy({ $0.connectionCount == 0 }) else { return self.queue(client) }
+        // No connection will become free for those that wait either.
+        for client in [client] + self.takeWaiting() {
+            self.failures += 1
+            client.answer(
+                .unavailable("The gateway can open no socket: use fewer, or raise 'ulimit -n'.")
+            )
+        }
+    }
+
+    private func queue(_ client: ClientConnection) {
         guard self.waiting.count - self.waitingHead < self.limits.waitingRequestsMax else {
             self.failures += 1
             client.answer(.unavailable("\(self.name) has too many requests under way."))
@@ -87,8 +105,12 @@ final class Region {
         self.best = [.healthy, .partial, .suspect].first { health in
             self.nodes.contains { $0.health == health }
         }
+        for client in self.takeWaiting() { self.dispatch(client) }
+    }
+
+    private func takeWaiting() -> [ClientConnection] {
         var clients: [ClientConnection] = []
         while let client = self.nextWaiting() { clients.append(client) }
-        for client in clients { self.dispatch(client) }
+        return clients
     }
 }

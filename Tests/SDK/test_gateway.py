@@ -3,6 +3,7 @@ import json
 import os
 import pathlib
 import re
+import resource
 import signal
 import subprocess
 import sys
@@ -379,6 +380,27 @@ def test_what_was_answered_is_not_kept(three_regions, table):
     after = read_often(200)
     # Kept, they would be 78 MB.
     assert all(b - a < 20 for a, b in zip(before, after)), (before, after)
+
+
+def test_a_gateway_without_descriptors_makes_do_with_its_connections(three_regions, table):
+    put = request("PutItem", {"TableName": table, "Item": {"pk": {"S": "crowd"}}})
+    crowd = [Connection(three_regions.region_port("us-east-1")) for _ in range(100)]
+    pid = three_regions.state["gatewayPid"]
+    limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+    try:
+        for connection in crowd:
+            connection.send(put)
+            assert connection.answer().status == 200
+        used = {int(name) for name in os.listdir(f"/proc/{pid}/fd")}
+        free = min(set(range(len(used) + 1)) - used)
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, (free, limits[1]))
+        for connection in crowd:
+            connection.send(put)
+        assert {connection.answer().status for connection in crowd} == {200}
+    finally:
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
+        for connection in crowd:
+            connection.close()
 
 
 # Nodes that die
