@@ -11,6 +11,8 @@ public struct GroupSettings: Sendable {
     public var indexBackfillRecords = GroupLimits.indexBackfillRecords
     /// Records, tombstones included, with which a page ends.
     public var pageRecords = GroupLimits.pageRecords
+    /// Bytes of changes that all partitions together have on their way to one region.
+    public var shippedBytesMax = GroupLimits.shippedBytesMax
     /// How long changes wait before they are sent to other regions.
     public var replicationDelay = ReplicationDelay.none
     /// How often each partition looks for expired items.
@@ -38,6 +40,9 @@ public enum GroupLimits {
     /// Bytes of batches on their way to indexes with which a node sends no more, but short ones.
     public static let indexWindowBytes = 1 << 20
     public static let indexBatchShortBytes = 32 << 10
+    /// Bytes of changes that all partitions of a node have on their way to one region, but for one
+    /// batch: well below what a stream between two nodes holds.
+    public static let shippedBytesMax = 16 << 20
     /// Records that one part of an index's backfill reads at most.
     public static let indexBackfillRecords = 512
     /// A page ends when its partition has read so many records, tombstones included.

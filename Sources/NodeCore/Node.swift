@@ -121,6 +121,7 @@ extension GroupSettings {
         self.logRetained = settings.logRetained
         self.indexBackfillRecords = settings.indexBackfillRecords
         self.pageRecords = settings.pageRecords
+        self.shippedBytesMax = settings.shippedBytesMax
         self.replicationDelay = settings.replicationDelay
         self.expiryPeriod = settings.expiryPeriod
         self.shards = settings.shards

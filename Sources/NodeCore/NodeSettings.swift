@@ -33,6 +33,8 @@ public struct NodeSettings: Sendable {
     public var leadersAnswerReads = false
     /// How long tables and indexes stay in states that pass.
     public var controlPlaneDelay: Nanoseconds = 0
+    /// Bytes of changes that all partitions together have on their way to one region.
+    public var shippedBytesMax = GroupLimits.shippedBytesMax
     /// How long changes wait before they are sent to other regions.
     public var replicationDelay = ReplicationDelay.none
     /// How often each partition looks for expired items.

@@ -44,7 +44,7 @@ public struct OutboundStream: Equatable, Sendable {
     /// The next change may not be sent before.
     private(set) public var heldUntil: Instant?
     private var inFlight: [Batch] = []
-    private var inFlightBytes = 0
+    private(set) public var inFlightBytes = 0
     /// When it was last seen that the receiver got on.
     private var movedAt: Instant = .zero
     private var hasMoved = false

@@ -56,6 +56,8 @@ final class Run: WorldObserver {
                 // Where logs are short snapshots are many, and are to be caught half-way.
                 if scenario.logRetained < GroupLimits.logRetained {
                     settings.snapshotChunkBytes = 1_024
+                    // Partitions then also have to share the way to other regions.
+                    settings.shippedBytesMax = 16 << 10
                 }
                 settings.recordsApplies = options.keepsHistory
                 let table = scenario.workload.table

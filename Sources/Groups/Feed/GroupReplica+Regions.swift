@@ -113,6 +113,7 @@ extension GroupReplica {
         for place in self.feed.regions.indices {
             if self.feed.regions[place].backfill != nil { self.sendBackfill(place, &turn) }
             self.sendChanges(place, &turn)
+            turn.window.count(&self.feed.regions[place])
             self.settleBacklog(place)
             self.recordCursor(place, &turn)
         }
@@ -141,7 +142,9 @@ extension GroupReplica {
                 lastCommitted: applied.value
             )
         {
-            guard let node = self.node(for: place, &turn) else { return }
+            guard let node = self.node(for: place, &turn), self.hasRoom(place, &turn) else {
+                return
+            }
             var collector = ChangeCollector(
                 after: self.feed.regions[place].stream.read,
                 bytesMax: plan.bytesMax,
@@ -163,6 +166,14 @@ extension GroupReplica {
             }
             guard self.send(collector, plan, place, to: node, &turn) else { return }
         }
+    }
+
+    /// Whether the node's other partitions leave room for a batch.
+    private func hasRoom(_ place: Int, _ turn: inout Turn) -> Bool {
+        if turn.window.admits(&self.feed.regions[place]) { return true }
+        // Who has something under way goes on with its answer.
+        if self.feed.regions[place].counted == 0 { turn.schedule.lookAgain(self) }
+        return false
     }
 
     /// - Returns: whether the stream may go on at once.
@@ -312,6 +323,7 @@ extension GroupReplica {
             return
         }
         if backfill.underWay == nil {
+            guard self.hasRoom(place, &turn) else { return }
             do throws(StoreError) {
                 backfill.underWay = try self.nextChunk(of: backfill, turn)
             } catch {
@@ -349,7 +361,8 @@ extension GroupReplica {
                 extent: extent,
                 changes: read.changes
             ),
-            next: read.next
+            next: read.next,
+            bytes: read.changes.reduce(0) { $0 + $1.size }
         )
     }
 
@@ -405,7 +418,7 @@ extension GroupReplica {
     }
 
     /// A leader with unacknowledged batches looks at its timers.
-    public func tickRegions(_ turn: inout Turn) {
+    func tickRegions(_ turn: inout Turn) {
         guard !self.feed.regions.isEmpty else { return }
         let applied = self.raft.appliedIndex.value
         if self.feed.regions.contains(where: { $0.isWaiting(applied: applied, now: turn.now) }) {

@@ -15,6 +15,8 @@ struct RegionReader {
     var leader: NodeID?
     /// What is committed here and not acknowledged there.
     var backlog: BacklogMeter
+    /// Its bytes in the ``SharedWindow``.
+    var counted = 0
 
     /// Whether it stands for this membership of its region.
     func isOf(_ member: Readership.Region) -> Bool { self.isOf(member.region, member.joined) }
@@ -60,6 +62,7 @@ struct Backfill {
         let batch: ChangeBatch
         /// Where the next one begins; nil after the last.
         let next: ItemKey?
+        let bytes: Int
     }
 
     init(besides others: [Membership], start: ReplicationCursor, firstChunk: UInt64) {

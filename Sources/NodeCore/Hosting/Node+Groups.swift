@@ -142,9 +142,7 @@ extension Node {
         if !self.settings.replicationDelay.isNone {
             for case let group? in self.groups.slots { group.releaseChanges(&self.turn) }
         }
-        if self.rhythm.isDue(every: 25) {
-            for case let group? in self.groups.slots { group.tickRegions(&self.turn) }
-        }
+        if self.rhythm.isDue(every: 25) { self.groups.tickRegions(&self.turn) }
         guard self.rhythm.isDue(every: 5) else { return }
         if self.rhythm.isDue(every: 25) {
             self.openIndexes()

@@ -1,0 +1,68 @@
+import DataModel
+import Groups
+import NodeCore
+import Primitives
+import Service
+import Simulation
+import Testing
+
+/// What is only met with much data, after a long outage, or under a load that does not end.
+@Suite("Who has fallen behind catches up") struct CatchUpTests {
+    private static func twoRegions(
+        _ seed: UInt64,
+        nodes: Int = 3,
+        partitions: Int = 1,
+        _ tune: @escaping (inout NodeSettings) -> Void = { _ in }
+    ) -> Cluster {
+        var plan = Cluster.Plan(seed: seed)
+        plan.regions = 2
+        plan.nodesPerRegion = nodes
+        plan.replicationFactor = nodes
+        plan.partitionsPerTable = partitions
+        plan.tune = tune
+        let cluster = Cluster.withTable("music", plan)
+        cluster.spread("music", to: 1..<2)
+        return cluster
+    }
+
+    private static func put(_ name: String, padding: Int = 0) -> Operation {
+        Requests.put("music", Requests.item(name, value: 1, padding: padding))
+    }
+
+    @Test(
+        "partitions with a backlog share the way to a region",
+        arguments: [false, true]
+    )
+    func sharedWindow(isBackfill: Bool) {
+        var plan = Cluster.Plan(seed: 1)
+        plan.regions = 2
+        plan.nodesPerRegion = 1
+        plan.replicationFactor = 1
+        plan.partitionsPerTable = 16
+        plan.tune = { $0.shippedBytesMax = 8_000 }
+        let cluster = Cluster.withTable("music", plan)
+        if !isBackfill {
+            cluster.spread("music", to: 1..<2)
+            cluster.cut([0], from: [1])
+        }
+        for number in 0..<64 { cluster.insist(Self.put("k\(number)", padding: 1_000), of: 0) }
+        // What leaves before the first answer can be back lies in the stream together.
+        var sent: [(at: Instant, bytes: Int)] = []
+        cluster.filter = { [unowned cluster] message, from, _ in
+            if case .replicate(let batch) = message, from == 0 {
+                sent.append((cluster.now, batch.batch.count))
+            }
+            return true
+        }
+        if isBackfill { cluster.spread("music", to: 1..<2) } else { cluster.healAll() }
+        let took = cluster.run(within: .seconds(3)) { cluster.held(of: "music", at: 1) == 64 }
+        #expect(took != nil)
+        let bursts = sent.map { first in
+            sent.filter { $0.at >= first.at && $0.at.since(first.at) < .milliseconds(10) }
+                .reduce(0) { $0 + $1.bytes }
+        }
+        // A stream that is made anew each way begins twice.
+        #expect(bursts.max() ?? 0 <= 2 * (8_000 + 10_000))
+        #expect(cluster.violations == [])
+    }
+}
