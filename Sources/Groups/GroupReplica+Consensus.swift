@@ -115,15 +115,6 @@ extension GroupReplica {
         }
     }
 
-    /// A snapshot for a peer arrived, or did not.
-    public func snapshotEnded(to peer: ReplicaID, succeeded: Bool) {
-        if succeeded {
-            self.raft.snapshotSent(to: peer)
-        } else {
-            self.raft.snapshotFailed(to: peer)
-        }
-    }
-
     /// Nothing is asked of a replica that is being given everything anew: it has no log now.
     private func step(
         _ turn: inout Turn,
@@ -230,6 +221,7 @@ extension GroupReplica {
         let applied = self.raft.appliedIndex.value
         guard applied > retained else { return 0 }
         var through = applied - retained
+        for refill in self.refills { through = min(through, refill.applied.value) }
         if let partition = self.partition, settings.bug != .logDroppedBeforeCursor,
             let needed = self.feed.retainedFrom(partition, self.readers)
         {
@@ -240,6 +232,9 @@ extension GroupReplica {
 
     /// What readers held back may go once they are further, also where nothing is written any more.
     public func tendLog(_ turn: inout Turn) {
+        if !self.refills.isEmpty {
+            self.endRefills(retained: self.retained(turn.settings), now: turn.now)
+        }
         guard !self.isDirty, self.incoming == nil else { return }
         let base = self.logEnds.base.index.value
         let applied = self.raft.appliedIndex.value

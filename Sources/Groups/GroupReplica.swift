@@ -32,6 +32,8 @@ public final class GroupReplica {
     @exclusivity(unchecked) var waiters: [Waiter] = []
     /// The snapshot that this replica is receiving.
     @exclusivity(unchecked) var incoming: IncomingSnapshot?
+    /// Peers for which the log is kept behind their snapshots.
+    @exclusivity(unchecked) var refills: [Refill] = []
     /// Snapshots that were installed here, or begun and given up: each makes the replica anew.
     @exclusivity(unchecked) public internal(set) var installs: UInt32 = 0
     /// Where the log stood when this replica, as leader, heard that a new replica of the table had

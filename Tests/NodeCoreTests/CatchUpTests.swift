@@ -1,3 +1,4 @@
+import Consensus
 import DataModel
 import Groups
 import NodeCore
@@ -63,6 +64,45 @@ import Testing
         }
         // A stream that is made anew each way begins twice.
         #expect(bursts.max() ?? 0 <= 2 * (8_000 + 10_000))
+        #expect(cluster.violations == [])
+    }
+
+    /// Writes one item again and again, until told otherwise.
+    private static func load(_ cluster: Cluster, at machine: Int, while isOn: @escaping () -> Bool)
+    {
+        guard isOn() else { return }
+        cluster.ask(Self.put("busy"), of: machine) { _ in }
+        cluster.after(.milliseconds(10)) { [unowned cluster] in
+            Self.load(cluster, at: machine, while: isOn)
+        }
+    }
+
+    @Test("a copy is refilled though its snapshot takes longer than the log lasts")
+    func refillUnderLoad() throws {
+        var plan = Cluster.Plan(seed: 1)
+        plan.partitionsPerTable = 1
+        plan.tune = {
+            $0.logRetained = 8
+            $0.snapshotChunkBytes = 256
+        }
+        let cluster = Cluster.withTable("music", plan)
+        let leader = try #require(cluster.leader(of: "music", partition: 0))
+        let late = (leader + 1) % 3
+        cluster.crash(late)
+        for number in 0..<40 { cluster.insist(Self.put("k\(number)", padding: 256), of: leader) }
+        cluster.delay(leader, late, .milliseconds(10))
+        var isLoaded = true
+        Self.load(cluster, at: leader) { isLoaded }
+        cluster.start(late)
+        cluster.run(for: .seconds(3))
+        func view(_ machine: Int) throws -> GroupView {
+            let views = cluster.machines[machine].process?.loop.node.groupViews ?? []
+            return try #require(views.first { $0.id != .catalog })
+        }
+        #expect(try view(late).installs == 1)
+        #expect(try view(leader).applied.distance(from: view(late).applied) < 8)
+        #expect(try view(leader).applied.distance(from: view(leader).base.index) < 16)
+        isLoaded = false
         #expect(cluster.violations == [])
     }
 }

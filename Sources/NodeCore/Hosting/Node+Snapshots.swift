@@ -31,28 +31,28 @@ extension Node {
 
     mutating func beginSnapshot(_ group: GroupReplica, to peer: ReplicaID) {
         let id = group.id
-        let isUnderWay = !self.outgoingSnapshots.ids { $0.group == id && $0.peer == peer }.isEmpty
-        guard !isUnderWay, self.outgoingSnapshots.count < NodeLimits.snapshotStreamsMax else {
-            if !isUnderWay { group.snapshotEnded(to: peer, succeeded: false) }
-            return
-        }
-        guard let facts = StoredGroup(id, self.turn.storage).facts else { return }
-        // What the turn under way applied, and then perhaps gave up, is not in the view yet.
+        guard self.outgoingSnapshots.ids(where: { $0.group == id && $0.peer == peer }).isEmpty
+        else { return }
+        // What the turn under way applied, and then perhaps gave up, is not in the view yet: the
+        // peer asks again.
         let base = group.logEnds.base
-        let isShown = base.index <= facts.applied
+        guard self.outgoingSnapshots.count < NodeLimits.snapshotStreamsMax,
+            let facts = StoredGroup(id, self.turn.storage).facts, base.index <= facts.applied
+        else { return group.snapshotEnded(to: peer, succeeded: false, now: self.turn.now) }
+        group.snapshotBegan(to: peer, asOf: facts.applied, now: self.turn.now)
         self.turn.storage.journal.hold(id)
         let stream = self.outgoingSnapshots.insert(
             OutgoingSnapshot(
                 group: id,
                 peer: peer,
                 view: self.turn.store.openSnapshot(),
-                base: isShown ? base : facts.base,
+                base: base,
                 beginning: SnapshotBeginning(
                     applied: facts.applied,
                     members: facts.members,
                     membersIndex: facts.membersIndex
                 ),
-                sent: isShown ? base : facts.base,
+                sent: base,
                 space: Self.snapshotSpaces[0],
                 deadline: self.turn.now + GroupTiming.snapshotPatience
             )
@@ -193,7 +193,7 @@ extension Node {
         self.turn.store.closeSnapshot(snapshot.view)
         self.turn.storage.journal.release(snapshot.group)
         guard let group = self.groups[snapshot.group] else { return }
-        group.snapshotEnded(to: snapshot.peer, succeeded: succeeded)
+        group.snapshotEnded(to: snapshot.peer, succeeded: succeeded, now: self.turn.now)
         self.turn.schedule.markDirty(group)
     }
 
