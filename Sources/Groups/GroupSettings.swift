@@ -67,6 +67,8 @@ public enum GroupTiming {
     /// maximum.
     public static let backfillRetry: Nanoseconds = .milliseconds(600)
     public static let backfillRetryMax: Nanoseconds = .seconds(60)
+    /// The maximum while the region says that parts arrive, and find nobody.
+    public static let backfillRetryUntaken: Nanoseconds = .seconds(3)
     /// How often a partition's tombstones are gone through; each pass goes in slices.
     public static let tombstoneSweep: Nanoseconds = .seconds(600)
     /// Tombstones of global tables are kept at least this long: a region that was cut off for less

@@ -167,6 +167,12 @@ public struct OutboundStream: Equatable, Sendable {
         self.rewind()
     }
 
+    /// A batch arrived and found nobody to take it in.
+    ///
+    /// So it is not the link that is slow. Were the waits to go on doubling, a region that had no
+    /// leader for a minute would get nothing for another one.
+    public mutating func arrivedUntaken() { self.patience = self.limits.timeout }
+
     /// ``Bug/replicatorSkips``: whether the batch that is about to be sent loses its changes.
     public mutating func takeSkip() -> Bool {
         defer { self.skipsNext = false }

@@ -105,4 +105,46 @@ import Testing
         isLoaded = false
         #expect(cluster.violations == [])
     }
+
+    @Test("changes go on soon after a region has a leader again, however long it had none")
+    func longWithoutLeader() {
+        let cluster = Self.twoRegions(1)
+        // Its nodes lose each other, and the other region reaches each.
+        cluster.cut(3..<6, from: 3..<6)
+        cluster.run(for: .seconds(1))
+        cluster.insist(Self.put("song"), of: 0)
+        cluster.run(for: .seconds(40))
+        cluster.healAll()
+        let took = cluster.run(within: .seconds(8), every: .milliseconds(50)) {
+            cluster.held(of: "music", at: 3) == 1
+        }
+        #expect(took != nil)
+        #expect(cluster.violations == [])
+    }
+
+    @Test("a node that does not answer is not tried twice in a row") func frozenLeader() throws {
+        let cluster = Self.twoRegions(1, partitions: 16)
+        cluster.pause(3)
+        cluster.run(for: .seconds(2))
+        for number in 0..<64 { cluster.insist(Self.put("k\(number)"), of: 0) }
+        let took = cluster.run(within: .seconds(7), every: .milliseconds(50)) {
+            cluster.held(of: "music", at: 4) == 64
+        }
+        #expect(took != nil)
+        #expect(cluster.violations == [])
+    }
+
+    @Test("changes whose leader falls before they are committed go to the next one")
+    func fallenLeader() throws {
+        let cluster = Self.twoRegions(1)
+        let leader = try #require(cluster.leader(of: "music", partition: 0, region: 1))
+        cluster.cut([leader], from: 3..<6)
+        cluster.insist(Self.put("song"), of: 0)
+        cluster.run(for: .milliseconds(1_500))
+        cluster.healAll()
+        // Long before the sender would repeat them.
+        let took = cluster.run(within: .seconds(2)) { cluster.held(of: "music", at: leader) == 1 }
+        #expect(took != nil)
+        #expect(cluster.violations == [])
+    }
 }

@@ -147,6 +147,7 @@ enum MessageSamples {
         .replicated(Self.answer(.applied(upTo: 1 << 30))),
         .replicated(Self.answer(.appliedChunk(3))),
         .replicated(Self.answer(.gap(have: 0))),
+        .replicated(Self.answer(.untaken)),
         .globalTable(.inquiry(call: 1, from: NodeID(2), table: "music")),
         .globalTable(.state(from: NodeID(2), record: Self.bytes)),
         .globalTable(.question(call: 1, from: NodeID(2), table: "music", Self.table)),

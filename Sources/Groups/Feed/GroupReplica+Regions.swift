@@ -130,10 +130,7 @@ extension GroupReplica {
 
     private func sendChanges(_ place: Int, _ turn: inout Turn) {
         guard self.feed.regions[place].backfill == nil else { return }
-        if self.feed.regions[place].stream.timeout(now: turn.now) {
-            // Another node may lead there by now, or be reached.
-            self.feed.regions[place].leader = nil
-        }
+        if self.feed.regions[place].stream.timeout(now: turn.now) { self.tryAnother(place, &turn) }
         let applied = self.raft.appliedIndex
         // Most turns bring nothing new: then nothing more is looked at.
         while self.feed.regions[place].stream.read.index < applied.value,
@@ -250,6 +247,14 @@ extension GroupReplica {
         return node
     }
 
+    /// No answer came: another node may lead there by now, or be reached; or the link is only slow.
+    private func tryAnother(_ place: Int, _ turn: inout Turn) {
+        let (region, silent) = (self.feed.regions[place].region, self.feed.regions[place].leader)
+        self.feed.regions[place].leader = silent.flatMap {
+            turn.peers.reachable(in: region, after: $0)
+        }
+    }
+
     private func recordCursor(_ place: Int, _ turn: inout Turn) {
         guard self.feed.regions[place].backfill == nil,
             self.feed.regions[place].stream.acknowledged.index
@@ -282,8 +287,11 @@ extension GroupReplica {
         guard self.raft.isLeader,
             let place = self.feed.regions.firstIndex(where: { $0.isOf(region, joined) })
         else { return }
-        self.feed.regions[place].leader = leader
+        if outcome != .untaken { self.feed.regions[place].leader = leader }
         switch outcome {
+        case .untaken:
+            self.feed.regions[place].stream.arrivedUntaken()
+            self.feed.regions[place].backfill?.arrivedUntaken(now: turn.now)
         case .applied(let ordinal):
             self.feed.regions[place].stream.acknowledged(upTo: ordinal)
         case .gap(let have):
@@ -332,8 +340,7 @@ extension GroupReplica {
             }
             backfill.patience = GroupTiming.backfillRetry
         } else if backfill.retryAt > .zero {
-            // Another node may lead there by now, or be reached; or the link is only slow.
-            self.feed.regions[place].leader = nil
+            self.tryAnother(place, &turn)
             backfill.patience = min(2 * backfill.patience, GroupTiming.backfillRetryMax)
         }
         guard let chunk = backfill.underWay, let node = self.node(for: place, &turn) else { return }

@@ -70,6 +70,12 @@ struct Backfill {
         self.start = start
         self.chunk = max(1, firstChunk)
     }
+
+    /// It is not the link that is slow: the waits need not grow any longer.
+    mutating func arrivedUntaken(now: Instant) {
+        self.patience = min(self.patience, GroupTiming.backfillRetryUntaken)
+        self.retryAt = min(self.retryAt, now + GroupTiming.backfillRetryUntaken)
+    }
 }
 
 /// Changes of one partition on their way to another region.
@@ -90,6 +96,8 @@ public enum ShipmentOutcome: Equatable, Sendable {
     case appliedChunk(UInt64)
     /// The changes after this ordinal are missing.
     case gap(have: UInt64)
+    /// They arrived, and nobody was there to take them in.
+    case untaken
 }
 
 /// What is committed here and not acknowledged by another region.

@@ -40,7 +40,13 @@ public struct Peers {
         self.regions.indices.contains { self.regions[$0] == region && self.connected[$0] }
     }
 
-    /// Any node of a region that is connected; another one each time.
+    /// The next node of a region that is connected, so that each has its turn.
+    func reachable(in region: RegionID, after node: NodeID) -> NodeID? {
+        let nodes = self.regions.indices.filter { self.regions[$0] == region && self.connected[$0] }
+        return (nodes.first { $0 > Int(node.index) } ?? nodes.first).map { NodeID(UInt16($0)) }
+    }
+
+    /// Any node of a region that is connected, by chance.
     public func reachable(in region: RegionID, _ random: inout SplitMix64) -> NodeID? {
         let nodes = self.regions.indices.filter { self.regions[$0] == region && self.connected[$0] }
         guard !nodes.isEmpty else { return nil }

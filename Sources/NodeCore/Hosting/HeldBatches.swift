@@ -14,20 +14,23 @@ struct HeldBatches {
     private var entries: [Entry] = []
     private var bytes = 0
 
-    /// Keeps a batch to be tried again; what does not fit is given up.
-    mutating func hold(_ message: ReplicationBatch, until: Instant) {
-        guard self.bytes + message.batch.count <= NodeLimits.heldBatchesBytes else { return }
+    /// Keeps a batch to be tried again.
+    ///
+    /// - Returns: false when it does not fit.
+    mutating func hold(_ message: ReplicationBatch, until: Instant) -> Bool {
+        guard self.bytes + message.batch.count <= NodeLimits.heldBatchesBytes else { return false }
         self.bytes += message.batch.count
         self.entries.append(Entry(message: message, until: until))
+        return true
     }
 
-    /// All that is worth another try, in the order of arrival; nothing is held then.
-    mutating func release(now: Instant) -> [Entry] {
+    /// All of them, in the order of arrival; nothing is held then.
+    mutating func release() -> [Entry] {
         guard !self.entries.isEmpty else { return [] }
         defer {
             self.entries = []
             self.bytes = 0
         }
-        return self.entries.filter { $0.until > now }
+        return self.entries
     }
 }

@@ -13,7 +13,7 @@ extension Node {
     /// leader, if they have waited before.
     mutating func receive(_ message: ReplicationBatch, until: Instant? = nil) {
         guard let table = self.catalog.table(named: message.table), self.isMeant(message, table)
-        else { return }
+        else { return self.giveUp(message) }
         let partitions = self.catalog.partitions(of: table.id)
         guard Int(message.position) < partitions.count else { return }
         let partition = partitions[Int(message.position)]
@@ -33,14 +33,36 @@ extension Node {
     /// Keeps changes that could not be taken in now, to be tried again.
     mutating func hold(_ message: ReplicationBatch, until: Instant? = nil) {
         let until = until ?? self.turn.now + NodeLimits.heldBatchPatience
-        self.requests.heldBatches.hold(message, until: until)
+        if until > self.turn.now, self.requests.heldBatches.hold(message, until: until) { return }
+        self.giveUp(message)
+    }
+
+    /// The sender is told, or it would take the link for slow and wait longer and longer.
+    private mutating func giveUp(_ message: ReplicationBatch) {
+        var reader = ByteReader(message.batch)
+        guard let batch = try? ChangeBatch(from: &reader) else { return }
+        self.outbox.send(.replicated(self.answer(.untaken, batch, message)), to: message.sourceNode)
+    }
+
+    private func answer(
+        _ outcome: ShipmentOutcome,
+        _ batch: ChangeBatch,
+        _ message: ReplicationBatch
+    ) -> ReplicationAnswer {
+        ReplicationAnswer(
+            epoch: PartitionID(batch.epoch),
+            destination: self.settings.region,
+            joined: message.joined,
+            leader: self.settings.id,
+            outcome: outcome
+        )
     }
 
     /// Tries again what found no leader.
     ///
     /// By now another node may be known to lead, so all may be handed on once more.
     mutating func retryHeldBatches() {
-        for entry in self.requests.heldBatches.release(now: self.turn.now) {
+        for entry in self.requests.heldBatches.release() {
             var message = entry.message
             message.isRelayed = false
             self.receive(message, until: entry.until)
@@ -64,13 +86,7 @@ extension Node {
         _ group: GroupReplica,
         _ until: Instant?
     ) {
-        var answer = ReplicationAnswer(
-            epoch: PartitionID(batch.epoch),
-            destination: self.settings.region,
-            joined: message.joined,
-            leader: self.settings.id,
-            outcome: .appliedChunk(message.chunk)
-        )
+        var answer = self.answer(.appliedChunk(message.chunk), batch, message)
         if case .following(_, let ordinal) = batch.extent {
             answer.outcome = .applied(upTo: ordinal)
         }
@@ -83,13 +99,10 @@ extension Node {
                 answer.outcome = .gap(have: have)
                 self.outbox.send(.replicated(answer), to: message.sourceNode)
             case .malformed:
-                let region = self.settings.layout.member(message.sourceNode).region
-                self.outbox.add(
-                    .complaint(
-                        "changes of \(message.table) that \(self.settings.layout.name(of: region)) sent "
-                            + "cannot be taken in"
-                    )
-                )
+                let layout = self.settings.layout
+                let source = layout.name(of: layout.member(message.sourceNode).region)
+                let text = "changes of \(message.table) that \(source) sent cannot be taken in"
+                self.outbox.add(.complaint(text))
             case .proposal(let proposal, let counts):
                 guard let index = try? group.propose(proposal, &self.turn) else {
                     return self.hold(message, until: until)

@@ -305,6 +305,7 @@ extension ReplicationAnswer {
         case .gap(let have):
             writer.u8(3)
             writer.varint(have)
+        case .untaken: writer.u8(4)
         }
     }
 
@@ -313,13 +314,12 @@ extension ReplicationAnswer {
         let destination = RegionID(try reader.u8())
         let joined = try Stamp(from: &reader)
         let leader = NodeID(try reader.u16())
-        let kind = try reader.u8()
-        let value = try reader.varint()
         let outcome: ShipmentOutcome
-        switch kind {
-        case 1: outcome = .applied(upTo: value)
-        case 2: outcome = .appliedChunk(value)
-        case 3: outcome = .gap(have: value)
+        switch try reader.u8() {
+        case 1: outcome = .applied(upTo: try reader.varint())
+        case 2: outcome = .appliedChunk(try reader.varint())
+        case 3: outcome = .gap(have: try reader.varint())
+        case 4: outcome = .untaken
         default: throw DecodingError(offset: reader.offset)
         }
         self.init(
