@@ -457,9 +457,11 @@ extension GroupReplica {
         }
     }
 
-    /// Every region has all that was committed here, and none is about to leave with less.
-    var isPassedOn: Bool {
+    /// Every region has so much of what was committed here, and none is about to leave with less.
+    func hasPassedOn(_ totals: ChangeTotals) -> Bool {
         !self.readers.isBeingLeft
-            && self.feed.regions.allSatisfy { $0.backfill == nil && $0.backlog.backlogChanges == 0 }
+            && self.feed.regions.allSatisfy {
+                $0.backfill == nil && $0.backlog.acknowledged >= totals
+            }
     }
 }
