@@ -167,8 +167,8 @@ extension Partition {
             return .proposal(Proposal(payload: Command.localLoss(loss).encoded), outcome)
         }
         let version = record?.version.replaced(by: stamp) ?? VersionVector(stamp)
-        return .proposal(
-            try self.proposal(
+        do throws(WriteError) {
+            let proposal = try self.proposal(
                 write.key,
                 version,
                 judged.new,
@@ -177,9 +177,21 @@ extension Partition {
                 isExpiry: write.isExpiry,
                 &outcome,
                 store
-            ),
-            outcome
-        )
+            )
+            return .proposal(proposal, outcome)
+        } catch {
+            guard let index = self.entry(behind: error, write.key) else { throw error }
+            return .impossible(error, dependsOn: index)
+        }
+    }
+
+    /// The log entry that may still be lost, and by which an item's collection is too large.
+    func entry(behind error: WriteError, _ key: ItemKey) -> UInt64? {
+        guard error == .collectionTooLarge,
+            let index = self.collections[key.partitionPrefix]?.index,
+            index > self.appliedIndex
+        else { return nil }
+        return index
     }
 
     /// What a write would do, before it has a stamp.

@@ -338,6 +338,7 @@ private struct IndexRig {
         #expect(throws: WriteError.self) { try rig.put(wrong) }
         #expect(throws: WriteError.self) { try rig.put(IndexRig.item("p", 1, g: .string([]))) }
         try rig.put(IndexRig.item("p", 1, n: 1, v: String(repeating: "x", count: 50)))
+        try rig.settle()
         #expect(throws: WriteError.collectionTooLarge) {
             try rig.put(IndexRig.item("p", 2, n: 1, v: String(repeating: "x", count: 50)))
         }

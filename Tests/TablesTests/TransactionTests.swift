@@ -1,4 +1,5 @@
 import DataModel
+import Expressions
 import Primitives
 import Replication
 import Tables
@@ -26,6 +27,28 @@ import Testing
 
     private static func check(_ partition: String, _ text: String) throws -> WriteRequest {
         WriteRequest(key: Rig.key(partition, 1), action: .check, condition: try Rig.condition(text))
+    }
+
+    @Test("every reason of a cancellation waits for the write that it rests on")
+    func uncommitted() throws {
+        let update = try Rig.update("SET v = absent + :v", 1)
+        let actions = [
+            try Self.check("a", "attribute_not_exists(p)"),
+            try Self.check("a", "attribute_exists(p)"),
+            WriteRequest(key: Rig.key("a", 1), action: .update(update, key: Rig.item("a", 1))),
+        ]
+        for action in actions {
+            var rig = Rig(isGlobal: false)
+            _ = try rig.evaluate(Rig.put("a", 1, 1))
+            let share = Self.share(Self.tag, action, try Self.check("b", "attribute_exists(p)"))
+            guard
+                case .refused(_, dependsOn: 1) =
+                    try rig.partition.evaluate(share, &rig.clocks, rig.store)
+            else {
+                Issue.record("\(action) is answered at once")
+                continue
+            }
+        }
     }
 
     @Test("a marked item, or a marked absence, is nobody else's until the marks are lifted")

@@ -23,12 +23,12 @@ extension GroupReplica {
             }
         }
         let isTooLarge = refusal?.kind == .itemCollectionSizeLimitExceeded
-        if isTooLarge, isAlone || batch.last != nil { return WorkReply(.collectionTooLarge) }
-        let result = WorkResult.written(count: batch.count, batch.costs)
+        let result: WorkResult =
+            isTooLarge ? .collectionTooLarge : .written(count: batch.count, batch.costs)
         // When an entry of the batch commits, what it found unchanged was the latest.
         if let last = batch.last { return WorkReply(result, .applied(last)) }
         if !isAlone || batch.count == 0 && refusal?.kind == .internalServer { return .notLeader }
-        if batch.count == 0, let refusal, refusal.kind != .transactionConflict {
+        if batch.count == 0, !isTooLarge, let refusal, refusal.kind != .transactionConflict {
             return WorkReply(.failed)
         }
         return WorkReply(result, batch.dependsOn.map { .restsOn($0) } ?? .none)
@@ -82,7 +82,9 @@ extension GroupReplica {
         case .unchanged(let outcome, let index):
             if let index { batch.dependsOn = max(batch.dependsOn ?? 0, index) }
             batch.add(outcome)
-        case .impossible(let error, _): throw ServiceError(error)
+        case .impossible(let error, let index):
+            batch.dependsOn = max(batch.dependsOn ?? 0, index)
+            throw ServiceError(error)
         case .conditionFailed: preconditionFailure("a batch has no conditions")
         }
     }

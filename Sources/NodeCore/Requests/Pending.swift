@@ -7,7 +7,7 @@ import Tables
 enum Pending {
     /// The operation's answer is already known.
     case answer(Origin, OperationResponse, VersionNote?)
-    /// A condition failed on a state that is not committed yet.
+    /// A write was refused by a state that is not committed yet.
     case refusal(Origin, ServiceError)
     /// Part of a batch, with what is to be said of it.
     case work(WorkOrigin, WorkResult)

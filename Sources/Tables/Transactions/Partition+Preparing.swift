@@ -84,6 +84,7 @@ extension Partition {
             do throws(WriteError) {
                 switch try self.judge(action, of: share, &collections, clocks, store) {
                 case .possible(let found):
+                    if let index = found.dependsOn { dependsOn = max(dependsOn ?? 0, index) }
                     judged.append(found)
                     verdicts.append(.possible(found.outcome))
                 case .conditionFailed(let item, let stamp, let index):
@@ -95,6 +96,9 @@ extension Partition {
                 }
             } catch {
                 if case .store(let failure) = error { throw failure }
+                if let index = self.entry(behind: error, action.key) {
+                    dependsOn = max(dependsOn ?? 0, index)
+                }
                 verdicts.append(.impossible(error))
             }
         }
