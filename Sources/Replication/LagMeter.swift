@@ -92,6 +92,9 @@ public struct LagMeter: Equatable, Sendable {
         sentAt: Instant = .zero,
         appliedAt: Instant
     ) {
+        // From before the machine was started anew: its lag is unknown, not zero. A little
+        // ahead is only a node whose turn began later.
+        guard committedAt.since(appliedAt) < .seconds(1) else { return }
         if sentAt > .zero {
             self.untilSent.record(sentAt.since(committedAt), at: committedAt, now: appliedAt)
         }

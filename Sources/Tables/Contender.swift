@@ -35,7 +35,10 @@ extension Partition {
         _ clocks: Clocks
     ) -> ConflictRecord {
         let lead = { (write: Contender) in
-            write.committedAt.flatMap { clocks.hybrid.lead(of: write.stamp, at: $0) }
+            // What is later than now is of a clock from before the machine was started anew.
+            write.committedAt.flatMap {
+                $0 <= clocks.now ? clocks.hybrid.lead(of: write.stamp, at: $0) : nil
+            }
         }
         var record = ConflictRecord(
             table: self.descriptor.name,
