@@ -24,7 +24,7 @@ public struct Turn {
     public var arrivals = TransactionArrivals()
     public var indexLag = IndexMeters()
     var indexWindow = IndexWindow()
-    var window: SharedWindow
+    var regionWindow: RegionWindow
     private var outputs: [GroupOutput] = []
     /// Reused for consensus' effects.
     private var scratch: [RaftEffect] = []
@@ -48,7 +48,7 @@ public struct Turn {
         self.peers = peers
         self.clocks = Clocks(clock)
         self.random = random
-        self.window = SharedWindow(bytesMax: settings.shippedBytesMax)
+        self.regionWindow = RegionWindow(bytesMax: settings.shippedBytesMax)
     }
 
     public mutating func begin(now: Instant, wall: WallTime) {

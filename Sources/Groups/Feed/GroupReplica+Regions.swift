@@ -113,7 +113,7 @@ extension GroupReplica {
         for place in self.feed.regions.indices {
             if self.feed.regions[place].backfill != nil { self.sendBackfill(place, &turn) }
             self.sendChanges(place, &turn)
-            turn.window.count(&self.feed.regions[place])
+            turn.regionWindow.count(&self.feed.regions[place])
             self.settleBacklog(place)
             self.recordCursor(place, &turn)
         }
@@ -167,7 +167,7 @@ extension GroupReplica {
 
     /// Whether the node's other partitions leave room for a batch.
     private func hasRoom(_ place: Int, _ turn: inout Turn) -> Bool {
-        if turn.window.admits(&self.feed.regions[place]) { return true }
+        if turn.regionWindow.admits(&self.feed.regions[place]) { return true }
         // Who has something under way goes on with its answer.
         if self.feed.regions[place].counted == 0 { turn.schedule.lookAgain(self) }
         return false

@@ -15,7 +15,7 @@ struct RegionReader {
     var leader: NodeID?
     /// What is committed here and not acknowledged there.
     var backlog: BacklogMeter
-    /// Its bytes in the ``SharedWindow``.
+    /// Its bytes in the ``RegionWindow``.
     var counted = 0
 
     /// Whether it stands for this membership of its region.

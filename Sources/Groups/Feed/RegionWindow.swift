@@ -6,7 +6,7 @@ import Replication
 /// Each has a window of its own, and they share one stream to a node. After an outage all have a
 /// backlog: together they would send more than a stream holds, which then breaks before anything
 /// has arrived, again and again.
-struct SharedWindow {
+struct RegionWindow {
     private let bytesMax: Int
     /// By the region's rank.
     private var bytes: [Int] = []
@@ -40,11 +40,11 @@ extension GroupTable {
     ///
     /// What is under way is counted anew: readers end in many ways, and none gives its share back.
     public func tickRegions(_ turn: inout Turn) {
-        turn.window.forget()
+        turn.regionWindow.forget()
         for case let group? in self.slots {
             for place in group.feed.regions.indices {
                 group.feed.regions[place].counted = 0
-                turn.window.count(&group.feed.regions[place])
+                turn.regionWindow.count(&group.feed.regions[place])
             }
             group.tickRegions(&turn)
         }
