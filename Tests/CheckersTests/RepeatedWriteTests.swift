@@ -1,0 +1,40 @@
+import Checkers
+import History
+import Testing
+
+/// SDKs repeat a request with the same item, and so with the same name.
+@Suite("Writes that are tried again") struct RepeatedWriteTests {
+    enum Fate: CaseIterable { case done, refused, failed, lost }
+
+    private func attempt(_ fate: Fate, at time: UInt64, _ story: inout Story) {
+        let id = story.begin(.put, "a")
+        switch fate {
+        case .done: story.wrote(id, at: HistoryStamp(time, 0))
+        case .refused: story.refused(id)
+        case .failed: story.failed(id, "TransactionConflictException")
+        case .lost: story.lost(id)
+        }
+    }
+
+    @Test("a name means the attempt that may have written", arguments: Fate.allCases, Fate.allCases)
+    func meaning(first: Fate, second: Fate) {
+        var story = Story(host: .gateway)
+        self.attempt(first, at: 1, &story)
+        self.attempt(second, at: 2, &story)
+        story.get("a", client: 2)
+        let verdict = story.verdict(.linearizability)
+        switch [first, second].count(where: { $0 == .done || $0 == .lost }) {
+        case 0: #expect(verdict?.isInvalid == true)
+        case 1: #expect(verdict == .valid)
+        default: #expect(verdict?.isUnknown == true)
+        }
+    }
+
+    @Test("what was refused may not be seen before it is tried again") func seenEarly() {
+        var story = Story(host: .gateway)
+        self.attempt(.failed, at: 1, &story)
+        story.get("a", client: 2)
+        self.attempt(.done, at: 2, &story)
+        #expect(story.verdict(.linearizability)?.isInvalid == true)
+    }
+}
