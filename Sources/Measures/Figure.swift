@@ -86,6 +86,9 @@ public struct Subject: Equatable, Sendable {
     public var kind: RequestKind?
     /// In thousandths: 990 for p99, 1000 for the greatest.
     public var percentile: Int
+    /// For ``Figure/unavailable``: requests to all regions are those of one program, which is
+    /// served wherever that is.
+    public var isOverall: Bool
 
     public init(
         _ figure: Figure,
@@ -93,7 +96,8 @@ public struct Subject: Equatable, Sendable {
         region: String? = nil,
         destination: String? = nil,
         kind: RequestKind? = nil,
-        percentile: Int = 990
+        percentile: Int = 990,
+        isOverall: Bool = false
     ) {
         self.figure = figure
         self.unit = unit ?? figure.units[0]
@@ -101,6 +105,7 @@ public struct Subject: Equatable, Sendable {
         self.destination = destination
         self.kind = kind
         self.percentile = percentile
+        self.isOverall = isOverall
     }
 }
 

@@ -34,9 +34,12 @@ extension Measures {
         let regions = self.names.regions.indices.filter {
             subject.region ?? self.names.regions[$0] == self.names.regions[$0]
         }
-        return regions.compactMap { region -> HistoryTime? in
+        let all =
+            subject.isOverall
+            ? [self.windowsOverall] : regions.map { self.windows(in: RegionRank($0)) }
+        return all.compactMap { windows -> HistoryTime? in
             var rest = limit
-            for window in self.windows(in: RegionRank(region)) {
+            for window in windows {
                 if window.length > rest { return window.from + rest }
                 rest -= window.length
             }

@@ -35,7 +35,22 @@ extension Measures {
         Availability.windows(self.attempts(in: region), in: self.span)
     }
 
+    /// Windows in which a program was not served that may ask any region.
+    var windowsOverall: [Span] { Availability.windows(self.attempts, in: self.span) }
+
+    private var unavailableOverall: Reading {
+        let length = self.windowsOverall.reduce(0) { $0 + $1.length }
+        let lastFailure = self.attempts.last { !$0.isGood }?.start
+        let isOver = self.attempts.contains { $0.isGood && $0.start >= lastFailure ?? 0 }
+        // Who still waits has not been served, whoever else was.
+        guard isOver, !self.attempts.contains(where: { $0.end == .max }) else {
+            return .atLeast(length, "somebody was not served again before the end")
+        }
+        return .known(length)
+    }
+
     func unavailable(_ subject: Subject) -> Reading {
+        guard !subject.isOverall else { return self.unavailableOverall }
         var worst: HistoryTime?
         var isOver = true
         for region in self.regions(subject)

@@ -101,7 +101,15 @@ public struct Measures: Sendable {
 
     /// What is known of a figure.
     public func reading(of subject: Subject) -> Reading {
-        if let silence = self.silence { return .unknown(silence) }
+        guard let silence = self.silence else { return self.measured(subject) }
+        // Harm that was done stays done, though some fault has met nobody.
+        guard subject.figure.onlyGrows, let value = self.measured(subject).value, value > 0 else {
+            return .unknown(silence)
+        }
+        return .atLeast(value, silence)
+    }
+
+    private func measured(_ subject: Subject) -> Reading {
         switch subject.figure {
         case .availability: return self.availability(subject)
         case .unavailable: return self.unavailable(subject)

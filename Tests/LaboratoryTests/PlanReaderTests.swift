@@ -68,6 +68,7 @@ import Topology
             ("expect: [lost = 3s]", "write a number"),
             ("expect: [unavailable < 20]", "write a duration such as 20s"),
             ("expect: [unavailable in eu-wst-1 < 20s]", "did you mean 'eu-west-1'?"),
+            ("expect: [unavailable overall in eu-west-1 < 2s]", "or unavailable overall"),
             ("expect: [lost]", "has no limit; write lost = 0"),
             ("steps: [{at: 5s, fault: kil us-east-1-a --for 5s}]", "Did you mean \"fault kill\"?"),
             ("steps: [{at: 5s, fault: kill us-est-1-a --for 5s}]", "Did you mean us-east-1-a?"),

@@ -144,6 +144,42 @@ private struct Record {
         #expect(other.value == nil)
     }
 
+    @Test("a program that fails over is served, though it looks again at the region that it left")
+    func failover() throws {
+        var record = Record()
+        record.ask(at: 0)
+        record.fault("region-down us-east-1 errors", from: 1_000, until: 9_000)
+        for start in [1_000, 6_000] as [UInt64] {
+            record.ask(at: start, error: "InternalServerError")
+        }
+        let overall = Subject(.unavailable, isOverall: true)
+        #expect(try record.measures().reading(of: overall).value == self.seconds(5.002))
+        #expect(try record.measures().reading(of: overall) != .known(self.seconds(5.002)))
+        for start in stride(from: 1_010, to: 8_000, by: 100) {
+            record.ask(in: 1, at: UInt64(start))
+        }
+        let measures = try record.measures()
+        #expect(measures.reading(of: Subject(.unavailable)).value == self.seconds(5.1))
+        #expect(measures.reading(of: overall) == .known(self.seconds(0.2)))
+        let limit = Expectation("", overall, .below, self.seconds(0.15))
+        #expect(measures.breach(of: limit) == self.seconds(6.05))
+        // Who hangs is not served by what others get.
+        record.ask(at: 2_000, after: nil)
+        #expect(try record.measures().reading(of: overall).value ?? 0 > self.seconds(5.9))
+    }
+
+    @Test("a fault that met nobody hides no harm that another one did") func harm() throws {
+        var record = Record()
+        record.fault("region-down us-east-1 errors", from: 0, until: 500)
+        record.ask(at: 100, error: "InternalServerError")
+        record.ask(at: 600)
+        record.fault("kill us-east-1-a", from: 1_000, until: 2_000)
+        #expect(
+            try record.measures().reading(of: Subject(.unavailable))
+                == .atLeast(self.seconds(0.1), "no request was made during kill us-east-1-a")
+        )
+    }
+
     @Test("failures far apart with nothing good between them are one outage")
     func backOff() throws {
         var record = Record()

@@ -48,9 +48,14 @@ struct ExpectationReader {
                 subject.percentile = percentile
                 continue
             }
+            if figure == .unavailable, word == "overall", subject.region == nil {
+                subject.isOverall = true
+                continue
+            }
             let value = words.first ?? ""
             switch word {
-            case "in" where figure.isOfRegions: subject.region = try self.region(value)
+            case "in" where figure.isOfRegions && !subject.isOverall:
+                subject.region = try self.region(value)
             case "from" where figure == .lag: subject.region = try self.region(value)
             case "to" where figure == .lag: subject.destination = try self.region(value)
             case "of" where figure == .latency: subject.kind = try Self.kind(value)
@@ -82,6 +87,7 @@ struct ExpectationReader {
     private static func forms(of figure: Figure) -> String {
         switch figure {
         case .latency: "latency p99 of GetItem in REGION < 50ms"
+        case .unavailable: "unavailable in REGION, or unavailable overall"
         case .lag: "lag p99 from REGION to REGION < 1s"
         default: figure.isOfRegions ? "\(figure.rawValue) in REGION" : "\(figure.rawValue) alone"
         }

@@ -74,8 +74,10 @@ extension ExperimentPlan {
                 duration: .seconds(30)
             )
         ]
+        // The region will not answer for longer: only a program that leaves it can keep to this.
+        let overall = Subject(.unavailable, isOverall: true)
         plan.expectations = [
-            Expectation("unavailable < 10s", Subject(.unavailable), .below, .seconds(10)),
+            Expectation("unavailable overall < 10s", overall, .below, .seconds(10)),
             Expectation("lost = 0", Subject(.lost), .equal, 0),
         ]
         // A test suite says at its end what became of it.

@@ -75,6 +75,10 @@ struct Judgement: Sendable {
         case (.broken, .atLeast(_, let why)): reason = why
         default: break
         }
+        if result != .held, self.holdsOverall(expectation, measures) {
+            reason =
+                "others served meanwhile; of a program that fails over ask: unavailable overall"
+        }
         return JudgedLine(
             text: expectation.text,
             figure: subject.figure.rawValue,
@@ -86,6 +90,15 @@ struct Judgement: Sendable {
             breachedAt: result == .broken ? measures.breach(of: expectation) : nil,
             reason: reason
         )
+    }
+
+    /// A region's outage is not that of a program which has left it.
+    private static func holdsOverall(_ expectation: Expectation, _ measures: Measures) -> Bool {
+        guard expectation.subject == Subject(.unavailable),
+            [.below, .atMost].contains(expectation.relation)
+        else { return false }
+        let reading = measures.reading(of: Subject(.unavailable, isOverall: true))
+        return expectation.result(of: reading) == .held
     }
 
     private static func failure(of end: RunProgram.End, at time: UInt64?) -> JudgedLine {
