@@ -16,7 +16,8 @@ struct KeptRun {
         let latest = RunDirectory.latest(word) {
             word != nil || Files.exists($0.film) || Files.exists($0.scenario)
         }
-        guard let directory = latest, let report = directory.report else {
+        guard let directory = latest ?? RunDirectory.latest(word), let report = directory.report
+        else {
             let whatElse = "A seed plays without one: atoll replay --seed 17"
             throw ClusterError(
                 word.map { "no run is called \($0)" } ?? "there are no runs here",
@@ -59,7 +60,7 @@ struct KeptRun {
     var lackOfFilm: ClusterError {
         ClusterError(
             "\(self.name) was not filmed",
-            hint: "Its report: \(self.directory.page). Runs from now on are: atoll run"
+            hint: "Its report: \(self.directory.page). Filmed is what atoll run does."
         )
     }
 }

@@ -14,6 +14,7 @@ struct ReportCommand {
     let version: String
 
     func run() throws(UsageError) -> Int32 {
+        try self.refuseWhatCountsForNothing()
         do throws(ClusterError) {
             let (report, directory) =
                 self.command.has("--since") ? try self.ofRunningCluster() : try self.kept()
@@ -29,6 +30,22 @@ struct ReportCommand {
             self.console.error(error.message, hint: error.hint)
             return ExitCode.undecided
         }
+    }
+
+    /// Else a verdict would seem to be about what was asked.
+    private func refuseWhatCountsForNothing() throws(UsageError) {
+        if self.command.has("--since") {
+            guard let word = self.command.positional(0) else { return }
+            throw UsageError(
+                "--since is about the cluster that runs, not about \(word)",
+                hint: "Leave out one of them; a cluster is named by --cluster NAME."
+            )
+        }
+        guard let option = ["--expect", "--cluster"].first(where: self.command.has) else { return }
+        throw UsageError(
+            "\(option) needs --since: a run that is over cannot be measured again",
+            hint: "Of the cluster that runs: atoll report --since 10m; else atoll run \(option) …"
+        )
     }
 
     // MARK: Kept runs

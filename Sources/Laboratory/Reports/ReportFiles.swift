@@ -6,7 +6,10 @@ public import HTTP
 public enum ReportFiles {
     static func write(_ json: JSONValue, to directory: RunDirectory) throws(ClusterError) {
         do throws(FileError) {
-            try Files.write(json.serialized(), to: directory.json)
+            // It is written once: its time tells which run is the latest.
+            if !Files.exists(directory.json) {
+                try Files.write(json.serialized(), to: directory.json)
+            }
             try Files.write(self.page(json), to: directory.page)
             try Files.write(Array(JUnit.text(json).utf8), to: directory.junit)
         } catch {

@@ -22,10 +22,14 @@ public struct ReportSeries {
         self.reports.count { $0["verdict"]?.string == verdict }
     }
 
-    public var json: JSONValue {
-        let worst = self.reports.indices.min {
+    /// The run whose story is told.
+    var worst: Int? {
+        self.reports.indices.min {
             (Self.rank(self.reports[$0]), $0) < (Self.rank(self.reports[$1]), $1)
         }
+    }
+
+    public var json: JSONValue {
         guard let worst, self.reports.count > 1 else { return self.reports.first ?? .null }
         var json = self.reports[worst]
         let held = self.count("held")

@@ -17,13 +17,14 @@ struct RealRun {
         var events: RunEvents
         var measures: Measures
         var judgement: Judgement
+        var film: [UInt8]?
     }
 
-    /// The report of one run, and whether somebody ended it; its record and its data go.
+    /// Report and film of one run, and whether somebody ended it; its record and its data go.
     func report(
         in directory: RunDirectory,
         _ identity: RunIdentity
-    ) throws(ClusterError) -> (report: JSONValue, isInterrupted: Bool) {
+    ) throws(ClusterError) -> (report: JSONValue, film: [UInt8]?, isInterrupted: Bool) {
         defer {
             try? Files.remove(directory.record)
             try? Files.remove(directory.cluster)
@@ -38,7 +39,7 @@ struct RealRun {
             judgement: outcome.judgement,
             previous: directory.previous?.report
         ).json()
-        return (report, outcome.events.isInterrupted)
+        return (report, outcome.film, outcome.events.isInterrupted)
     }
 
     @FleetLoop private func outcome(
@@ -60,7 +61,7 @@ struct RealRun {
             let run = ExperimentRun(self.plan, directory, cluster, self.progress, on: loop)
             do throws(ClusterError) {
                 let events = try await run.run()
-                let outcome = try await self.judge(
+                var outcome = try await self.judge(
                     events,
                     cluster.records,
                     since: cluster.isOwn ? 0 : since,
@@ -69,9 +70,7 @@ struct RealRun {
                 await run.verdict.end(outcome.judgement)
                 let seconds = cluster.isOwn ? Self.day : (loop.now - since) / 1_000_000_000 + 1
                 // Whoever wants the verdict gets it without the film, too.
-                if let film = await cluster.film(lastSeconds: seconds) {
-                    try? Files.write(film, to: directory.film)
-                }
+                outcome.film = await cluster.film(lastSeconds: seconds)
                 await cluster.stop()
                 return .success(outcome)
             } catch {

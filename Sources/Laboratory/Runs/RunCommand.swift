@@ -72,6 +72,7 @@ public struct RunCommand {
 
     private func run() throws(UsageError) -> Int32 {
         raiseFileDescriptorLimit()
+        try self.refuseWhatCountsForNothing()
         let seeds = try self.seeds()
         let count = try self.number("--repeat") ?? 1
         do throws(ClusterError) {
@@ -98,6 +99,26 @@ public struct RunCommand {
 
     private var isSimulated: Bool { self.command.has("--simulate") || self.command.has("--seeds") }
 
+    /// Else a verdict would seem to be about what was asked.
+    private func refuseWhatCountsForNothing() throws(UsageError) {
+        let isBoth = self.command.has("--both")
+        if self.command.has("--repeat"), self.isSimulated || isBoth {
+            throw UsageError(
+                "--repeat is for real runs alone: a simulated one is the same each time",
+                hint: "In virtual time take several seeds: --seeds 1..5"
+            )
+        }
+        if self.command.has("--cluster"), self.isSimulated, !isBoth {
+            throw UsageError(
+                "a run in virtual time uses no --cluster",
+                hint: "Leave it out, or have the experiment run on both: --both"
+            )
+        }
+        let seeds = try self.seeds()
+        guard isBoth, seeds.lowerBound != seeds.upperBound else { return }
+        throw UsageError("--both compares one seed", hint: "Name one: --both --seeds 7")
+    }
+
     private func number(_ option: String) throws(UsageError) -> Int? {
         guard let text = self.command.value(option) else { return nil }
         guard let number = Int(text), (1...1_000).contains(number) else {
@@ -122,6 +143,10 @@ public struct RunCommand {
 
     private var line: String {
         var words = ["atoll", "run"] + self.command.positionals
+        for option in ["--cluster", "--expect"] {
+            words += self.command.values(option).flatMap { [option, $0] }
+        }
+        if self.command.has("--wait") { words.append("--wait") }
         if !self.command.program.isEmpty { words += ["--"] + self.command.program }
         return words.map(StartCommand.quoted).joined(separator: " ")
     }
@@ -152,8 +177,13 @@ public struct RunCommand {
         var reports: [JSONValue] = []
         for number in 1...count {
             if count > 1 { self.say("run \(number) of \(count)") }
-            let (report, isInterrupted) = try run.report(in: directory, self.identity())
+            let (report, film, isInterrupted) = try run.report(in: directory, self.identity())
             reports.append(report)
+            // The film is of the run that the report tells of.
+            if ReportSeries(reports: reports).worst == number - 1 {
+                try? Files.remove(directory.film)
+                if let film { try? Files.write(film, to: directory.film) }
+            }
             // Who interrupts one run wants no other.
             if isInterrupted { break }
         }
@@ -168,7 +198,8 @@ public struct RunCommand {
         let series = SimulatedSeries(run: try SimulatedRun(self.plan)) { progress.say($0) }
         let reports = try series.reports(seeds: seeds) { self.identity(seed: $0) }
         let broken = reports.first { $0["verdict"]?.string == "broken" }
-        let shown = (broken ?? reports.first)?["seed"]?.string.flatMap { UInt64($0) }
+        let worst = ReportSeries(reports: reports).worst.map { reports[$0] }
+        let shown = worst?["seed"]?.string.flatMap { UInt64($0) }
         let kept = KeptScenario(scenario: series.run.scenario(seed: shown ?? seeds.lowerBound))
         try? kept.write(to: directory.scenario)
         guard let seed = broken?["seed"]?.string.flatMap({ UInt64($0) }) else { return reports }

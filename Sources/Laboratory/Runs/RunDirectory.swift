@@ -28,7 +28,11 @@ struct RunDirectory: Sendable {
         }
         let known = self.all(name)
         for old in known where Files.exists(old.cluster) { old.removeLeftovers() }
-        for old in known.dropLast(self.keptMax - 1) { try? Files.remove(old.path) }
+        // Attempts that came to no report take the place of none that did.
+        for hasReport in [true, false] {
+            let alike = known.filter { Files.exists($0.json) == hasReport }
+            for old in alike.dropLast(self.keptMax - 1) { try? Files.remove(old.path) }
+        }
         let first = (known.last?.number ?? 0) + 1
         for number in first..<(first + 100) {
             let directory = RunDirectory(name: name, number: number)
@@ -71,17 +75,17 @@ struct RunDirectory: Sendable {
         _ word: String?,
         where isWanted: (RunDirectory) -> Bool = { _ in true }
     ) -> RunDirectory? {
-        let all = self.names.flatMap { self.all($0) }.filter { Files.exists($0.json) }
-        let wanted = all.filter { run in
+        let wanted = self.names.flatMap { self.all($0) }.filter { run in
             let isMeant = word.map { $0 == run.name || $0 == "\(run.name)-\(run.number)" }
-            return isMeant ?? true && isWanted(run)
+            return (isMeant ?? true) && Files.exists(run.json) && isWanted(run)
         }
         return wanted.max { Files.modified($0.json) < Files.modified($1.json) }
     }
 
-    /// What runs here are called.
+    /// What those runs here are called that have a report.
     static var names: [String] {
-        let names = Files.names(in: self.root).compactMap { file in
+        let files = Files.names(in: self.root).filter { Files.exists("\(root)/\($0)/report.json") }
+        let names = files.compactMap { file in
             file.lastIndex(of: "-").map { String(file[..<$0]) }
         }
         return Set(names).sorted()
