@@ -324,6 +324,19 @@ def test_commands_end_with_whoever_waits_for_them(cluster, tmp_path):
         wait_until(lambda: not processes(handler), 10, "the end with the trigger")
 
 
+def test_commands_end_when_the_supervisor_is_killed(cluster_factory, tmp_path):
+    """Then nobody ends the node's process group."""
+    cluster = cluster_factory(text=regions_text(US))
+    source = Source(cluster)
+    handler = tmp_path / "hangs.py"
+    handler.write_text("import time\ntime.sleep(60)\n")
+    cluster.atoll("trigger", "add", source.table, "--exec", f"{sys.executable} {handler}")
+    source.put("a", 1)
+    wait_until(lambda: processes(handler), 10, "the call")
+    cluster.process.kill()
+    wait_until(lambda: not processes(handler), 10, "the end with the cluster")
+
+
 def test_the_last_line_is_the_answer_however_long_the_log(cluster, tmp_path):
     source = Source(cluster)
     handler = tmp_path / "talks.py"

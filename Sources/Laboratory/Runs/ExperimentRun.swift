@@ -22,6 +22,8 @@ import Topology
     private(set) var events = RunEvents()
     private var live: LiveTraffic
     private var program: RunProgram?
+    /// What they leave in the background, such as a function behind a port, serves until the end.
+    private var setups: [RunProgram] = []
     private var load: LoadGenerator?
     private let steps: StepTaker
     private let functions: LoadFunctions
@@ -78,7 +80,7 @@ import Topology
         self.state = .running
         if self.events.firstRequest != nil { await self.takeSteps() }
         self.state = .settling
-        await self.steps.heal()
+        await self.steps.heal(isInUse: self.plan.waitsForProgram && self.program?.end == nil)
         await self.converge()
         await self.followClients()
         await self.stopTraffic()
@@ -86,6 +88,8 @@ import Topology
             self.progress.say("waiting until functions have got every change")
             self.events.undelivered = await self.functions.wait()
         }
+        await self.steps.stopPrograms()
+        for setup in self.setups { await setup.stop() }
         if self.events.firstRequest != nil { self.events.steps = self.steps.results }
         return self.events
     }
@@ -126,16 +130,15 @@ import Topology
     // MARK: Before
 
     private var environment: ClientEnvironment {
-        var environment = ClientEnvironment.current.pointing(
+        let environment = ClientEnvironment.current.pointing(
             to: self.cluster.state.gatewayPort,
             region: self.plan.topology.region(self.plan.topology.defaultRegion).name
         )
-        if self.cluster.isOwn {
-            // Commands of the program mean this cluster.
-            environment = environment.setting(["ATOLL_DIR": self.directory.cluster])
-        }
+        // Commands of the program mean this cluster, in whichever folder they begin.
+        let place = self.cluster.isOwn ? self.directory.cluster : ClusterDirectory.root
         let folder = Files.directory(of: UpCommand.program)
-        return environment.setting(["PATH": "\(environment["PATH"] ?? ""):\(folder)"])
+        return environment.setting(["ATOLL_DIR": place])
+            .setting(["PATH": "\(environment["PATH"] ?? ""):\(folder)"])
     }
 
     private func prepare() async throws(ClusterError) {
@@ -160,6 +163,7 @@ import Topology
     private func setUp(_ line: String) async throws(ClusterError) {
         let program = try self.shell(line)
         self.program = program
+        self.setups.append(program)
         let end = await program.ended()
         self.program = nil
         guard end == .status(0) else {
@@ -259,8 +263,12 @@ import Topology
             await self.pause()
             if self.loop.now > deadline { await self.steps.stopPrograms() }
         }
-        // Faults end by themselves.
-        while !self.isInterrupted, await self.steps.isBroken() { await self.pause() }
+        // Faults end by themselves; those that commands have made get as long as the commands.
+        while !self.isInterrupted {
+            let isInTime = self.loop.now < deadline
+            guard await self.steps.isBroken(or: { $0.healsByItself && isInTime }) else { return }
+            await self.pause()
+        }
     }
 
     private func take(_ step: ExperimentPlan.Step, _ index: Int) async {
@@ -355,7 +363,7 @@ import Topology
             }
             if await !program.stop() { self.events.isCutShort = true }
             // How it takes a Ctrl-C is no verdict on what it did.
-            let isNoVerdict = self.events.isCutShort || self.isInterrupted
+            let isNoVerdict = program.wasAsked && (self.events.isCutShort || self.isInterrupted)
             self.events.programEnd = isNoVerdict ? .stopped : program.end
         }
         if let load = self.load { self.events.attempts = await load.stop() }

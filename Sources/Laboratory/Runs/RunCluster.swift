@@ -192,10 +192,15 @@ import Topology
         return answer.body
     }
 
-    /// The ids of all faults in force, whoever made them.
-    func faultsInForce() async throws(ClusterError) -> [String] {
-        try await self.ask("GET", "/v1/faults", patience: 5_000).list("faults").compactMap {
-            $0["id"]?.string
+    struct Fault {
+        var id: String
+        var healsByItself: Bool
+    }
+
+    /// All faults in force, whoever made them.
+    func faultsInForce() async throws(ClusterError) -> [Fault] {
+        try await self.ask("GET", "/v1/faults", patience: 5_000).list("faults").map {
+            Fault(id: $0["id"]?.string ?? "", healsByItself: $0["remainingMs"]?.uint64 != nil)
         }
     }
 }

@@ -24,9 +24,20 @@ import Topology
     private let loop: EventLoop
     private let process: ChildProcess
     private let ending = Ending()
+    /// Ends its group when this process is killed; nil once nobody is left of the group.
+    private var keeper: ChildProcess?
+    private var timer: LoopTimer?
+    private var isAnyoneLeft = true
 
     private final class Ending {
         var end: End?
+        var wasAsked = false
+
+        func note(_ end: End) {
+            // Most programs make nothing of being asked to end, and shells tell that by a number.
+            let isMute = [.signal(SIGTERM), .status(Int64(128 + SIGTERM))].contains(end)
+            self.end = self.end ?? (self.wasAsked && isMute ? .stopped : end)
+        }
     }
 
     /// Starts a program with its arguments, or one line of a shell.
@@ -38,21 +49,21 @@ import Topology
         output: Int32? = nil,
         on loop: EventLoop
     ) throws(ClusterError) {
-        let words = isLine ? ["/bin/sh", "-c"] + words : words
-        guard Self.isThere(words[0], environment["PATH"] ?? "", directory) else {
+        let path = environment["PATH"] ?? ""
+        let words = isLine ? ["/bin/sh", "-c", Self.script(words[0], path, directory)] : words
+        guard Self.isThere(words[0], path, directory) else {
             throw ClusterError(
                 "cannot start \(words[0]): there is no such program",
                 hint: "Name one on the PATH, or a file: -- ./test.sh"
             )
         }
         var command = ChildProcess.Command(words[0], Array(words.dropFirst()))
-        command.endWithParent(signal: "TERM")
         command.environment = environment.lines
         command.directory = directory
         command.output = output
         do throws(LoopError) {
             self.process = try loop.spawn(command) { [ending] status, signal in
-                ending.end = ending.end ?? (signal == 0 ? .status(status) : .signal(signal))
+                ending.note(signal == 0 ? .status(status) : .signal(signal))
             }
         } catch {
             throw ClusterError(
@@ -61,6 +72,19 @@ import Topology
             )
         }
         self.loop = loop
+        // Its input ends with this process, however that comes about.
+        let script = "read nothing; kill -TERM -\(self.process.pid) 2>/dev/null"
+        self.keeper = try? loop.spawn(ChildProcess.Command("/bin/sh", ["-c", script])) { _, _ in }
+        self.timer = loop.timer(afterNanoseconds: 0, everyNanoseconds: 100_000_000) { self.look() }
+    }
+
+    /// A shell that is asked to end does so at once, and nobody would hear what its command says:
+    /// so it gives way to a single program, and waits for whatever else it has begun.
+    private static func script(_ line: String, _ path: String, _ directory: String) -> String {
+        let first = String(line.prefix { !$0.isWhitespace })
+        let isSingle = !line.contains { ";&|\n".contains($0) } && !first.contains("=")
+        return isSingle && self.isThere(first, path, directory)
+            ? "exec \(line)" : "trap 'exit $?' INT TERM; \(line)"
     }
 
     private static func isThere(_ word: String, _ path: String, _ directory: String) -> Bool {
@@ -73,6 +97,9 @@ import Topology
     /// Nil while it runs.
     var end: End? { self.ending.end }
 
+    /// It was still at work when it was asked to end.
+    var wasAsked: Bool { self.ending.wasAsked }
+
     func ended() async -> End {
         while true {
             if let end = self.end { return end }
@@ -80,39 +107,53 @@ import Topology
         }
     }
 
-    /// Ends it and its children at once.
-    func kill() {
-        guard self.end == nil else { return }
-        Glibc.kill(-self.process.pid, SIGKILL)
+    /// The number of a group that is empty may soon be another one's.
+    private func look() {
+        guard self.end != nil, Glibc.kill(-self.process.pid, 0) != 0 else { return }
+        self.forget()
     }
+
+    private func forget() {
+        self.isAnyoneLeft = false
+        try? self.keeper?.kill(SIGKILL)
+        self.timer?.cancel()
+        (self.keeper, self.timer) = (nil, nil)
+    }
+
+    /// To all that it has started, too: it leads a session of its own.
+    private func send(_ signal: Int32) {
+        self.look()
+        if self.end == nil { self.ending.wasAsked = true }
+        if self.isAnyoneLeft { Glibc.kill(-self.process.pid, signal) }
+    }
+
+    /// Ends it and its children at once.
+    func kill() { self.send(SIGKILL) }
 
     /// Asks it and its children to end as Ctrl-C does, so that they say what they know.
     func interrupt() async {
         guard self.end == nil else { return }
-        Glibc.kill(-self.process.pid, SIGINT)
+        self.send(SIGINT)
         let deadline = self.loop.now + 3_000_000_000
         while self.end == nil, self.loop.now < deadline { await self.loop.sleep(milliseconds: 20) }
     }
 
-    /// Asks it and its children to end, and insists after ten seconds.
+    /// Asks it and its children to end, also those that outlived it, and insists after ten seconds.
     ///
-    /// What it makes of that counts: it may look at once more whether all is as it should be.
+    /// What it makes of that counts: it may look once more whether all is as it should be.
     ///
     /// - Returns: false when it had to be killed, and has not said all.
     @discardableResult func stop() async -> Bool {
-        guard self.end == nil else { return true }
-        // It leads a session of its own.
-        Glibc.kill(-self.process.pid, SIGTERM)
+        self.send(SIGTERM)
         let deadline = self.loop.now + 10_000_000_000
-        while Glibc.kill(-self.process.pid, 0) == 0, self.loop.now < deadline {
+        while self.isAnyoneLeft, self.loop.now < deadline {
             await self.loop.sleep(milliseconds: 20)
+            self.look()
         }
-        Glibc.kill(-self.process.pid, SIGKILL)
-        let hasEnded = self.end != nil
-        // Most programs make nothing of it, and shells tell that by a number.
-        if [nil, .signal(SIGTERM), .status(Int64(128 + SIGTERM))].contains(self.end) {
-            self.ending.end = .stopped
-        }
-        return hasEnded
+        self.send(SIGKILL)
+        self.forget()
+        guard self.end == nil else { return true }
+        self.ending.end = .stopped
+        return false
     }
 }

@@ -63,7 +63,9 @@ import Primitives
                 let program = try start(step.text)
                 self.programs.append(program)
                 let end = await program.ended()
-                if end != .status(0) { self.results[index].problem = end.text }
+                // One that was ended has not done its work, however well it took that.
+                let told = program.wasAsked ? .stopped : end
+                if told != .status(0) { self.results[index].problem = told.text }
             }
         } catch {
             self.results[index].problem = error.message
@@ -72,11 +74,15 @@ import Primitives
     }
 
     /// Whether something that this run broke is not mended yet.
-    func isBroken() async -> Bool {
+    ///
+    /// `counts` chooses among the faults that its commands, or people, have made.
+    func isBroken(or counts: (RunCluster.Fault) -> Bool = { _ in false }) async -> Bool {
         do throws(ClusterError) {
             let inForce = try await self.cluster.faultsInForce()
             self.silentCount = 0
-            return inForce.contains(where: self.faults.contains)
+            return inForce.contains {
+                self.faults.contains($0.id) || self.cluster.isOwn && counts($0)
+            }
         } catch {
             self.silentCount += 1
             guard self.silentCount >= Self.silentMax || self.cluster.isGone else { return true }
@@ -86,8 +92,10 @@ import Primitives
     }
 
     /// Mends what is left of this run's faults; in a cluster of its own, everything.
-    func heal() async {
-        guard self.loss == nil, await self.isBroken() else { return }
+    ///
+    /// `isInUse`: a program has yet to do its work, and may have broken something to that end.
+    func heal(isInUse: Bool) async {
+        guard self.loss == nil, await self.isBroken(or: { _ in !isInUse }) else { return }
         let bodies: [JSONValue] =
             self.cluster.isOwn ? [[:]] : self.faults.map { ["id": .string($0)] }
         for body in bodies {
@@ -96,7 +104,7 @@ import Primitives
         }
     }
 
-    /// Ends commands that are still at work, with all that they started.
+    /// Ends commands that are still at work, and all that any of them started.
     func stopPrograms() async { for program in self.programs { await program.stop() } }
 
     /// The same without waiting, for who is about to leave.
