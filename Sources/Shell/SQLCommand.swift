@@ -46,7 +46,15 @@ public enum SQLCommand {
 
     /// What is to be done; nil when somebody is there to say it.
     private static func steps(_ command: ParsedCommand) throws(ClusterError) -> StepReader? {
-        if let statement = command.positional(0) { return StepReader(Array(statement.utf8)) }
+        if let statement = command.positional(0) {
+            guard !command.has("--file") else {
+                throw ClusterError(
+                    "a statement or --file, not both",
+                    hint: "Nothing was done. Ask for one after the other."
+                )
+            }
+            return StepReader(Array(statement.utf8))
+        }
         if let path = command.value("--file") {
             let file = open(path, O_RDONLY | O_CLOEXEC)
             guard file >= 0 else {

@@ -1,11 +1,12 @@
 """`atoll sql`: for people at a terminal, and for programs that write and read text."""
 import json
+import os
 import re
 import shlex
 import subprocess
 
 import pytest
-from conftest import BINARY, Cluster, regions_text
+from conftest import BINARY, Cluster, process_state, regions_text, wait_until
 from terminal import Terminal
 
 US, EU = "us-east-1", "eu-west-1"
@@ -62,6 +63,23 @@ def test_a_pipe_is_read_to_its_end_and_every_page_comes(cluster):
     found = sql(cluster, "--json", text="SELECT sk FROM music WHERE pk = 'pipe'")
     assert [json.loads(line)["sk"] for line in found.stdout.splitlines()] == [
         f"{number:03d}" for number in range(150)]
+
+
+def test_what_cannot_be_read_yet_is_not_the_end(cluster):
+    """A pipe that does not wait, in the middle of a statement that is one without its rest."""
+    reader, writer = os.pipe2(os.O_NONBLOCK)
+    os.write(writer, f"{song('cut', 1)}; SELECT sk FROM music WHERE pk = 'cut';"
+             "DELETE FROM music WHERE pk = 'cut' AND sk = '001'".encode())
+    with subprocess.Popen([BINARY, "sql", "--json"], stdin=reader, stdout=subprocess.PIPE,
+                          cwd=cluster.directory, env=cluster.environment) as shell:
+        shell.stdout.readline()
+        wait_until(lambda: process_state(shell.pid) != "R", what="that it waits or ends")
+        os.write(writer, b" AND title = 'another'")
+        os.close(writer)
+    os.close(reader)
+    assert shell.returncode == 1
+    assert sql(cluster, "--file", str(cluster.directory)).returncode == 1
+    assert "not both" in sql(cluster, "\\tables", "--file", "songs.sql").stderr
 
 
 def test_a_text_is_stored_as_it_was_written(cluster):

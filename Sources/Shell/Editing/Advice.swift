@@ -17,6 +17,7 @@ enum Advice {
                 ? "This quote is not closed." : "This cannot stand here."
         case let message where message.contains("Unexpected keyword"),
             let message where message.contains("Unexpected from source"),
+            let message where message.contains("Invalid path dot"),
             let message where message.contains("Table name should"):
             return
                 "A keyword, or a name with a - or a . in it, takes double quotes: \"my-table\"."

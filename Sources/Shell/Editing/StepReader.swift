@@ -29,7 +29,7 @@ struct StepReader {
                 let line = self.text[self.offset...].lastIndex { $0 == 0x0A || $0 == 0x0D }
                 self.offset = line ?? self.offset
                 try self.checkLength()
-                guard self.readMore() else { return nil }
+                guard try self.readMore() else { return nil }
                 continue
             }
             self.offset = start
@@ -37,7 +37,7 @@ struct StepReader {
             if !isWhole, self.descriptor != nil {
                 try self.checkLength()
                 // What comes next may belong to it; at the end it is looked at once more.
-                _ = self.readMore()
+                _ = try self.readMore()
                 continue
             }
             self.offset = min(range.upperBound + 1, self.text.count)
@@ -66,12 +66,25 @@ struct StepReader {
     }
 
     /// Whether anything came.
-    private mutating func readMore() -> Bool {
+    private mutating func readMore() throws(ClusterError) -> Bool {
         guard let descriptor else { return false }
         self.text.removeFirst(self.offset)
         self.offset = 0
         var part = [UInt8](repeating: 0, count: 65_536)
-        let count = read(descriptor, &part, part.count)
+        var count = read(descriptor, &part, part.count)
+        // Some programs hand on pipes that do not wait.
+        while count < 0, errno == EAGAIN || errno == EINTR {
+            var wish = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+            poll(&wish, 1, -1)
+            count = read(descriptor, &part, part.count)
+        }
+        // The beginning of a statement may be another statement.
+        guard count >= 0 else {
+            throw ClusterError(
+                "the statements cannot be read: \(String(cString: strerror(errno)))",
+                hint: "--file takes a file of statements."
+            )
+        }
         guard count > 0 else {
             self.descriptor = nil
             return false
