@@ -102,6 +102,19 @@ private final class Hands {
         #expect(self.hands.screen.deed?.state == .done("none"))
     }
 
+    @Test("a deed has a ✓ only where a probe saw a difference") func unproved() {
+        let proofs: [JSONValue] = [
+            [], [["after": "none", "ok": false]],
+            [["after": "none", "ok": true, "unproved": "nobody answers there"]],
+        ]
+        for proof in proofs {
+            var deed = Deed(text: "cut", askedAt: 0)
+            deed.end(200, ["id": "f1", "measurements": proof])
+            if case .unproved = deed.state { continue }
+            Issue.record("\(deed.state)")
+        }
+    }
+
     @Test("what is selected stays so while lists change, and ends with the thing") func selection()
     {
         _ = self.hands.press("\t\t")

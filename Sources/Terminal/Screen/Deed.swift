@@ -7,6 +7,8 @@ public struct Deed: Equatable, Sendable {
         case asked
         /// It is so, and this was measured.
         case done(String)
+        /// It is in force, and no probe has shown that.
+        case unproved(String)
         case refused(String)
     }
 
@@ -29,6 +31,7 @@ public struct Deed: Equatable, Sendable {
             let span = TopFigures.span(now - min(self.askedAt, now))
             return ("… \(self.text): asked, and not yet proved  \(span)", .warning)
         case .done(let proof): return ("✓ \(self.text): \(proof)", .good)
+        case .unproved(let proof): return ("? \(self.text): \(proof)", .warning)
         case .refused(let reason): return ("✗ \(self.text): \(reason)", .bad)
         }
     }
@@ -42,19 +45,22 @@ public struct Deed: Equatable, Sendable {
             return
         }
         guard let healed = json["healed"]?.array else {
-            self.state = .done("\(json["id"]?.string ?? "?"), \(Self.proof(json))")
+            self.state = Self.state(of: json, after: "\(json["id"]?.string ?? "?"), ")
             return
         }
         let names = healed.compactMap { $0["id"]?.string }
         switch healed.count {
         case 0: self.state = .done("nothing was in force")
-        case 1: self.state = .done(Self.proof(healed[0]))
+        case 1: self.state = Self.state(of: healed[0])
         default: self.state = .done(TopFigures.list(names) + ", and nothing is left")
         }
     }
 
     /// What was measured first.
-    private static func proof(_ fault: JSONValue) -> String {
-        fault.list("measurements").first.map { Proof($0).outcome } ?? "nothing was measured"
+    private static func state(of fault: JSONValue, after name: String = "") -> State {
+        guard let proof = fault.list("measurements").first.map({ Proof($0) }) else {
+            return .unproved(name + "nothing was measured")
+        }
+        return proof.isProved ? .done(name + proof.outcome) : .unproved(name + proof.outcome)
     }
 }

@@ -30,6 +30,8 @@ struct Proof {
     /// `nothing arrives (5 lost)`.
     var outcome: String { self.after + (self.unproved.map { ", not proved: \($0)" } ?? "") }
 
+    var isProved: Bool { self.isAsExpected && self.unproved == nil }
+
     var sign: String { self.unproved != nil ? "?" : self.isAsExpected ? "✓" : "✗" }
 
     var look: Look { self.unproved != nil ? .warning : self.isAsExpected ? .good : .bad }
