@@ -65,6 +65,7 @@ def test_a_verdict_of_its_own_traffic(atoll, atoll_table):
     assert len(report["steps"]) == 1 and report["writes"]["overwritten"] == 1
     with pytest.raises(AssertionError, match="lost = 0 was expected, and it was 1"):
         atoll.verdict()
+    assert "equal" in atoll.run(f"diff {atoll_table} --wait 30s")
 
 
 def test_nothing_is_left(atoll):

@@ -29,6 +29,10 @@ class Atoll(Cluster):
         # When the running test began, for whatever tells of this test alone.
         self.since = time.time()
 
+    def run(self, *words):
+        """What a command prints, given as a line or word by word; raises when it fails."""
+        return super().run(*(shlex.split(words[0]) if len(words) == 1 else words))
+
     # Clients
 
     def client(self, region=None, **options):
@@ -118,6 +122,7 @@ class Atoll(Cluster):
         report = json.loads(done.stdout)
         if report["verdict"] != "held":
             lines = [f"{line['result']}: {line['text']}, measured {line['measured']}"
+                     + (f" ({line['reason']})" if line["reason"] else "")
                      for line in report["expectations"]]
             raise AssertionError("\n".join([report["reason"], *lines]))
         return report
