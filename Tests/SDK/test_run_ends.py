@@ -167,3 +167,12 @@ def test_who_has_left_a_region_is_told_what_to_ask(cluster_factory):
     done = cluster.atoll("report", "--since", "1m", "--expect", "unavailable < 30s", check=False)
     assert done.returncode == 2 and "unavailable overall" in done.stdout
     cluster.atoll("report", "--since", "1m", "--expect", "unavailable overall < 30s")
+
+
+def test_commands_of_a_file_elsewhere_find_a_cluster_that_runs(cluster_factory):
+    cluster = cluster_factory(text=regions_text("us-east-1"))
+    cluster.stop()
+    cluster.start("--record", "record")
+    prepared(cluster.directory / "elsewhere", SIMULATED + "setup: atoll faults && exit 9")
+    name = cluster.state["name"]
+    assert "(exit 9)" in cluster.atoll("run", "elsewhere/x.yaml", "--cluster", name, check=False).stderr
