@@ -8,18 +8,22 @@ struct NodeDisk {
     /// Nil of a node that has no incarnation, and so no disk.
     private let items: RocksStore?
     private let files: JournalDirectory?
+    private var start: StartNumber?
 
+    /// Without `lastStart` somebody only looks into it, which is no start.
     init(
         _ path: String,
         _ identity: StoreIdentity,
         create: Bool,
-        isSynced: Bool
+        isSynced: Bool,
+        lastStart: UInt32? = nil
     ) throws(StoreError) {
         let items = try RocksStore(path: path, identity: identity, create: create)
         let files = try JournalDirectory(path, isSynced: isSynced)
         self.items = items
         self.files = files
         self.storage = try NodeStorage(files, items, owner: identity.description)
+        if let lastStart { self.start = try StartNumber(path, last: lastStart) }
     }
 
     private init(storage: NodeStorage) {
@@ -41,8 +45,10 @@ struct NodeDisk {
     /// Gives memory that was freed back to the system.
     func trim() { self.items?.trimMemory() }
 
-    func close() {
+    mutating func close() {
         self.items?.close()
         self.files?.close()
+        // Uncounted it is a stop like any crash.
+        try? self.start?.count()
     }
 }

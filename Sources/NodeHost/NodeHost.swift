@@ -32,8 +32,8 @@ public struct NodeOptions: Sendable {
     public var charter: String?
     /// Where functions are defined by name.
     public var functions: String?
-    /// Tells data that were put back from an earlier day; nil where nobody counts starts.
-    public var start: StartNumber?
+    /// Data that count fewer starts and stops are a copy that was put back.
+    public var lastStart: UInt32 = 0
     /// Goes over what the topology says.
     public var replicationDelay: ReplicationDelay?
 
@@ -181,14 +181,13 @@ public final class NodeHost {
                 return Opened(disk: disk, node: node)
             }
             let incarnation = known?.incarnation ?? 1
-            if known != nil { try options.start?.admit(options.data) }
             let disk = try NodeDisk(
                 options.data,
                 Self.identity(options, found.charter, incarnation),
                 create: known == nil,
-                isSynced: topology.durability == .disk
+                isSynced: topology.durability == .disk,
+                lastStart: options.lastStart
             )
-            try options.start?.note(in: options.data)
             let settings = Self.settings(options, found.charter, topology, member, incarnation)
             let node = try Node(settings: settings, storage: disk.storage, now: instant)
             return Opened(disk: disk, node: node)
@@ -511,9 +510,9 @@ public final class NodeHost {
                 self.options.data,
                 Self.identity(self.options, self.charter, incarnation),
                 create: true,
-                isSynced: self.isSynced
+                isSynced: self.isSynced,
+                lastStart: self.options.lastStart
             )
-            try self.options.start?.note(in: self.options.data)
             let settings = Self.settings(
                 self.options,
                 self.charter,

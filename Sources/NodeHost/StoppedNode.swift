@@ -25,7 +25,7 @@ public enum StoppedNode {
                 let charter = Charter(text: identity.charter),
                 let id = charter.id(ofNode: identity.node)
             else { throw .corrupt("\(directory) does not say what it was made with") }
-            let disk = try NodeDisk(directory, identity, create: false, isSynced: false)
+            var disk = try NodeDisk(directory, identity, create: false, isSynced: false)
             defer { disk.close() }
             let settings = NodeSettings(
                 id: NodeID(UInt16(id)),

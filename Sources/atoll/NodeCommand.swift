@@ -19,10 +19,7 @@ enum NodeCommand {
         options.recording = command.value("--recording")
         options.charter = command.value("--charter")
         options.functions = command.value("--functions")
-        if let current = command.value("--start").flatMap(UInt64.init) {
-            let last = command.value("--last-start").flatMap(UInt64.init) ?? 0
-            options.start = StartNumber(current: current, settled: last)
-        }
+        options.lastStart = command.value("--last-start").flatMap { UInt32($0) } ?? 0
         if let text = command.value("--replication") {
             do throws(QuantityError) {
                 options.replicationDelay = try ReplicationDelay(text: text)

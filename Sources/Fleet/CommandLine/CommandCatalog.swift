@@ -281,8 +281,7 @@ public enum CommandCatalog {
         \(recording)
         --replication DELAY: as for "atoll up"
         --functions DIR: where functions of triggers are defined by name
-        --start N: the number of this start of the cluster
-        --last-start N: refuse data that have not been in that one
+        --last-start N: refuse data that count fewer starts and stops
         --die-with-parent: end when standard input closes
         \(offset)
         $ atoll node --topology t.yaml --node us-east-1-a --data /tmp/a --bootstrap # one node by \

@@ -7,7 +7,7 @@ import Glibc
 /// ```
 /// cluster.json        who runs where; what commands look for
 /// charter             which numbers the data know regions and nodes by
-/// starts              the number of the last start that came to serve
+/// starts              how often each node's data were started and stopped
 /// topology.yaml       a copy of what the cluster was started with
 /// conflicts           the numbers of conflicts
 /// clocks              whose clock was off, and when
@@ -50,12 +50,6 @@ public struct ClusterDirectory: Equatable, Sendable {
     }
     public func nodeLog(_ node: String) -> String { self.nodeDirectory(node) + "/node.log" }
 
-    /// The last start that came to serve; zero where none is known.
-    var lastStart: UInt64 {
-        let bytes = (try? Files.read(self.starts)) ?? []
-        return UInt64(String(decoding: bytes.prefix { $0 != 0x0A }, as: UTF8.self)) ?? 0
-    }
-
     /// Refuses data that this user may not read: they would pass for lost, or for none.
     func checkAccess() throws(ClusterError) {
         var paths = [self.charterFile, self.nodesDirectory]
@@ -65,10 +59,10 @@ public struct ClusterDirectory: Equatable, Sendable {
             paths += Files.names(in: data).map { data + "/" + $0 }
         }
         for path in paths {
-            let mode = Files.isDirectory(path) ? R_OK | W_OK | X_OK : R_OK | W_OK
-            guard access(path, mode) != 0, errno != ENOENT else { continue }
+            let mode = Files.isDirectory(path) ? R_OK | W_OK | X_OK : R_OK
+            guard access(path, mode) != 0, errno == EACCES else { continue }
             throw ClusterError(
-                FileError(operation: "use", path: path, code: errno).description,
+                FileError(operation: "use", path: path, code: EACCES).description,
                 hint: "Start it as the user who made it; or let this one have all of it: "
                     + "sudo chown -R \"$USER\" \(StartCommand.quoted(self.path))"
             )

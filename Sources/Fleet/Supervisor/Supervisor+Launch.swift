@@ -123,7 +123,6 @@ extension Supervisor {
         }
         do throws(FileError) {
             try self.saveCharter()
-            try Files.write(Array("\(self.lastStart + 1)\n".utf8), to: self.directory.starts)
         } catch {
             self.say(self.style.yellow("warning: ") + error.description)
         }
@@ -148,7 +147,7 @@ extension Supervisor {
                 "--replication", self.topology.replication.text,
                 "--functions", self.directory.functions,
             ]
-            arguments += ["--start", "\(self.lastStart + 1)", "--last-start", "\(self.lastStart)"]
+            arguments += ["--last-start", "\(self.starts.last(of: node.name))"]
             if !self.charter.isSettled(node.region) { arguments.append("--bootstrap") }
             arguments += self.recordingWords
             // Of faults it hears once it answers.
@@ -247,11 +246,16 @@ extension Supervisor {
         )
         let fromOthers =
             self.topology.regions.count > 1 ? "Give it what other regions have: \(anew)\n  " : ""
+        let fromCopy =
+            nodes.contains { self.starts.isBehind($0.name) }
+            ? "If all disks of the cluster were put back from one copy, made while it was stopped: "
+                + "rm \(StartCommand.quoted(self.directory.starts))"
+            : "Whole disks may still be in a copy of \(self.directory.nodesDirectory)"
         return ClusterError(
             "\(region) cannot serve: the data of \(nodes.count) of its \(count) nodes are damaged "
                 + "or gone" + reasons,
             hint: fromOthers + "Begin with empty tables: \(self.options.start.beginningAnew)\n  "
-                + "Whole disks may still be in a copy of \(self.directory.nodesDirectory)"
+                + fromCopy
         )
     }
 
@@ -335,6 +339,7 @@ extension Supervisor {
             guard answer.json?["ready"]?.bool == true, !node.isStalled else { continue }
             node.condition = .ready
             node.isEmpty = false
+            self.starts.note([node.name])
         }
     }
 

@@ -38,8 +38,7 @@ public struct SupervisorOptions: Sendable {
     let options: SupervisorOptions
     /// Under which numbers the data know regions and nodes.
     var charter: Charter
-    /// The last start that came to serve; zero of a new cluster.
-    let lastStart: UInt64
+    var starts: StartLedger
     let ports: ClusterPorts
     let directory: ClusterDirectory
     let http: HTTPClient
@@ -93,7 +92,7 @@ public struct SupervisorOptions: Sendable {
         self.topology = topology
         self.options = options
         self.charter = options.admission.charter
-        self.lastStart = ClusterDirectory(cluster: options.cluster).lastStart
+        self.starts = StartLedger(ClusterDirectory(cluster: options.cluster))
         self.ports = ports
         self.style = style
         self.directory = ClusterDirectory(cluster: options.cluster)
@@ -171,6 +170,7 @@ public struct SupervisorOptions: Sendable {
     private func stop(phase: ClusterState.Phase) async {
         self.isStopping = true
         for fault in self.faults { fault.timer?.cancel() }
+        let served = self.nodes.filter { $0.condition == .ready }.map(\.name)
         for node in self.nodes where node.pid != nil {
             node.condition = .stopping
             // A stopped process would not see the request.
@@ -188,6 +188,7 @@ public struct SupervisorOptions: Sendable {
         for node in self.nodes { await node.exited() }
         await self.gateway.exited()
         insist.cancel()
+        self.starts.note(served)
         self.camera.add(
             FilmEvent(at: self.camera.time(self.loop.now), .end, "the cluster was stopped")
         )
