@@ -51,7 +51,7 @@ struct NodeCharter {
         do throws(TopologyError) {
             return try Charter.load(path: path)
         } catch {
-            throw NodeHostError("\(error)")
+            throw NodeHostError(error.description)
         }
     }
 }

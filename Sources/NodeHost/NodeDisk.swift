@@ -9,6 +9,8 @@ struct NodeDisk {
     private let items: RocksStore?
     private let files: JournalDirectory?
     private var start: StartNumber?
+    /// The items on disk are of no turn yet, and so do not tell that there must be a journal.
+    private var isBlank = false
 
     /// Without `lastStart` somebody only looks into it, which is no start.
     init(
@@ -23,6 +25,7 @@ struct NodeDisk {
         self.items = items
         self.files = files
         self.storage = try NodeStorage(files, items, owner: identity.description)
+        self.isBlank = try items.flushedTurn() == 0
         if let lastStart { self.start = try StartNumber(path, last: lastStart) }
     }
 
@@ -35,6 +38,15 @@ struct NodeDisk {
     /// Of a node that waits to be let in: what it has goes with its process.
     static var none: NodeDisk {
         get throws(StoreError) { NodeDisk(storage: try .inMemory()) }
+    }
+
+    /// Makes the turn durable; see ``NodeStorage/commit(sync:)``.
+    mutating func commit(sync: Bool) throws(StoreError) {
+        try self.storage.commit(sync: sync)
+        guard self.isBlank else { return }
+        self.isBlank = false
+        // Else a node that loses its journal in a crash would begin again as if it were new.
+        try? self.items?.flush(waits: true)
     }
 
     /// Nil of a node without a disk.

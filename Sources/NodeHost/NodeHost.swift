@@ -126,7 +126,7 @@ public final class NodeHost {
         do {
             topology = try Topology.load(nameOrPath: options.topology, defaultName: options.cluster)
         } catch {
-            throw NodeHostError("\(error)")
+            throw NodeHostError(error.description)
         }
         guard topology.node(named: options.node) != nil else {
             throw NodeHostError(
@@ -414,7 +414,7 @@ public final class NodeHost {
             let bytes = self.disk.storage.pendingBytes
             if bytes > 0 {
                 let start = self.loop.now
-                try self.disk.storage.commit(sync: self.isSynced)
+                try self.disk.commit(sync: self.isSynced)
                 self.tellIfSlow(since: start)
                 if bytes > Self.idleBytesMax { self.hasCommitted = true }
             }
@@ -464,7 +464,7 @@ public final class NodeHost {
     private func retryStalled() {
         guard let since = self.stalledSince else { return }
         do throws(StoreError) {
-            try self.disk.storage.commit(sync: self.isSynced)
+            try self.disk.commit(sync: self.isSynced)
         } catch {
             return self.stalled(error)
         }

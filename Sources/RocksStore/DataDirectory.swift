@@ -17,8 +17,12 @@ enum DataDirectory {
     }
 
     /// The names in a directory, sorted; empty when there is none.
-    static func entries(_ path: String) -> [String] {
-        guard let directory = opendir(path) else { return [] }
+    static func entries(_ path: String) throws(StoreError) -> [String] {
+        guard let directory = opendir(path) else {
+            if errno == ENOENT { return [] }
+            if errno == ENOTDIR { throw .corrupt("\(path) is no directory") }
+            throw StoreError(errno: errno, "read \(path)")
+        }
         defer { closedir(directory) }
         var names: [String] = []
         while let entry = readdir(directory) {

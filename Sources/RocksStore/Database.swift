@@ -50,12 +50,15 @@ final class Database {
         _ directory: String
     ) -> StoreError {
         switch error {
-        case .io(let text) where text.contains("lock") && !text.contains("Permission"):
+        case .io(let text) where text.contains("While lock file") || text.contains("lock hold by"):
             let holder = DataDirectory.lockHolder(directory).map { "process \($0)" }
             return .io(
                 "\(path) is in use by \(holder ?? "another process"); stop it, or choose another "
                     + "directory"
             )
+        case .io(let text)
+        where [ENOENT, EISDIR].contains(where: { text.hasSuffix(errorText($0)) }):
+            return .corrupt("\(path) is damaged (\(text)); \(refillAdvice)")
         case .corrupt(let text):
             return .corrupt("\(path) is damaged (\(text)); \(refillAdvice)")
         case .noSpace(let text):

@@ -76,7 +76,7 @@ public final class JournalDirectory: SegmentFiles {
 
     public func list() throws(StoreError) -> [UInt64] {
         var numbers: [UInt64] = []
-        for name in DataDirectory.entries(self.path) {
+        for name in try DataDirectory.entries(self.path) {
             if name.hasSuffix(".log"), let number = UInt64(name.dropLast(4)) {
                 numbers.append(number)
             } else {

@@ -1,4 +1,5 @@
 import CRocksDB
+import Glibc
 import Tables
 
 /// Runs a RocksDB call that reports through an error pointer, and throws what it reported.
@@ -30,6 +31,7 @@ extension StoreError {
     /// What a failed system call says, with the file it was about.
     init(errno code: Int32, _ action: String) {
         let text = "\(action): \(errorText(code))"
-        self = isSpaceError(code) ? .noSpace(text) : .io(text)
+        // No file of a store ever becomes a directory by itself.
+        self = isSpaceError(code) ? .noSpace(text) : code == EISDIR ? .corrupt(text) : .io(text)
     }
 }

@@ -51,7 +51,10 @@ struct IdentityRecord: Equatable {
     static func read(_ path: String) throws(StoreError) -> IdentityRecord? {
         let file = "\(path)/\(self.fileName)"
         guard DataDirectory.exists(file) else {
-            guard DataDirectory.exists("\(path)/db") else { return nil }
+            let parts = ["db", "journal", StartNumber.fileName]
+            guard parts.contains(where: { DataDirectory.exists("\(path)/\($0)") }) else {
+                return nil
+            }
             throw .corrupt("\(path) has lost its file \(self.fileName); \(refillAdvice)")
         }
         return try self.parse(try DataDirectory.read(file), file)
@@ -130,7 +133,7 @@ extension IdentityRecord {
         precondition(!identity.cluster.contains("\n") && !identity.node.contains("\n"))
         guard let found = try self.read(path) else {
             // Of a process that died while it made the directory.
-            let entries = DataDirectory.entries(path).filter { $0 != "identity.new" }
+            let entries = try DataDirectory.entries(path).filter { $0 != "identity.new" }
             if let first = entries.first {
                 throw .io(
                     "\(path) holds files that are not Atoll's (\(first) and \(entries.count - 1) "

@@ -43,7 +43,7 @@ struct DiskWipe: Sendable {
         do throws(FileError) {
             for node in self.nodes {
                 fleet.nodes[node].erased()
-                try Files.remove(fleet.directory.dataDirectory(fleet.nodes[node].name))
+                try fleet.directory.discard(fleet.directory.dataDirectory(fleet.nodes[node].name))
             }
         } catch {
             throw FaultError(error.description)

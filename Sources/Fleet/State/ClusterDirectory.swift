@@ -69,18 +69,25 @@ public struct ClusterDirectory: Equatable, Sendable {
         }
     }
 
-    /// Deletes every node's data, all in one step: what an interruption leaves is no half cluster.
-    func discardData() throws(FileError) {
+    /// Deletes a folder of this directory in one step: an interruption leaves no half of it.
+    func discard(_ folder: String) throws(FileError) {
         let discarded = self.path + "/discarded"
         try Files.remove(discarded)
+        // What is not there, or on another file system, cannot be moved.
+        try? Files.move(folder, to: discarded)
+        try Files.remove(folder)
+        try Files.remove(discarded)
+    }
+
+    /// Deletes every node's data.
+    func discardData() throws(FileError) {
         // Without it the nodes' own data still tell what they are.
         try Files.remove(self.charterFile)
         try Files.remove(self.conflictNumbers)
         try Files.remove(self.wrongClocks)
         // Triggers go with their tables, and what these called by name.
         try Files.remove(self.functions)
-        if Files.exists(self.nodesDirectory) { try Files.move(self.nodesDirectory, to: discarded) }
-        try Files.remove(discarded)
+        try self.discard(self.nodesDirectory)
     }
 }
 

@@ -100,7 +100,7 @@ extension Supervisor {
             try Files.createDirectory(self.directory.path)
             try self.saveCharter()
             for node in admission.discarded {
-                try Files.remove(self.directory.nodeDirectory(node))
+                try self.directory.discard(self.directory.nodeDirectory(node))
             }
             let copy = try Files.read(self.topology.path)
             try Files.write(copy, to: self.directory.topologyFile)
