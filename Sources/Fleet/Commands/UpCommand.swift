@@ -59,6 +59,7 @@ public struct UpCommand {
             let options = SupervisorOptions(
                 cluster: name,
                 admission: admission,
+                lock: lock,
                 start: start,
                 portOffset: offset,
                 program: Self.program,
@@ -67,7 +68,7 @@ public struct UpCommand {
                 diesWithParent: self.command.has("--die-with-parent")
             )
             if self.command.has("--detach") {
-                return try Detachment.run(options, lock, self.console)
+                return try Detachment.run(options, self.console)
             }
             return try self.supervise(topology, ports, options)
         } catch {
@@ -182,7 +183,6 @@ public struct UpCommand {
 public enum Detachment {
     static func run(
         _ options: SupervisorOptions,
-        _ lock: DirectoryLock,
         _ console: Console
     ) throws(ClusterError) -> Int32 {
         let directory = ClusterDirectory(cluster: options.cluster)
@@ -198,7 +198,7 @@ public enum Detachment {
             options.program,
             options.start.detachedWords,
             output: log,
-            shared: lock.file
+            shared: options.lock.file
         )
         let state = try FleetLoop.run { loop in await self.wait(for: child, directory, loop) }
         let text = (try? Files.read(directory.supervisorLog)) ?? []

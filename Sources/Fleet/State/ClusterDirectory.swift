@@ -154,7 +154,19 @@ public struct ClusterError: Error, Equatable, Sendable {
 
     /// The cluster's directory cannot be written.
     init(_ error: FileError) {
-        self.init(error.description, hint: "Choose another place: ATOLL_DIR=/path atoll up")
+        self.init(error.description, hint: Self.hint(for: error.code))
+    }
+
+    /// What to do about a system call that failed while a cluster was set up.
+    static func hint(for code: Int32) -> String {
+        let elsewhere = "another place: ATOLL_DIR=/path atoll up"
+        switch code {
+        case EMFILE, ENFILE, EAGAIN, ENOMEM: return "See ulimit -a."
+        case ENOSPC, EDQUOT: return "Make room there; or choose " + elsewhere
+        case EISDIR, ENOTDIR: return "Move away what lies in its place; or choose " + elsewhere
+        case ENOENT: return "Put it back; or choose " + elsewhere
+        default: return "Choose " + elsewhere
+        }
     }
 }
 

@@ -54,8 +54,11 @@ extension ClusterState {
         )
     }
 
+    /// As it stands in its file.
+    var text: [UInt8] { Array(self.json.pretty().utf8) + [0x0A] }
+
     public func write(to directory: ClusterDirectory) throws(FileError) {
-        try Files.write(Array(self.json.pretty().utf8) + [0x0A], to: directory.stateFile)
+        try Files.write(self.text, to: directory.stateFile)
     }
 
     /// Nil when there is none, or none that can be read.

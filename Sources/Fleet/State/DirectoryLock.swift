@@ -90,6 +90,12 @@ public struct DirectoryLock: Sendable {
             && opened.st_dev == named.st_dev && opened.st_ino == named.st_ino
     }
 
+    /// Whether the directory was deleted, moved or replaced since it was locked.
+    func hasLost(_ directory: ClusterDirectory) -> Bool {
+        Files.isGone(directory.path)
+            || Files.exists(directory.path) && !Self.isOpen(self.descriptor, directory)
+    }
+
     /// Whether somebody starts or runs a cluster there.
     public static func isHeld(_ directory: ClusterDirectory) -> Bool {
         let file = Glibc.open(directory.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)

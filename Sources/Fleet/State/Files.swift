@@ -16,6 +16,11 @@ public struct FileError: Error, Equatable, Sendable, CustomStringConvertible {
 public enum Files {
     public static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 
+    /// Whether there is nothing for certain, and not only nothing that this process can see now.
+    static func isGone(_ path: String) -> Bool {
+        access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR)
+    }
+
     /// When a file was last written, in nanoseconds since 1970; zero when there is none.
     public static func modified(_ path: String) -> Int {
         var information = stat()

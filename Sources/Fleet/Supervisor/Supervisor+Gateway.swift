@@ -21,6 +21,7 @@ extension Supervisor {
     private func launchGateway(
         _ onExit: @escaping (String) -> Void
     ) throws(ClusterError) -> ChildProcess {
+        try self.prepareFiles()
         do throws(LoopError) {
             let log = try self.openLog(self.directory.gatewayLog)
             defer { close(log) }
@@ -48,7 +49,7 @@ extension Supervisor {
         } catch {
             throw ClusterError(
                 "cannot start the gateway: \(error.description)",
-                hint: "See ulimit -a."
+                hint: ClusterError.hint(for: -error.code)
             )
         }
     }

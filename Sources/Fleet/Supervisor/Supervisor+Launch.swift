@@ -21,7 +21,7 @@ extension Supervisor {
         try self.prepareDirectory()
         self.wrongClocks.load()
         try self.options.recording?.prepare()
-        self.saveState()
+        try self.writeState()
         try self.gateway.start()
         for node in self.nodes { try self.startProcess(node) }
         self.saveState()
@@ -30,25 +30,14 @@ extension Supervisor {
         self.settle()
         await self.announce()
         self.phase = .ready
-        self.saveState()
+        // Whoever started it in the background waits for this.
+        try self.writeState()
         let count = Figures.count(self.topology.regions.count, "region")
         self.camera.add(
             FilmEvent(at: self.camera.time(self.loop.now), .note, "\(count) ready")
         )
         self.camera.run { self.isStopping }
-        self.loop.timer(afterNanoseconds: Self.stateWatch, everyNanoseconds: Self.stateWatch) {
-            [unowned self] in self.keepState()
-        }
-    }
-
-    private static let stateWatch: UInt64 = 2_000_000_000
-
-    /// Writes `cluster.json` again when somebody has spoilt it: commands find the cluster by it.
-    private func keepState() {
-        guard !self.isStopping, ClusterState.read(from: self.directory)?.pid != getpid() else {
-            return
-        }
-        self.saveState()
+        self.watchDirectory()
     }
 
     /// Who has these ports and how to stop that; and how to start on others.
@@ -93,29 +82,6 @@ extension Supervisor {
         }
     }
 
-    private func prepareDirectory() throws(ClusterError) {
-        do throws(FileError) {
-            let admission = self.options.admission
-            if admission.beginsAnew { try self.directory.discardData() }
-            try Files.createDirectory(self.directory.path)
-            try self.saveCharter()
-            for node in admission.discarded {
-                try self.directory.discard(self.directory.nodeDirectory(node))
-            }
-            let copy = try Files.read(self.topology.path)
-            try Files.write(copy, to: self.directory.topologyFile)
-            for node in self.nodes {
-                try Files.createDirectory(self.directory.nodeDirectory(node.name))
-            }
-        } catch {
-            throw ClusterError(error)
-        }
-    }
-
-    private func saveCharter() throws(FileError) {
-        try Files.write(Array(self.charter.text.utf8), to: self.directory.charterFile)
-    }
-
     /// All nodes have served: from now on one without data has lost them.
     private func settle() {
         for region in Set(self.nodes.filter { $0.condition == .ready }.map(\.region)) {
@@ -135,6 +101,7 @@ extension Supervisor {
     func startProcess(_ node: NodeProcess) throws(ClusterError) {
         // It would be a process that nobody ends.
         guard !self.isStopping else { throw ClusterError("the cluster is stopping", hint: "") }
+        try self.prepareFiles(of: node)
         do throws(LoopError) {
             let log = try self.openLog(self.directory.nodeLog(node.name))
             defer { close(log) }
@@ -161,7 +128,7 @@ extension Supervisor {
         } catch {
             throw ClusterError(
                 "cannot start \(node.name): \(error.description)",
-                hint: "See ulimit -a."
+                hint: ClusterError.hint(for: -error.code)
             )
         }
     }

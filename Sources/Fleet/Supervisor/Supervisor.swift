@@ -10,6 +10,8 @@ public struct SupervisorOptions: Sendable {
     public var cluster: String
     /// Under which numbers the data go on, or begin.
     public var admission: Admission
+    /// Of the cluster's directory.
+    public var lock: DirectoryLock
     /// The command that asked.
     public var start: StartCommand
     public var portOffset: Int
@@ -39,6 +41,9 @@ public struct SupervisorOptions: Sendable {
     /// Under which numbers the data know regions and nodes.
     var charter: Charter
     var starts: StartLedger
+    /// The topology's file as it was at the start.
+    var topologyText: [UInt8] = []
+    var isStateSaved = true
     let ports: ClusterPorts
     let directory: ClusterDirectory
     let http: HTTPClient
@@ -149,10 +154,10 @@ public struct SupervisorOptions: Sendable {
             await withCheckedContinuation { self.stopWaiter = $0 }
         }
         self.say("stopping \(self.options.cluster) …")
-        await self.endHistory()
+        if self.failure == nil { await self.endHistory() }
         await self.stop(phase: .stopped)
         self.say("stopped")
-        return 0
+        return self.failure == nil ? ExitCode.done : ExitCode.failed
     }
 
     /// Begins to stop; a second request kills at once.
@@ -171,11 +176,13 @@ public struct SupervisorOptions: Sendable {
         self.isStopping = true
         for fault in self.faults { fault.timer?.cancel() }
         let served = self.nodes.filter { $0.condition == .ready }.map(\.name)
+        // In good order they would write into whatever has the directory's path now.
+        let isOrderly = !self.hasLostDirectory
         for node in self.nodes where node.pid != nil {
             node.condition = .stopping
             // A stopped process would not see the request.
             node.signal(SIGCONT)
-            node.signal(SIGTERM)
+            node.signal(isOrderly ? SIGTERM : SIGKILL)
             node.closeInput()
         }
         self.gateway.stop()
@@ -188,7 +195,7 @@ public struct SupervisorOptions: Sendable {
         for node in self.nodes { await node.exited() }
         await self.gateway.exited()
         insist.cancel()
-        self.starts.note(served)
+        if isOrderly { self.starts.note(served) }
         self.camera.add(
             FilmEvent(at: self.camera.time(self.loop.now), .end, "the cluster was stopped")
         )
@@ -221,17 +228,6 @@ public struct SupervisorOptions: Sendable {
         self.events.insert((time, text), at: place)
         if self.events.count > Self.eventsMax { self.events.removeFirst() }
         self.say(text)
-    }
-
-    /// Writes `cluster.json`; a failure is told, not fatal: the cluster runs without it.
-    func saveState() {
-        // A start that was refused leaves no directory behind, nor a word in another's.
-        guard self.server != nil, Files.isDirectory(self.directory.path) else { return }
-        do throws(FileError) {
-            try self.state.write(to: self.directory)
-        } catch {
-            self.say(self.style.yellow("warning: ") + error.description)
-        }
     }
 
     /// What others can know of this cluster.
