@@ -73,6 +73,13 @@ import Testing
         #expect(ClusterState.read(from: original)?.isRunning == true)
         #expect(ClusterState.read(from: copy)?.phase == .copied)
         #expect(ClusterState.read(from: copy)?.isRunning == false)
+        // The original's end makes it no better.
+        state.pidStartTime += 1
+        try state.write(to: copy)
+        #expect(ClusterState.read(from: copy)?.phase == .copied)
+        // Without an original it is what a crash left, in another place.
+        try Files.remove(original.path)
+        #expect(ClusterState.read(from: copy)?.phase == state.phase)
     }
 
     @Test("a recording has a folder of its own, and does not begin where another one lies")

@@ -87,8 +87,9 @@ public struct UpCommand {
         if state.phase == .copied, !start.isFresh {
             throw ClusterError(
                 "\(directory.path) was copied while its cluster ran, so its data are not whole",
-                hint: "Stop the cluster in \(state.directory), copy again and start both; or begin "
-                    + "with empty tables here: \(start.beginningAnew)"
+                hint: "Stop the cluster in \(state.directory) and copy again; or begin with empty "
+                    + "tables here: \(start.beginningAnew)\n  If nothing was written while it was "
+                    + "copied, they are: rm \(StartCommand.quoted(directory.stateFile))"
             )
         }
     }

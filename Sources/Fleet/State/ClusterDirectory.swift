@@ -97,7 +97,7 @@ public struct ClusterState: Equatable, Sendable {
     /// How far the supervisor is.
     public enum Phase: String, Sendable {
         case starting, ready, stopped, failed
-        /// Never written: this is a copy, made while the cluster ran, and it runs still.
+        /// Never written: this is a copy, made of a cluster that had not been stopped.
         case copied
     }
 

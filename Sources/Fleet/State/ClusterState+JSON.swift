@@ -66,7 +66,12 @@ extension ClusterState {
         guard let bytes = try? Files.read(directory.stateFile),
             let json = try? JSONValue(parsing: bytes), var state = ClusterState(json: json)
         else { return nil }
-        if state.isRunning, state.directory != Files.withoutLinks(directory.path) {
+        // Where the original is gone, this is it: moved after a crash.
+        let original = ClusterDirectory(path: state.directory)
+        if state.phase == .starting || state.phase == .ready,
+            state.directory != Files.withoutLinks(directory.path),
+            state.isRunning || Files.exists(original.stateFile)
+        {
             state.phase = .copied
         }
         return state
