@@ -19,7 +19,7 @@ extension NodeHost {
             ]
         }
         var json: JSONValue = [
-            "ready": .bool(report.isReady), "disk": .string(self.turns.isStalled ? "full" : "ok"),
+            "ready": .bool(report.isReady), "disk": .string(self.diskWord),
             "leading": .integer(report.leading), "arrivals": .array(arrivals),
             "catalogVersion": .integer(report.catalogVersion),
             "tables": .array(report.tables.map(self.json)),

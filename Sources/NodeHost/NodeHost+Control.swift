@@ -142,7 +142,8 @@ extension NodeHost {
             "cpuMicroseconds": .integer(usage.cpuNanoseconds / 1_000),
             "ready": .bool(report.isReady),
             "applyLogError": self.applyLog?.failure.map { .string($0) } ?? .null,
-            "disk": .string(self.turns.isStalled ? "full" : "ok"),
+            "disk": .string(self.diskWord),
+            "diskError": self.stall.map { .string($0.message) } ?? .null,
             "clock": clock,
             "greatestStampNs": .integer(report.greatestStamp),
             "pausedReplication": .array(
@@ -163,6 +164,14 @@ extension NodeHost {
                 }
             ),
         ]
+    }
+
+    var diskWord: String {
+        switch self.stall {
+        case nil: "ok"
+        case .noSpace: "full"
+        case .io, .corrupt: "fails"
+        }
     }
 
     /// The part of the resident memory that the database fills up to its limits.

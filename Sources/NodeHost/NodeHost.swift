@@ -96,6 +96,9 @@ public final class NodeHost {
     /// The batch of a turn could not be written: nothing leaves until it can.
     @exclusivity(unchecked) private var stalledSince: UInt64?
 
+    /// Why it could not, the last time that it was tried.
+    private(set) var stall: StoreError?
+
     /// When the log last told of a slow disk.
     private var toldSlowAt: UInt64 = 0
 
@@ -447,6 +450,7 @@ public final class NodeHost {
 
     /// The disk did not take the turn: writes fail until it does, and nothing is promised.
     private func stalled(_ error: StoreError) {
+        self.stall = error
         if self.stalledSince == nil {
             log("the disk refuses writes: \(error.message)")
             // Peers take this node for lost until it can keep its promises again.
@@ -470,6 +474,7 @@ public final class NodeHost {
         }
         log("the disk takes writes again after \((self.loop.now - since) / 1_000_000) ms")
         self.stalledSince = nil
+        self.stall = nil
         self.finishTurn()
         self.network.resume()
     }

@@ -11,6 +11,7 @@ import Testing
     func fullDisk() {
         let full = self.report(disk: "full")
         #expect(NodeState(phase: "ready", report: full).text == "disk full")
+        #expect(NodeState(phase: "ready", report: self.report(disk: "fails")).text == "disk fails")
         #expect(NodeState.isStalled(full) && !NodeState.isStalled(self.report()))
     }
 

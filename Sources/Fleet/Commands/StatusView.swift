@@ -17,6 +17,10 @@ public struct StatusView {
 
     public var text: String {
         var text = self.headline + "\n" + self.nodeTable + "\n" + self.tableTable
+        for node in self.regions.flatMap({ $0.list("nodes") }) {
+            guard let stall = NodeState.stall(node["report"]) else { continue }
+            text += self.style.red("\(node["name"]?.string ?? "?") cannot write: ") + stall + "\n"
+        }
         for group in self.json.list("leaderless") {
             text += self.style.red("no leader: ") + (group["text"]?.string ?? "?") + "\n"
             if let hint = group["hint"]?.string { text += self.style.dim("  \(hint)\n") }
@@ -124,8 +128,8 @@ public struct StatusView {
     private static func disk(_ node: JSONValue) -> TableCell {
         if node["wiped"]?.bool == true { return .bad("erased") }
         switch node["report"]?["disk"]?.string {
-        case "full": return .bad("full")
-        case let state?: return .plain(state)
+        case "ok": return .plain("ok")
+        case let state?: return .bad(state)
         case nil: return .plain("–")
         }
     }
@@ -140,7 +144,7 @@ public struct StatusView {
                 return .warning("refilling: ?")
             }
             return .warning("refilling: \(copies["whole"]?.int ?? 0) of \(placed)")
-        case "disk full": return .bad(state)
+        case "disk full", "disk fails": return .bad(state)
         case "dead": return .bad("dead: \(node["lastExit"]?.string ?? "?")")
         default: return .warning(state)
         }

@@ -42,6 +42,7 @@ extension Supervisor {
             await self.refreshReadiness()
             // Others may have ended since, and their majority with them.
             awaited = await self.stillStarting(awaited).filter(self.mayBeReady)
+            guard !self.isStopping else { throw FaultError("the cluster is stopping") }
             if let dead = nodes.first(where: { self.nodes[$0].condition == .dead }) {
                 let ending = self.ending(of: self.nodes[dead])
                 throw FaultError(
@@ -51,7 +52,7 @@ extension Supervisor {
                         : "Its log: \(self.directory.nodeLog(self.nodes[dead].name))"
                 )
             }
-            guard self.loop.now < deadline, !self.isStopping else {
+            guard self.loop.now < deadline else {
                 throw FaultError("not ready in time", hint: "\"atoll status\" shows how it goes.")
             }
             await self.loop.sleep(milliseconds: 20)

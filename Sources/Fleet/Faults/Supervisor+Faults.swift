@@ -191,18 +191,33 @@ extension Supervisor {
 
     /// What is not as the topology says although no fault is in force; nothing, after a good heal.
     func leftovers() async -> [String] {
+        if let news = self.newsSinceHeal { return news }
+        let left = await self.measureLeftovers()
+        return self.newsSinceHeal ?? left
+    }
+
+    /// What makes it idle to measure, or to have measured.
+    private var newsSinceHeal: [String]? {
         guard !self.isStopping else { return ["the cluster is stopping"] }
         // Injected since the heal gave up its turn: then nothing is as the topology says.
-        if let newer = self.plan.inForce {
-            return ["\(newer), in force since; heal all again: atoll heal --all"]
-        }
+        return self.plan.inForce.map { ["\($0), in force since; heal all again: atoll heal --all"] }
+    }
+
+    private func measureLeftovers() async -> [String] {
         var left: [String] = []
         for node in self.nodes {
             guard let pid = node.pid else {
                 left.append("\(node.name) does not run: \(self.ending(of: node)); \(node.wayBack)")
                 continue
             }
-            if ProcessTable.isStopped(pid) { left.append("\(node.name) is stopped") }
+            if ProcessTable.isStopped(pid) {
+                left.append("\(node.name) is stopped; continue it: kill -CONT \(pid)")
+            }
+        }
+        for (node, report) in zip(self.nodes, await self.askAll("/_atoll/status")) {
+            if let stall = NodeState.stall(report) {
+                left.append("\(node.name) cannot write: \(stall)")
+            }
         }
         left += await self.copies.leftovers(self.renewal)
         let alive = self.nodes.indices.filter { self.nodes[$0].answers }

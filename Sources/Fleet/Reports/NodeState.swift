@@ -25,7 +25,7 @@ public struct NodeState: Sendable {
         guard !self.isFrozen else { return "frozen" }
         guard let report = self.report else { return "silent" }
         // It answers, and to clients only with errors.
-        guard !Self.isStalled(report) else { return "disk full" }
+        if Self.isStalled(report) { return "disk \(report["disk"]?.string ?? "")" }
         let hasServed = self.phase == "ready"
         guard self.hasCatalog, !hasServed || report["ready"]?.bool == true else {
             return "leaderless"
@@ -35,5 +35,10 @@ public struct NodeState: Sendable {
     }
 
     /// Whether a node that says this can write nothing.
-    public static func isStalled(_ report: JSONValue) -> Bool { report["disk"]?.string == "full" }
+    public static func isStalled(_ report: JSONValue) -> Bool {
+        ["full", "fails"].contains(report["disk"]?.string)
+    }
+
+    /// What the disk of a node that says this has answered; nil while it takes writes.
+    static func stall(_ report: JSONValue?) -> String? { report?["diskError"]?.string }
 }

@@ -30,8 +30,8 @@ import Topology
     /// The last process ended because what it has on disk is damaged.
     private(set) var isDamaged = false
     private(set) var startedAt: UInt64 = 0
-    /// Its disk refuses writes, so that it cannot become ready.
-    var isStalled = false
+    /// Why its disk refuses writes, so that it cannot become ready.
+    var stall: String?
     /// Where in its log the last process began.
     var logStart = 0
     private var child: ChildProcess?
@@ -61,7 +61,7 @@ import Topology
         self.startedAt = loop.now
         self.lastExit = nil
         self.isDamaged = false
-        self.isStalled = false
+        self.stall = nil
         self.child = try loop.spawn(command) { status, signal in
             // Functions that it called belong to its group, and would do their work twice.
             if let pid = self.pid { _ = Glibc.kill(-pid, SIGKILL) }

@@ -97,16 +97,22 @@ extension Supervisor {
     }
 
     private static func endpointTable(_ fleet: Supervisor) -> String {
+        func count(_ nodes: [NodeProcess]) -> TableCell {
+            let ready = nodes.count { $0.condition == .ready }
+            return ready == nodes.count
+                ? .number("\(ready)") : .warningNumber("\(ready) of \(nodes.count)")
+        }
         var table = ReportTable(indent: 2, headings: ["region", "endpoint", "nodes", "zones"])
         table.row([
             .plain("all, by signature"), .plain("http://127.0.0.1:\(fleet.ports.gateway)"),
-            .number("\(fleet.nodes.count)"), .plain(""),
+            count(fleet.nodes), .plain(""),
         ])
         for region in fleet.topology.regions {
             table.row([
                 .plain(region.name),
                 .plain("http://127.0.0.1:\(fleet.ports.regions[Int(region.id.rank)])"),
-                .number("\(region.nodes.count)"), .plain(region.zones.joined(separator: " ")),
+                count(fleet.nodes.filter { $0.region == region.name }),
+                .plain(region.zones.joined(separator: " ")),
             ])
         }
         var text = table.rendered(fleet.style)

@@ -176,7 +176,7 @@ extension Supervisor {
 
     /// Whether a node's disk has refused writes for as long as a hiccup may take.
     private func isStalled(_ node: NodeProcess) -> Bool {
-        node.isStalled && self.loop.now - node.startedAt > 5_000_000_000
+        node.stall != nil && self.loop.now - node.startedAt > 5_000_000_000
     }
 
     /// A region goes on without nodes whose data are damaged, as long as it has a majority.
@@ -243,8 +243,8 @@ extension Supervisor {
             if waiting.isEmpty { break }
             if let stalled = waiting.first(where: { self.isStalled($0) }) {
                 throw ClusterError(
-                    "\(stalled.name) cannot write: \(self.ending(of: stalled))",
-                    hint: "Make room there, and start again."
+                    "\(stalled.name) cannot write: \(stalled.stall ?? "?")",
+                    hint: "Make room there, or mend what else it is, and start again."
                 )
             }
             guard self.loop.now < deadline else {
@@ -302,8 +302,8 @@ extension Supervisor {
         let answers = await self.http.gather(starting.map { .status(of: $0.port) })
         for (node, answer) in zip(starting, answers) {
             guard case .success(let answer) = answer, node.condition == .starting else { continue }
-            node.isStalled = answer.json?["disk"]?.string == "full"
-            guard answer.json?["ready"]?.bool == true, !node.isStalled else { continue }
+            node.stall = NodeState.stall(answer.json)
+            guard answer.json?["ready"]?.bool == true, node.stall == nil else { continue }
             node.condition = .ready
             node.isEmpty = false
             self.starts.note([node.name])
