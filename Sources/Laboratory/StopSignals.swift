@@ -1,3 +1,4 @@
+import Fleet
 import Glibc
 
 /// Holds back the signals that ask a process to end, so that it can finish what it is at.
@@ -7,7 +8,7 @@ struct StopSignals {
     /// From now on they wait.
     init() {
         sigemptyset(&self.signals)
-        for number in [SIGINT, SIGTERM, SIGHUP] { sigaddset(&self.signals, number) }
+        for number in Inheritance.stopSignals { sigaddset(&self.signals, number) }
         sigprocmask(SIG_BLOCK, &self.signals, nil)
     }
 
@@ -15,7 +16,7 @@ struct StopSignals {
     var haveCome: Bool {
         var pending = sigset_t()
         sigpending(&pending)
-        return [SIGINT, SIGTERM, SIGHUP].contains { sigismember(&pending, $0) == 1 }
+        return Inheritance.stopSignals.contains { sigismember(&pending, $0) == 1 }
     }
 
     /// The one that has come is forgotten; the next ends the process at once.

@@ -12,7 +12,10 @@ import Topology
 @main enum Atoll {
     static let version = "0.1.0"
 
-    static func main() { exit(self.run(Array(CommandLine.arguments.dropFirst()))) }
+    static func main() {
+        Inheritance.openStandardStreams()
+        exit(Console().exitCode(after: self.run(Inheritance.words)))
+    }
 
     private static func run(_ words: [String]) -> Int32 {
         let console = Console()

@@ -97,8 +97,9 @@ def regions_text(*regions, nodes=1, **settings):
 def end_with_parent():
     """Asks the kernel to stop this process when the tests are killed (Linux: PR_SET_PDEATHSIG)."""
     ctypes.CDLL(None).prctl(1, signal.SIGTERM)
-    # A shell that runs the tests in the background has them ignore Ctrl-C.
+    # A shell that runs the tests in the background has them ignore Ctrl-C, and nohup a hang-up.
     signal.signal(signal.SIGINT, signal.SIG_DFL)
+    signal.signal(signal.SIGHUP, signal.SIG_DFL)
 
 
 class Cluster:

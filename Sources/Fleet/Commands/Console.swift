@@ -25,7 +25,24 @@ public struct Console: Sendable {
 
     /// - Returns: false when nobody takes it, as behind `| head`; `errno` tells more.
     @discardableResult
-    public func print(_ text: String) -> Bool { Files.write(Array(text.utf8), to: STDOUT_FILENO) }
+    public func print(_ text: String) -> Bool {
+        if Files.write(Array(text.utf8), to: STDOUT_FILENO) { return true }
+        // A reader who has gone, behind a pipe or a terminal, misses nothing.
+        if errno != EPIPE, errno != EIO { Self.refusal = errno }
+        return false
+    }
+
+    /// Why something that was printed has not arrived.
+    ///
+    /// Safe because it is one word, which is read when all else is over.
+    private nonisolated(unsafe) static var refusal: Int32 = 0
+
+    /// What a process ends with: results that nobody got are no success.
+    public func exitCode(after code: Int32) -> Int32 {
+        guard code == ExitCode.done, Self.refusal != 0 else { return code }
+        self.error("standard output: \(String(cString: strerror(Self.refusal)))")
+        return ExitCode.failed
+    }
 
     public func print(_ json: JSONValue) { self.print(json.pretty() + "\n") }
 

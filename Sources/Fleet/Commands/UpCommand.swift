@@ -29,6 +29,7 @@ public struct UpCommand {
 
     private func run(_ topology: Topology, _ reader: DataReader) -> Int32 {
         do throws(ClusterError) {
+            try self.checkCanRun(topology)
             let topology = try self.delayed(topology)
             let offset = try self.portOffset()
             guard let ports = ClusterPorts(topology, offset: offset) else {
@@ -77,6 +78,27 @@ public struct UpCommand {
         }
     }
 
+    /// Refuses what would fail later, and for no reason that anybody could see.
+    private func checkCanRun(_ topology: Topology) throws(ClusterError) {
+        guard Files.size(topology.path) > 0 else {
+            throw ClusterError(
+                "\(topology.path) is no file, and a cluster's topology is read more than once",
+                hint: "Write it to one, and name that."
+            )
+        }
+        // A node's tables, and streams and questions for each other node.
+        let needed = UInt64(256 + 8 * topology.nodes.count)
+        let limit = raiseFileDescriptorLimit()
+        guard limit >= needed else {
+            throw ClusterError(
+                "a process may have \(limit) files and sockets open here, and those of this "
+                    + "cluster need \(needed) beside their clients",
+                hint: "Allow more: ulimit -n 4096, in a shell that has not lowered it; for a "
+                    + "container: --ulimit nofile=4096"
+            )
+        }
+    }
+
     private func checkNothingRuns(
         in directory: ClusterDirectory,
         _ start: StartCommand,
@@ -115,7 +137,6 @@ public struct UpCommand {
         _ ports: ClusterPorts,
         _ options: SupervisorOptions
     ) throws(ClusterError) -> Int32 {
-        raiseFileDescriptorLimit()
         let style = self.console.style
         return try FleetLoop.run { loop in
             await Supervisor(topology, ports, options, style: style, on: loop).run()
@@ -204,7 +225,14 @@ public enum Detachment {
         let state = try FleetLoop.run { loop in await self.wait(for: child, directory, loop) }
         let text = (try? Files.read(directory.supervisorLog)) ?? []
         let output = String(decoding: text, as: UTF8.self)
-        guard let state else { throw self.failure(output, log: directory.supervisorLog) }
+        guard let state else {
+            // On a full disk it could not even say why.
+            if output.isEmpty, !Files.write([0x0A], to: log) {
+                let path = directory.supervisorLog
+                throw ClusterError(FileError(operation: "write", path: path, code: errno))
+            }
+            throw self.failure(output, log: directory.supervisorLog)
+        }
         console.print(output)
         console.print(
             console.style.dim(
@@ -242,8 +270,16 @@ public enum Detachment {
         guard let child = try? loop.spawn(command, onExit: { _, _ in hasEnded = true }) else {
             return nil
         }
+        // Who interrupts a start wants no cluster, and would not learn that there is one.
+        var isWanted = true
+        for number in Inheritance.stopSignals {
+            _ = try? loop.onSignal(number) {
+                isWanted = false
+                try? child.kill(SIGTERM)
+            }
+        }
         while !hasEnded {
-            if let state = ClusterState.read(from: directory), state.pid == child.pid,
+            if isWanted, let state = ClusterState.read(from: directory), state.pid == child.pid,
                 state.phase == .ready
             {
                 return state

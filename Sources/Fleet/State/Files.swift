@@ -125,6 +125,12 @@ public enum Files {
         while !rest.isEmpty {
             let count = rest.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
             if count < 0 && errno == EINTR { continue }
+            if count < 0 && errno == EAGAIN {
+                // A pipe that its maker has told not to wait.
+                var wish = pollfd(fd: file, events: Int16(POLLOUT), revents: 0)
+                poll(&wish, 1, -1)
+                continue
+            }
             guard count > 0 else { return false }
             rest.removeFirst(count)
         }

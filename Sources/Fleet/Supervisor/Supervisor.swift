@@ -130,7 +130,7 @@ public struct SupervisorOptions: Sendable {
     /// Starts everything, serves until told to stop, ends everything; returns the exit status.
     public func run() async -> Int32 {
         do throws(LoopError) {
-            for number in [SIGINT, SIGTERM, SIGHUP] {
+            for number in Inheritance.stopSignals {
                 try self.loop.onSignal(number) { self.requestStop() }
             }
             if self.options.diesWithParent {

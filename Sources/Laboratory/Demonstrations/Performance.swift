@@ -25,7 +25,7 @@ struct Performance: Sendable {
                 waiter?.resume(returning: ending)
                 waiter = nil
             }
-            signals = [SIGINT, SIGTERM, SIGHUP].compactMap { number in
+            signals = Inheritance.stopSignals.compactMap { number in
                 try? loop.onSignal(number) { end(.interrupted) }
             }
             // Only now may there be anything that could be left behind.

@@ -63,7 +63,7 @@ import Topology
     private var origin: Nanoseconds { self.events.firstRequest ?? self.loop.now }
 
     func run() async throws(ClusterError) -> RunEvents {
-        let signals = [SIGINT, SIGTERM, SIGHUP].compactMap { number in
+        let signals = Inheritance.stopSignals.compactMap { number in
             try? self.loop.onSignal(number) { self.interrupt() }
         }
         self.verdict.onRefusal = { [progress] in
