@@ -54,6 +54,9 @@ struct NodeDisk {
 
     var bytesRead: UInt64 { self.items?.bytesRead ?? 0 }
 
+    /// Gives the space of deleted tables back to the file system.
+    func reclaimSpace() { self.items?.reclaimSpace() }
+
     /// Gives memory that was freed back to the system.
     func trim() { self.items?.trimMemory() }
 

@@ -7,6 +7,7 @@ import Tables
 final class Database {
     let options: RocksOptions
     let pointer: OpaquePointer
+    private var compaction: Compaction?
 
     init(_ path: String, _ settings: RocksSettings, create: Bool) throws(StoreError) {
         let options = try RocksOptions(settings, create: create)
@@ -25,7 +26,38 @@ final class Database {
 
     deinit {
         rocksdb_cancel_all_background_work(self.pointer, 1)
+        self.compaction?.wait()
         rocksdb_close(self.pointer)
+    }
+
+    /// Begins to write all tables anew, without what was deleted; false while that is under way.
+    func compact() -> Bool {
+        guard self.compaction?.isOver ?? true else { return false }
+        self.compaction?.wait()
+        self.compaction = Compaction(self.pointer)
+        return true
+    }
+
+    /// About how many bytes of the tables on disk lie in a range.
+    func diskBytes(from: StoredKey, to: StoredKey) -> Int {
+        var size: UInt64 = 0
+        _ = from.bytes.withUnsafeChars { from in
+            to.bytes.withUnsafeChars { to in
+                try? attempt {
+                    rocksdb_approximate_sizes(
+                        self.pointer,
+                        1,
+                        [from.baseAddress],
+                        [from.count],
+                        [to.baseAddress],
+                        [to.count],
+                        &size,
+                        $0
+                    )
+                }
+            }
+        }
+        return Int(clamping: size)
     }
 
     func measure(_ property: String) -> Int {

@@ -16,6 +16,8 @@ public final class RocksStore: ItemStore {
     private var recent = RecentReads()
     /// The last turn that was committed.
     private var turn: UInt64 = 0
+    /// About how much of the tables on disk lies in ranges that were deleted.
+    private var deletedBytes = 0
     private let batch: RocksBatch
     private let writes: OpaquePointer
     let pointReads: OpaquePointer
@@ -157,6 +159,9 @@ public final class RocksStore: ItemStore {
             }
         }
         try self.write(of: turn)
+        for case .deleteRange(let from, let to) in self.pending.changes {
+            self.deletedBytes += self.database?.diskBytes(from: from, to: to) ?? 0
+        }
     }
 
     /// Gives RocksDB what was committed.
@@ -223,6 +228,19 @@ public final class RocksStore: ItemStore {
     public func trimMemory() {
         self.recent.clear()
         atoll_trim_memory()
+    }
+
+    /// Gives the space of deleted ranges back, in the background, once they are half of all.
+    ///
+    /// RocksDB does so by itself only when much is written afterwards.
+    public func reclaimSpace() {
+        guard self.deletedBytes > 0, 2 * self.deletedBytes >= self.diskBytes,
+            let free = try? DataDirectory.space(self.path).free,
+            // What lives is there twice meanwhile.
+            Int(clamping: free) > self.diskBytes / 2 + self.settings.freeBytesMin,
+            self.database?.compact() == true
+        else { return }
+        self.deletedBytes = 0
     }
 
     /// Bytes of tables on disk.

@@ -1,0 +1,48 @@
+import EventLoop
+import RocksStore
+import Tables
+import TestSupport
+import Testing
+
+@Suite("The space of deleted ranges") struct ReclaimTests {
+    /// Ten ranges of 100 kB each, on disk.
+    private func filled(_ workspace: Workspace) throws -> RocksStore {
+        let store = try workspace.open()
+        for number in 0..<1_000 {
+            store.put(
+                .item,
+                bytes("\(number % 10) \(number)"),
+                [UInt8](repeating: 65, count: 1_000)
+            )
+        }
+        try store.commit(turn: 1)
+        try store.flush(waits: true)
+        return store
+    }
+
+    @Test("it is given back although nothing more is written")
+    func givenBack() throws {
+        let workspace = Workspace()
+        let store = try self.filled(workspace)
+        let before = store.diskBytes
+        for range in 0..<9 {
+            store.deleteRange(.item, from: bytes("\(range)"), to: bytes("\(range + 1)"))
+            try store.commit(turn: UInt64(range) + 2)
+        }
+        store.reclaimSpace()
+        #expect(try EventLoop().run { store.diskBytes < before / 5 })
+        #expect(try store.texts(.item).count == 100)
+    }
+
+    @Test("a store that is closed meanwhile has all that lives")
+    func closed() throws {
+        let workspace = Workspace()
+        let store = try self.filled(workspace)
+        store.deleteRange(.item, from: bytes("0"), to: bytes("9"))
+        try store.commit(turn: 2)
+        store.reclaimSpace()
+        store.close()
+        let again = try workspace.open()
+        #expect(try again.flushedTurn() == 2 && again.texts(.item).count == 100)
+    }
+}
