@@ -151,7 +151,8 @@ class Cluster:
         logs = []
         found = [*self.directory.glob(".atoll/*/*.log"), *self.directory.glob(".atoll/*/nodes/*/*.log")]
         for path in sorted(found):
-            logs.append(f"--- {path.name} of {path.parent.name}\n{path.read_text()[-1500:]}")
+            text = path.read_text(errors="replace") if path.is_file() else ""
+            logs.append(f"--- {path.name} of {path.parent.name}\n{text[-1500:]}")
         return "\n".join(logs)
 
     def stop(self, number=signal.SIGTERM):

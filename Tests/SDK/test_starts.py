@@ -1,5 +1,6 @@
 """Commands that come at the same time as others, and supervisors that were killed or stopped."""
 import fcntl
+import json
 import os
 import signal
 import subprocess
@@ -78,3 +79,78 @@ def test_down_ends_what_is_just_starting(cluster):
     assert "stopped made-for-a-test" in cluster.atoll("down").stdout
     assert "did not start" in start.communicate(timeout=20)[0] and start.returncode == 1
     assert not any(map(is_running, cluster.processes()))
+
+
+def test_a_start_in_the_background_that_is_interrupted_leaves_nothing(cluster):
+    cluster.stop()
+    former = cluster.state["pid"]
+    start = detach(cluster)
+    wait_until(lambda: cluster.state["pid"] != former, 20, "the start")
+    # It cannot be ready before the signal has come.
+    supervisor = cluster.state["pid"]
+    os.kill(supervisor, signal.SIGSTOP)
+    start.terminate()
+    os.kill(supervisor, signal.SIGCONT)
+    try:
+        start.communicate(timeout=20)
+        assert start.returncode == 1 and not any(map(is_running, cluster.processes()))
+    finally:
+        cluster.atoll("down", "--all")
+
+
+# What a process inherits
+
+def shell(cluster, line):
+    """Runs a line of bash, in which $UP is the cluster's start."""
+    up = f"up {cluster.topology} --port-offset {cluster.offset}"
+    return subprocess.run(
+        ["bash", "-c", f'atoll() {{ "{BINARY}" "$@"; }}; {line}'], cwd=cluster.directory,
+        env=dict(cluster.environment, UP=up), capture_output=True, text=True, timeout=60)
+
+
+def test_closed_streams_do_no_harm_and_results_that_are_refused_are_a_failure(cluster):
+    cluster.stop()
+    try:
+        for words in ["$UP --detach", "status", "diff", "heal --all", "lag"]:
+            assert shell(cluster, f"atoll {words} <&- >&- 2>&-").returncode == 0, words
+        for words in ["status", "status --json", "faults", "version", "--help", "operations"]:
+            done = shell(cluster, f"atoll {words} > /dev/full")
+            assert done.returncode == 1 and "No space left" in done.stderr, words
+    finally:
+        assert shell(cluster, "atoll down <&- >&- 2>&-").returncode == 0
+
+
+def test_output_waits_for_a_pipe_that_does_not(cluster):
+    reading, writing = os.pipe2(os.O_NONBLOCK)
+    fcntl.fcntl(writing, fcntl.F_SETPIPE_SZ, 4096)
+    process = subprocess.Popen([BINARY, "topology", "show", "global-ten", "--json"],
+                               stdout=writing, env=cluster.environment)
+    os.close(writing)
+    os.set_blocking(reading, True)
+    with open(reading, "rb", buffering=0) as pipe:
+        text = b"".join(iter(lambda: pipe.read(1), b""))
+    assert process.wait() == 0 and len(text) > 4096 and json.loads(text)
+
+
+def test_under_nohup_a_hang_up_stops_nothing(cluster):
+    cluster.stop()
+    process = subprocess.Popen(
+        ["nohup", BINARY, "up", cluster.topology, "--port-offset", str(cluster.offset)],
+        cwd=cluster.directory, env=cluster.environment, stdout=cluster.log, stderr=cluster.log)
+    try:
+        wait_until(lambda: (cluster.state["pid"], cluster.state["phase"]) == (process.pid, "ready"))
+        process.send_signal(signal.SIGHUP)
+        cluster.fault("restart", f"{US}-a")
+    finally:
+        process.terminate()
+        process.wait(20)
+
+
+@pytest.mark.parametrize("line, advice", [
+    ("ulimit -n 64; atoll $UP --die-with-parent < /dev/null", "ulimit -n 4096"),
+    ("atoll up <(cat topology.yaml) --detach", "is no file"),
+])
+def test_what_would_fail_later_is_refused_with_its_reason(cluster, line, advice):
+    cluster.stop()
+    done = shell(cluster, line)
+    assert done.returncode == 1 and advice in done.stderr
