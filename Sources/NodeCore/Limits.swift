@@ -14,6 +14,8 @@ public enum NodeLimits {
     public static let textBytesPerByteMax = 70
     /// A partition reads so many bytes at a time for a BatchGetItem.
     public static let batchReadBytes = 1 << 20
+    /// With so many bytes of a BatchWriteItem at leaders, its other parts wait.
+    public static let batchWriteBytes = 1 << 20
     /// What a TransactGetItems may answer with.
     public static let transactionBytes = 4 << 20
     /// How long a request may look for a leader before it fails: several times what a failover

@@ -101,6 +101,22 @@ import Testing
         #expect(cluster.violations == [])
     }
 
+    @Test("the parts of a long batch go one after the other, and all are written")
+    func longBatch() throws {
+        var plan = Cluster.Plan(seed: 1)
+        plan.near = .milliseconds(20)
+        let cluster = Cluster.withTable("music", plan)
+        let names = try (0..<4).map { try self.name(in: $0, of: cluster) }
+        let others = (0..<12).map { "other-\($0)" }
+        let items = (names + others).map { Requests.item($0, value: 1, padding: 390 << 10) }
+        let start = cluster.now
+        let outcome = cluster.ask(Requests.write("music", items.map { .put($0) }), of: 0)
+        #expect(outcome.unprocessed == [])
+        // To a leader, to its followers and back are four ways of at most 30 ms.
+        #expect(cluster.now.since(start) > .milliseconds(130))
+        #expect(cluster.violations == [])
+    }
+
     @Test("a table that goes while a write is on its way: nobody says that the write failed")
     func droppedTable() throws {
         var fits = 0

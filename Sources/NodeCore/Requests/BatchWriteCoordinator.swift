@@ -50,6 +50,8 @@ struct BatchWriteCoordinator {
     private var refusal: ServiceError?
     /// A leader took parts in, or would have but for a transaction.
     private var isHeard = false
+    /// The part to begin with: one that finds no leader must not hold the others back for ever.
+    private var first = 0
 
     init(
         origin: Origin,
@@ -75,16 +77,29 @@ struct BatchWriteCoordinator {
     }
 
     /// What is in no log yet, for its leaders; refused when none was found in time.
+    ///
+    /// Of a long batch some parts wait until others are done: all at once they would lie before the
+    /// greetings on the streams between nodes, and leaders would be given up in the middle of them.
     mutating func next(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
         var work: [Coordinator.Work] = []
-        for index in self.parts.indices where self.parts[index].progress == .unsent {
+        var bytes = self.parts.reduce(0) { $0 + ($1.progress == .sent ? $1.bytes : 0) }
+        var held: Int?
+        defer { self.first = held ?? self.first }
+        for offset in self.parts.indices {
+            let index = (self.first + offset) % self.parts.count
             let part = self.parts[index]
+            guard part.progress == .unsent else { continue }
             guard self.deadline > now, catalog.serves(part.tableID, in: self.region),
                 let partition = catalog.map.partition(part.partition)
             else {
                 self.parts[index].progress = .refused(after: 0)
                 continue
             }
+            guard bytes < NodeLimits.batchWriteBytes else {
+                held = held ?? index
+                continue
+            }
+            bytes += part.bytes
             let writes = PartitionWork.write(
                 table: part.tableID,
                 part.writes,
@@ -183,6 +198,8 @@ struct BatchWriteCoordinator {
 }
 
 extension BatchWriteCoordinator.Part {
+    fileprivate var bytes: Int { self.writes.reduce(0) { $0 + ($1.image?.count ?? 0) } }
+
     /// The positions of what is in no log.
     fileprivate var unprocessed: ArraySlice<Int> {
         guard case .refused(let after) = self.progress else { return [] }
