@@ -24,7 +24,7 @@ while True:
         urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).read()
     except OSError:
         pass
-    time.sleep(0.05)
+    time.sleep(0.02)
 """
 
 HEAD = "topology: two-small\ntables: [shop.json]\nexpect: [lost = 0]\n"
@@ -169,10 +169,17 @@ def test_who_has_left_a_region_is_told_what_to_ask(cluster_factory):
     cluster.atoll("report", "--since", "1m", "--expect", "unavailable overall < 30s")
 
 
-def test_commands_of_a_file_elsewhere_find_a_cluster_that_runs(cluster_factory):
+def test_a_request_that_the_run_cuts_off_is_no_outage(cluster_factory):
+    """On a cluster that runs, which the commands of a file in another folder find."""
     cluster = cluster_factory(text=regions_text("us-east-1"))
     cluster.stop()
     cluster.start("--record", "record")
-    prepared(cluster.directory / "elsewhere", SIMULATED + "setup: atoll faults && exit 9")
-    name = cluster.state["name"]
-    assert "(exit 9)" in cluster.atoll("run", "elsewhere/x.yaml", "--cluster", name, check=False).stderr
+    # So slow that nearly always a request is under way, and not so slow that it is an outage.
+    prepared(cluster.directory / "elsewhere", HEAD + """
+setup: atoll fault endpoint us-east-1 --shape slow --latency 400ms
+program: python3 writer.py
+""")
+    report = json.loads(cluster.atoll(
+        "run", "elsewhere/x.yaml", "--cluster", cluster.state["name"], "--json", check=False).stdout)
+    assert report["traffic"]["requests"] > 1
+    assert all(window["until"] - window["from"] > 0.9 for window in report["windows"])

@@ -357,10 +357,11 @@ import Topology
                 }
                 self.isMeasured = false
                 self.events.isCutShort = program.end == nil
-                await program.interrupt()
             } else if program.end == nil, !self.isInterrupted {
                 self.progress.say("all is over: ending the program; --wait lets it end by itself")
             }
+            if program.end == nil { self.events.programStoppedAt = self.loop.now }
+            if self.events.isCutShort { await program.interrupt() }
             if await !program.stop() { self.events.isCutShort = true }
             // How it takes a Ctrl-C is no verdict on what it did.
             let isNoVerdict = program.wasAsked && (self.events.isCutShort || self.isInterrupted)

@@ -125,9 +125,11 @@ struct RealRun {
         for record in records where Files.exists(record) {
             try files.read(record, isGrowing: true)
         }
-        // Who waits, and not for long yet, tells nothing so far.
+        let stoppedAt = events.programStoppedAt ?? .max
         let attempts = (events.attempts ?? files.sink.attempts).filter {
-            $0.end < .max || $0.start + Attempt.patience < now
+            // Who waits, and not for long yet, tells nothing so far; nor who was ended meanwhile.
+            let isOpen = $0.end == .max || $0.answer == .none && $0.end >= stoppedAt
+            return !isOpen || $0.start + Attempt.patience < min($0.end, now)
         }
         return Measures(
             files.sink,

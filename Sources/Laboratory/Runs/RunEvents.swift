@@ -25,6 +25,8 @@ struct RunEvents: Sendable {
     var programEnd: RunProgram.End?
     /// When the program ended by itself, likewise.
     var programEndedAt: Nanoseconds?
+    /// When the run told it to end, likewise.
+    var programStoppedAt: Nanoseconds?
     /// Nil when the regions came to hold the same; else why that is not known.
     var difference: String?
     /// A program that was to end by itself was ended before.
