@@ -78,7 +78,7 @@ public struct Evidence: Sendable {
     private(set) var transactions: [UInt64] = []
     private var transactionPlaces: [UInt64: UInt32] = [:]
     /// Tables that regions got, with positions in the order of events.
-    public private(set) var births: [(table: TableBirth, rank: UInt32)] = []
+    public internal(set) var births: [(table: TableBirth, rank: UInt32)] = []
     /// What the history says of it, when it ends without final states.
     private(set) var whyWithoutFinals: String?
     public var pageCount: Int { self.pages.pages.count }

@@ -61,7 +61,7 @@ public enum Judge {
 
     /// What conflicts cost is more than their losers.
     private static func losses(_ file: CaseFile) -> CheckResult {
-        let lost = file.lostWrites()
+        let lost = file.losses().writes
         var result = CheckResult(.conflicts)
         result.figures = [Figure("acknowledged writes overwritten", lost.count)]
         return result

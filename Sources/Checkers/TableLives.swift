@@ -105,6 +105,10 @@ extension Evidence {
             let table = made.table(request.table, life)
             self.pages.rename(number, table: table) { made.key($0, life) }
         }
+        for (row, (birth, rank)) in self.births.enumerated() {
+            let life = lives.life(of: birth.table, in: birth.region, at: rank)
+            self.births[row].table.table = made.table(birth.table, life)
+        }
         names = made.names
     }
 

@@ -32,7 +32,9 @@ struct Arrivals: Sendable {
     /// When writes were acknowledged whose versions nobody tells.
     private(set) var untold: [HistoryTime] = []
 
-    init(_ file: CaseFile) {
+    /// Of earlier writes those count that were under way then, and arrived: one that never does may
+    /// be of a table that was gone long before.
+    init(_ file: CaseFile, since: HistoryTime) {
         let width = file.names.regions.count
         let homes = Homes(file, width)
         for key in 0..<file.keyCount {
@@ -47,14 +49,16 @@ struct Arrivals: Sendable {
                         continue
                     }
                     let route = Route(from: from, to: RegionRank(to))
-                    self.journeys[route, default: []].append(
-                        Journey(
-                            row: row,
-                            left: operation.returnedAt,
-                            // A replica may speak before the client hears of its write.
-                            arrived: max(passage.arrival(of: stamp, route), operation.returnedAt)
-                        )
+                    let journey = Journey(
+                        row: row,
+                        left: operation.returnedAt,
+                        // A replica may speak before the client hears of its write.
+                        arrived: max(passage.arrival(of: stamp, route), operation.returnedAt)
                     )
+                    guard journey.isThere ? journey.arrived >= since : journey.left >= since else {
+                        continue
+                    }
+                    self.journeys[route, default: []].append(journey)
                 }
             }
         }
@@ -62,14 +66,11 @@ struct Arrivals: Sendable {
         for route in self.routes { self.journeys[route]?.sort { $0.left < $1.left } }
     }
 
-    subscript(route: Route, since time: HistoryTime) -> ArraySlice<Journey> {
-        let all = self.journeys[route] ?? []
-        return all[all.end { $0.left < time }...]
-    }
+    subscript(route: Route) -> [Journey] { self.journeys[route] ?? [] }
 
     /// Acknowledged writes that some region of their table did not have at the end.
-    func openCount(since time: HistoryTime) -> Int {
-        self.routes.reduce(0) { $0 + self[$1, since: time].count { !$0.isThere } }
+    var openCount: Int {
+        Set(self.routes.flatMap { self[$0].filter { !$0.isThere }.map(\.row) }).count
     }
 }
 

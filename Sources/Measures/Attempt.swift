@@ -2,15 +2,18 @@ public import History
 
 /// A request as a client counts it: when it began, and whether it was served.
 public struct Attempt: Equatable, Sendable {
+    /// From the best to the worst.
     public enum Answer: UInt8, Sendable {
         /// The service did its work; also where it says that a condition does not hold.
         case served
-        /// It has no such table: a mistake of the client's, unless nobody gets anything else.
+        /// There is no such table, here or elsewhere: the client's own affair.
         case absent
         /// It answered with an error of its own.
         case failed
         /// Nothing came, or nothing yet.
         case none
+
+        public var isServed: Bool { self == .served || self == .absent }
     }
 
     /// When it began, or should have begun.
@@ -39,10 +42,7 @@ public struct Attempt: Equatable, Sendable {
     public static let patience: HistoryTime = 1_000_000_000
 
     /// It was served in time.
-    var isGood: Bool {
-        (self.answer == .served || self.answer == .absent)
-            && self.end - self.start <= Self.patience
-    }
+    var isGood: Bool { self.answer.isServed && self.end - self.start <= Self.patience }
 
     /// When its client knows how it went: at its end, or when patience is over.
     var knownAt: HistoryTime { min(self.end, self.start + Self.patience) }
@@ -72,29 +72,4 @@ public enum RequestKind: UInt8, CaseIterable, Sendable {
         case .delete: self = .deleteItem
         }
     }
-}
-
-/// Errors by which the service answers a request that it has understood: the client's own affair.
-public enum ServedErrors {
-    private static let all: Set<String> = [
-        "ConditionalCheckFailedException", "TransactionCanceledException",
-        "TransactionConflictException", "ValidationException",
-        "ItemCollectionSizeLimitExceededException", "IdempotentParameterMismatchException",
-        "DuplicateItemException", "SerializationException", "Unprocessed", "ResourceInUseException",
-        "ReplicatedWriteConflictException",
-    ]
-
-    public static func contains(_ name: some Sequence<UInt8>) -> Bool {
-        self.all.contains(String(decoding: Array(name), as: UTF8.self)) || self.isAbsence(name)
-    }
-
-    /// It asked for a table that is not there.
-    static func isAbsence(_ name: some Sequence<UInt8>) -> Bool {
-        name.elementsEqual("ResourceNotFoundException".utf8)
-    }
-
-    /// Errors that a gateway notes where no answer reached the client.
-    static let silence: Set<String> = [
-        "the client has gone", "Timeout", "Abandoned",
-    ]
 }

@@ -74,7 +74,8 @@ struct Availability {
     ///
     /// - Returns: nil when it never does.
     static func alarm(_ attempts: some Sequence<Attempt>, in span: Span) -> HistoryTime? {
-        let known = attempts.filter { $0.start <= span.until && $0.knownAt >= span.from }
+        // What was good in the second before counts against the first failures.
+        let known = attempts.filter { $0.knownAt + 1_000_000_000 >= span.from }
             .map { (time: $0.knownAt, isGood: $0.isGood) }
             .filter { $0.time <= span.until }
             .sorted { $0.time < $1.time }
@@ -86,7 +87,8 @@ struct Availability {
                 if known[first].isGood { good -= 1 }
                 first += 1
             }
-            if !answer.isGood, !self.isEnough(good, of: index - first + 1) { return answer.time }
+            guard !answer.isGood, answer.time >= span.from else { continue }
+            if !self.isEnough(good, of: index - first + 1) { return answer.time }
         }
         return nil
     }

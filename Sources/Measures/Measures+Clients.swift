@@ -94,13 +94,22 @@ extension Measures {
         let regions = self.regions(subject)
         let spans = self.attempts
             .filter { regions.contains($0.region) && subject.kind ?? $0.kind == $0.kind }
-            .map { (length: min($0.end, self.span.until) - $0.start, isOver: $0.end != .max) }
-            .sorted { $0.length < $1.length }
-        guard let place = Self.place(subject.percentile, of: spans.count) else {
+            // Who gave up does not know how long the answer would have taken.
+            .map { (length: min($0.end, self.span.until) - $0.start, isOver: $0.answer != .none) }
+        guard let (length, isOver) = Self.percentile(subject.percentile, of: spans) else {
             return .unknown("no such request was made")
         }
-        let (length, isOver) = spans[place]
         return isOver ? .known(length) : .atLeast(length, "requests got no answer")
+    }
+
+    typealias Wait = (length: HistoryTime, isOver: Bool)
+
+    /// Of equal ones that is the longer which is not over; nil of none.
+    static func percentile(_ percentile: Int, of waits: [Wait]) -> Wait? {
+        let sorted = waits.sorted {
+            ($0.length, $0.isOver ? 0 : 1) < ($1.length, $1.isOver ? 0 : 1)
+        }
+        return self.place(percentile, of: sorted.count).map { sorted[$0] }
     }
 
     /// The position of a percentile, in thousandths, among so many sorted values.

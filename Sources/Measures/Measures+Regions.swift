@@ -6,6 +6,7 @@ extension Measures {
     private static let isOpen = "writes had not arrived when the record ended"
     private static let isAlone =
         "no table that was written is in several regions; UpdateTable gives one its replicas"
+    private static let isUnused = "no write went that way"
 
     /// Nil where the subject names none; none where nothing took them.
     private func routes(_ subject: Subject) -> [Route] {
@@ -18,22 +19,22 @@ extension Measures {
 
     private func lackOfRoutes(_ routes: [Route]) -> Reading? {
         if let lack = self.lackOfWrites { return .unknown(lack) }
-        return routes.isEmpty ? .unknown(Self.isAlone) : nil
+        guard routes.isEmpty else { return nil }
+        return .unknown(self.arrivals.routes.isEmpty ? Self.isAlone : Self.isUnused)
     }
 
     /// The worst route's percentile.
     func lag(_ subject: Subject) -> Reading {
         let routes = self.routes(subject)
         if let lack = self.lackOfRoutes(routes) { return lack }
-        var worst: (length: HistoryTime, isOver: Bool) = (0, true)
-        for route in routes {
-            let spans = self.arrivals[route, since: self.span.from]
+        let waits = routes.compactMap { route in
+            let spans = self.arrivals[route].filter { $0.arrived >= self.span.from }
                 .map { (length: min($0.arrived, self.span.until) - $0.left, isOver: $0.isThere) }
-                .sorted { $0.length < $1.length }
-            guard let place = Self.place(subject.percentile, of: spans.count) else { continue }
-            if spans[place].length >= worst.length { worst = spans[place] }
+            return Self.percentile(subject.percentile, of: spans)
         }
-        return worst.isOver ? .known(worst.length) : .atLeast(worst.length, Self.isOpen)
+        guard let worst = waits.map(\.length).max() else { return .unknown(Self.isUnused) }
+        // A route that is still behind may yet become the worst.
+        return waits.allSatisfy(\.isOver) ? .known(worst) : .atLeast(worst, Self.isOpen)
     }
 
     /// How far the worst route was behind when a fault took its region, by time or by number.
@@ -43,7 +44,7 @@ extension Measures {
         guard !self.outages.isEmpty else { return .unknown("nothing was broken") }
         var worst: UInt64 = 0
         for route in routes {
-            var follower = Follower(self.arrivals[route, since: self.span.from])
+            var follower = Follower(self.arrivals[route])
             for moment in self.departures(of: route.from) {
                 let (age, count) = follower.behind(at: moment)
                 worst = max(worst, subject.unit == .time ? age : UInt64(count))
@@ -62,12 +63,12 @@ extension Measures {
     }
 
     func converged() -> Reading {
+        guard !self.outages.isEmpty else { return .unknown("nothing was broken") }
         guard let healedAt = self.healedAt else { return .unknown("something is broken still") }
         if let lack = self.lackOfRoutes(self.arrivals.routes) { return lack }
         var last = healedAt
         for route in self.arrivals.routes {
-            for journey in self.arrivals[route, since: self.span.from]
-            where journey.left <= healedAt {
+            for journey in self.arrivals[route] where journey.left <= healedAt {
                 guard journey.isThere else {
                     return .atLeast(self.span.until - min(healedAt, self.span.until), Self.isOpen)
                 }
@@ -85,7 +86,7 @@ extension Measures {
         var isOver = true
         for route in routes {
             var arrivals: [UInt32: Span] = [:]
-            for journey in self.arrivals[route, since: self.span.from] {
+            for journey in self.arrivals[route] where journey.left >= self.span.from {
                 let number = self.file.evidence.operations[Int(journey.row)].transaction
                 guard number != .max else { continue }
                 let known = arrivals[number] ?? Span(journey.arrived, journey.arrived)
@@ -105,14 +106,14 @@ extension Measures {
 
 /// How far one region is behind another, asked at moments that only grow.
 struct Follower {
-    private let journeys: ArraySlice<Journey>
+    private let journeys: [Journey]
     private let arrivals: [HistoryTime]
     private var oldest: Int
     private var leftCount: Int
     private var arrivedCount = 0
 
     /// - Parameter journeys: in the order of acknowledgement.
-    init(_ journeys: ArraySlice<Journey>) {
+    init(_ journeys: [Journey]) {
         self.journeys = journeys
         self.arrivals = journeys.map(\.arrived).sorted()
         self.oldest = journeys.startIndex

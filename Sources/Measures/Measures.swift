@@ -20,6 +20,8 @@ public struct Measures: Sendable {
     public let lost: [LostWrite]
     let file: CaseFile
     let arrivals: Arrivals
+    /// Lost versions that no request of the record made.
+    private let strays: Int
     private let conflicts: Int
     private let deliveries: Deliveries
     /// Why the experiment says nothing at all; nil when it does.
@@ -53,8 +55,11 @@ public struct Measures: Sendable {
         self.trouble = Span(outages.map(\.from).min() ?? start, min(healing ?? end, end))
         self.healedAt = healing == .max ? nil : healing ?? start
         self.file = file
-        self.arrivals = Arrivals(file)
-        self.lost = file.lostWrites().filter { $0.acknowledgedAt >= since }
+        // What a fault held up counts, however long ago that began.
+        self.arrivals = Arrivals(file, since: min(start, self.trouble.from))
+        let losses = file.losses()
+        self.lost = losses.writes.filter { $0.acknowledgedAt >= since }
+        self.strays = losses.strays.count { $0 >= since }
         self.conflicts = file.conflictCount(since: since)
         self.deliveries = Deliveries(log.deliveries, since: since, undelivered: undelivered)
         // Every figure asks for it.
@@ -119,8 +124,8 @@ public struct Measures: Sendable {
         case .lag: return self.lag(subject)
         case .converged: return self.converged()
         case .fracture: return self.fracture()
-        case .lost: return self.count(self.lost.count)
-        case .overwritten: return self.count(self.lost.count { $0.winner != nil })
+        case .lost: return self.losses(self.lost.count)
+        case .overwritten: return self.losses(self.lost.count { $0.winner != nil })
         case .conflicts: return self.count(self.conflicts)
         case .deliveredTwice: return self.deliveries.repeated
         }
@@ -136,10 +141,20 @@ public struct Measures: Sendable {
         return nil
     }
 
+    private func losses(_ value: Int) -> Reading {
+        let reading = self.count(value)
+        guard case .known(let value) = reading, self.strays > 0 else { return reading }
+        return .atLeast(
+            value,
+            "\(self.strays) more versions lost that no recorded request made; an UPDATE statement "
+                + "is recorded when it sets the attribute w"
+        )
+    }
+
     private func count(_ value: Int) -> Reading {
         if let lack = self.lackOfWrites { return .unknown(lack) }
         // What is still on its way may yet win, or lose.
-        let open = self.arrivals.openCount(since: self.span.from)
+        let open = self.arrivals.openCount
         guard open == 0 else {
             return .atLeast(UInt64(value), "\(open) writes had not arrived everywhere")
         }

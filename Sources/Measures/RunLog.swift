@@ -38,6 +38,7 @@ public struct RunLog: Sendable {
     private var abandoned: Set<Int> = []
     /// By client: the request that its latest operation belongs to.
     private var latest: [UInt32: Int] = [:]
+    private var judge = AnswerJudge()
 
     public init(host: HistoryHost) { self.evidence = Evidence(host: host) }
 
@@ -46,6 +47,7 @@ public struct RunLog: Sendable {
 
     public mutating func add(_ event: HistoryEvent, _ names: HistoryNames) throws(EvidenceError) {
         try self.evidence.add(event, names)
+        let answer = self.judge.take(event, names) ?? .none
         switch event {
         case .invoke(let invocation):
             self.end = max(self.end, invocation.time)
@@ -55,12 +57,10 @@ public struct RunLog: Sendable {
             self.attempts.append(
                 Attempt(start: request.time, region: request.region, kind: .page)
             )
-        case .ok(let completion): self.close(completion.id, .served, at: completion.time)
-        case .page(let page): self.close(page.id, .served, at: page.time)
-        case .fail(let refusal):
-            self.close(refusal.id, Self.answer(refusal.error, names), at: refusal.time)
-        case .info(let doubt):
-            self.close(doubt.id, Self.answer(doubt.error, names), at: doubt.time)
+        case .ok(let completion): self.close(completion.id, answer, at: completion.time)
+        case .page(let page): self.close(page.id, answer, at: page.time)
+        case .fail(let refusal): self.close(refusal.id, answer, at: refusal.time)
+        case .info(let doubt): self.close(doubt.id, answer, at: doubt.time)
         case .unheard(let departure):
             if let index = self.open[departure.id] { self.unheard.insert(index) }
         case .left(let departure):
@@ -121,16 +121,8 @@ public struct RunLog: Sendable {
         guard !self.abandoned.contains(index) else { return }
         let isFirst = self.attempts[index].end == .max
         self.attempts[index].end = time
-        if isFirst || self.attempts[index].answer == .served {
+        if isFirst || answer.rawValue > self.attempts[index].answer.rawValue {
             self.attempts[index].answer = answer
         }
-    }
-
-    private static func answer(_ error: TextName, _ names: HistoryNames) -> Attempt.Answer {
-        let name = names.bytes(of: error)
-        if ServedErrors.isAbsence(name) { return .absent }
-        if ServedErrors.contains(name) { return .served }
-        let text = String(decoding: name, as: UTF8.self)
-        return ServedErrors.silence.contains(text) ? .none : .failed
     }
 }

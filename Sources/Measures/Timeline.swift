@@ -42,7 +42,7 @@ extension Measures {
             return self.traffic(attempts, self.names.regions[rank], count, place)
         }
         let behind = self.arrivals.routes.map { route -> Timeline.Behind in
-            var follower = Follower(self.arrivals[route, since: self.span.from])
+            var follower = Follower(self.arrivals[route])
             let places = (1...count).map { index in
                 follower.behind(
                     at: min(self.span.from + HistoryTime(index) * step, self.span.until)
@@ -76,11 +76,11 @@ extension Measures {
         for attempt in attempts {
             let first = place(attempt.start)
             if attempt.answer != .none { spans[first].append(attempt.end - attempt.start) }
-            switch attempt.answer {
-            case .served where attempt.isGood, .absent where attempt.isGood:
+            if attempt.isGood {
                 traffic.served[first] += 1
-            case .failed: traffic.failed[first] += 1
-            case .served, .absent, .none:
+            } else if attempt.answer == .failed {
+                traffic.failed[first] += 1
+            } else {
                 for bin in first...place(attempt.end) { traffic.unanswered[bin] += 1 }
             }
         }

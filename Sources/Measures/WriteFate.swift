@@ -43,22 +43,31 @@ extension Measures {
         return lost + self.lateWrites()
     }
 
+    /// Each once, with the region that it reached last.
     private func lateWrites() -> [WriteFate] {
-        var fates: [WriteFate] = []
+        var slowest: [UInt32: (journey: Journey, route: Route)] = [:]
         for route in self.arrivals.routes {
             let moments = self.departures(of: route.from)
-            for journey in self.arrivals[route, since: self.span.from] {
-                let wasUnderWay = moments.contains { journey.left <= $0 && journey.arrived > $0 }
-                let operation = self.file.evidence.operations[Int(journey.row)]
-                guard wasUnderWay, let write = operation.write else { continue }
-                let fate = WriteFate.Fate.late(
-                    to: self.names.display(region: route.to),
-                    after: journey.isThere ? journey.arrived - journey.left : nil
-                )
-                fates.append(self.fate(operation.key, write, route.from, journey.left, fate))
+            for journey in self.arrivals[route]
+            where moments.contains(where: { journey.left <= $0 && journey.arrived > $0 })
+                && journey.arrived > slowest[journey.row]?.journey.arrived ?? 0
+            {
+                slowest[journey.row] = (journey, route)
             }
         }
-        return fates.sorted { $0.acknowledgedAt < $1.acknowledgedAt }
+        let ordered = slowest.values.sorted {
+            ($0.journey.left, $0.journey.row) < ($1.journey.left, $1.journey.row)
+        }
+        return ordered.compactMap { journey, route in
+            let operation = self.file.operation(journey.row)
+            let fate = WriteFate.Fate.late(
+                to: self.names.display(region: route.to),
+                after: journey.isThere ? journey.arrived - journey.left : nil
+            )
+            return operation.write.map {
+                self.fate(operation.key, $0, route.from, journey.left, fate)
+            }
+        }
     }
 
     private func fate(

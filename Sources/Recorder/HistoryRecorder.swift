@@ -341,7 +341,9 @@ public final class HistoryRecorder: TrafficRecorder {
         _ response: HTTPResponse,
         _ bytes: [UInt8]
     ) {
-        guard response.status == 200 else { return self.fail(id, "status \(response.status)") }
+        guard response.status == 200 else {
+            return self.fail(id, self.answers.refusal(response, bytes).error)
+        }
         guard let body = try? JSONValue(parsing: bytes, in: response.body),
             let (rows, last) = page.rows(body)
         else { return self.fail(id, "rows without their keys") }

@@ -114,7 +114,7 @@ struct AnswerReader {
     }
 
     /// What a response other than 200 says.
-    private func refusal(_ response: HTTPResponse, _ bytes: [UInt8]) -> RecordedOutcome {
+    func refusal(_ response: HTTPResponse, _ bytes: [UInt8]) -> RecordedOutcome {
         let body = try? JSONValue(parsing: bytes, in: response.body)
         let type = body?["__type"]?.string ?? "status \(response.status)"
         let name = type.split(separator: "#").last.map(String.init) ?? type

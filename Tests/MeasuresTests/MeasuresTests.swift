@@ -118,10 +118,10 @@ private struct Record {
         self.history.append(.delivery(delivery))
     }
 
-    func measures(undelivered: String? = nil) throws -> Measures {
+    func measures(undelivered: String? = nil, since: UInt64 = 0) throws -> Measures {
         var log = RunLog(host: .gateway)
         for event in self.history.events { try log.add(event, self.history.names) }
-        return Measures(log, self.history.names, undelivered: undelivered)
+        return Measures(log, self.history.names, undelivered: undelivered, since: Self.ms(since))
     }
 }
 
@@ -201,6 +201,96 @@ private struct Record {
         record.ask("b", at: 20, error: "ServiceUnavailableException")
         let measures = try record.measures()
         #expect(measures.reading(of: Subject(.availability)) == .known(500_000))
+    }
+
+    @Test(
+        "what is the client's own affair is served, by whichever name",
+        arguments: ["ConditionalCheckFailed", "Repeated", "rows without their keys"]
+    )
+    func ownAffairs(error: String) throws {
+        var record = Record()
+        record.ask(at: 10, error: error)
+        #expect(try record.measures().reading(of: Subject(.availability)) == .known(1_000_000))
+    }
+
+    @Test("a table that is not there is an outage where another region has it, and only there")
+    func absence() throws {
+        let absent = "ResourceNotFoundException"
+        var record = Record()
+        record.ask(at: 0, error: absent)
+        #expect(try record.measures().silence?.contains("a table that is not there") == true)
+        record.ask(at: 10)
+        record.ask(in: 1, at: 20, error: absent)
+        // It was deleted.
+        record.ask(at: 30, error: absent)
+        record.ask(in: 1, at: 40, error: absent)
+        let answers = try record.measures().attempts.map(\.answer)
+        #expect(answers == [.absent, .served, .failed, .absent, .absent])
+    }
+
+    @Test("who gave up does not know how long an answer takes")
+    func impatience() throws {
+        var record = Record()
+        record.ask(at: 0, after: 1_000, error: "Timeout")
+        let latency = try record.measures().reading(of: Subject(.latency))
+        #expect(latency == .atLeast(Record.ms(1_000), "requests got no answer"))
+    }
+
+    @Test("what was good before a fault counts against its alarm")
+    func alarm() throws {
+        var record = Record()
+        for start in 0..<1_100 as Range<UInt64> {
+            record.ask(at: start, after: 0, error: start < 1_000 ? nil : "InternalServerError")
+        }
+        record.fault("endpoint us-east-1 errors", from: 1_000, until: 1_100)
+        #expect(try record.measures().reading(of: Subject(.detection)) == .known(Record.ms(10)))
+    }
+
+    @Test("what was not measured is not zero")
+    func noZeros() throws {
+        var record = Record()
+        record.write("a", in: 1, at: 0, after: 50)
+        record.write("b", in: 0, at: 1_000, after: 50)
+        let measures = try record.measures(since: 500)
+        #expect(measures.reading(of: Subject(.lag, region: "eu-west-1")).value == nil)
+        #expect(measures.reading(of: Subject(.converged)).value == nil)
+    }
+
+    @Test("what a fault holds up counts, although it began before what is measured")
+    func earlierFault() throws {
+        var record = Record()
+        record.write("a", in: 0, at: 50, after: 8_948)
+        record.fault("partition us-east-1 ⇄ eu-west-1", from: 100, until: 8_000)
+        record.ask(at: 6_000)
+        record.write("b", in: 0, at: 9_500, after: 50)
+        let measures = try record.measures(since: 5_000)
+        #expect(measures.reading(of: Subject(.late, unit: .count)) == .known(1))
+        #expect(measures.reading(of: Subject(.converged)) == .known(Record.ms(1_000)))
+        #expect(measures.reading(of: Subject(.lag)) == .known(Record.ms(8_948)))
+    }
+
+    @Test("a table of the same name that another region makes for itself waits for nothing")
+    func namesakeTables() throws {
+        var record = Record()
+        let table = record.history.names.table("t")
+        for region in [0, 1] as [RegionRank] {
+            record.history.append(.table(TableBirth(table, in: region, time: UInt64(region))))
+        }
+        record.write("a", in: 0, at: 10, after: nil)
+        let measures = try record.measures()
+        #expect(measures.reading(of: Subject(.lost)) == .known(0))
+        #expect(measures.reading(of: Subject(.lag)).value == nil)
+    }
+
+    @Test("a version that lost, and that no recorded request made, may be a lost write")
+    func strays() throws {
+        var record = Record()
+        record.apply("a", HistoryStamp(10, 0), in: 0, at: 11)
+        let winner = record.ask("z", in: 1, at: 20)
+        record.apply("z", winner, in: 1, at: 21)
+        record.apply("z", winner, in: 0, at: 60)
+        let lost = try record.measures().reading(of: Subject(.lost))
+        #expect(lost.value == 0 && lost != .known(0))
     }
 
     @Test("late is what the lost region alone had, not what waits to return to it")

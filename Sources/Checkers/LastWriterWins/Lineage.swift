@@ -23,6 +23,15 @@ public struct LostWrite: Equatable, Sendable {
     }
 }
 
+/// What is gone at the end.
+public struct Losses: Sendable {
+    /// In the order of their acknowledgement.
+    public var writes: [LostWrite] = []
+    /// When versions were made that are gone too, and that no request of the history can have made:
+    /// somebody may have been told that they were written.
+    public var strays: [HistoryTime] = []
+}
+
 /// The versions of one key, and which was built upon which.
 ///
 /// A version's base is what its region held when it was written. A region that is given a newer
@@ -136,11 +145,11 @@ extension CaseFile {
     /// Every pair of versions of which one lost to the other without being an older one, by item.
     public func conflicts() -> [Conflict] { ConflictCheck.all(self) }
 
-    /// Every acknowledged write whose effect is gone, in the order of their acknowledgement.
+    /// Every acknowledged write whose effect is gone.
     ///
     /// Needs what replicas did; where a history does not say, nothing is found.
-    public func lostWrites() -> [LostWrite] {
-        var found: [LostWrite] = []
+    public func losses() -> Losses {
+        var found = Losses()
         for key in 0..<self.keyCount {
             let rows = self.applied[key]
             guard let first = rows.first else { continue }
@@ -156,10 +165,15 @@ extension CaseFile {
                 return kind == .put || kind == .delete
             }
             for version in lost {
-                guard let row = makers[version.stamp] else { continue }
+                guard let row = makers[version.stamp] else {
+                    if let time = self.strayTime(of: version.stamp, key) {
+                        found.strays.append(time)
+                    }
+                    continue
+                }
                 let operation = self.operation(row)
                 guard let write = operation.write else { continue }
-                found.append(
+                found.writes.append(
                     LostWrite(
                         key: self.decision(first).key,
                         write: write,
@@ -170,6 +184,19 @@ extension CaseFile {
                 )
             }
         }
-        return found.sorted { ($0.acknowledgedAt, $0.write) < ($1.acknowledgedAt, $1.write) }
+        found.writes.sort { ($0.acknowledgedAt, $0.write) < ($1.acknowledgedAt, $1.write) }
+        return found
+    }
+
+    /// When a version without an acknowledged write was made; nil where a write of unknown outcome
+    /// may have made it, or time to live.
+    private func strayTime(of stamp: HistoryStamp, _ key: Int) -> HistoryTime? {
+        let record = self.applied[key].lazy.map(self.decision).first { $0.stamp == stamp }
+        guard let record, !record.isDelete, let time = record.time else { return nil }
+        let isExplained = self.operations[key].lazy.map(self.operation).contains {
+            $0.kind.isWrite && $0.outcome == .open && $0.region == stamp.region
+                && $0.invokedAt <= time
+        }
+        return isExplained ? nil : time
     }
 }

@@ -1,4 +1,5 @@
 import History
+import Measures
 import Primitives
 import Simulation
 import Views
@@ -59,7 +60,9 @@ struct FilmedTraffic {
         // When a version was first seen in its own region, and who has it.
         var born: [HistoryStamp: HistoryTime] = [:]
         var known = [Set<HistoryStamp>](repeating: [], count: count)
+        var judge = AnswerJudge()
         for event in history.events {
+            let isServed = judge.take(event, history.names)?.isServed == true
             switch event {
             case .invoke(let invocation):
                 // A transaction is one request, and what time to live removes is none.
@@ -77,10 +80,9 @@ struct FilmedTraffic {
             case .ok(let done): self.end(open.removeValue(forKey: done.id), done.time, true)
             case .page(let done): self.end(open.removeValue(forKey: done.id), done.time, true)
             case .fail(let refusal):
-                let error = history.names.display(refusal.error)
-                let isServed = error == Refusal.conditionFailed
                 self.end(open.removeValue(forKey: refusal.id), refusal.time, isServed)
-            case .info(let doubt): self.end(open.removeValue(forKey: doubt.id), doubt.time, false)
+            case .info(let doubt):
+                self.end(open.removeValue(forKey: doubt.id), doubt.time, isServed)
             case .apply(let record):
                 guard let time = record.time else { continue }
                 let (from, to) = (Int(record.stamp.region), Int(record.region))

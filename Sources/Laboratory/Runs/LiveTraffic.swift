@@ -19,6 +19,7 @@ struct LiveTraffic {
     private let path: String
     private var reader = HistoryReader()
     private var position = 0
+    private var judge = AnswerJudge()
     /// By id: where and when a request began.
     private var open: [UInt64: (region: RegionRank, time: HistoryTime)] = [:]
     private var counts: [Region] = []
@@ -72,6 +73,7 @@ struct LiveTraffic {
     }
 
     private mutating func take(_ event: HistoryEvent) {
+        let isServed = self.judge.take(event, self.reader.names)?.isServed == true
         switch event {
         case .invoke(let invocation):
             self.begin(invocation.id, invocation.region, invocation.time)
@@ -81,10 +83,9 @@ struct LiveTraffic {
         case .left(let departure):
             self.end(departure.id, failedAt: departure.time)
         case .fail(let refusal):
-            let isServed = ServedErrors.contains(self.reader.names.bytes(of: refusal.error))
             self.end(refusal.id, failedAt: isServed ? nil : refusal.time)
         case .info(let doubt):
-            self.end(doubt.id, failedAt: doubt.time)
+            self.end(doubt.id, failedAt: isServed ? nil : doubt.time)
         default: break
         }
     }
