@@ -29,7 +29,8 @@ import Testing
             ),
             Self.layout,
             partitionsPerTable: 4,
-            wall: WallTime(nanoseconds: 9)
+            wall: WallTime(nanoseconds: 9),
+            hasKinesis: true
         )
     }
 
@@ -84,5 +85,40 @@ import Testing
     @Test("a protected table stays") func protection() {
         let plane = Self.plane(.active) { $0.settings.isDeletionProtected = true }
         #expect(refusal(plane, .delete("music"))?.contains("protected") == true)
+    }
+
+    @Test("both hold of the last replica, too", arguments: [ReplicaStatus.creating, .deleting])
+    func lastReplica(status: ReplicaStatus) throws {
+        let plane = Self.plane(status) { $0.global?.remove(RegionID(0)) }
+        guard case .describe(let table) = try plane.decide(.describe("music")) else {
+            throw TestFailure()
+        }
+        #expect(
+            plane.description(of: table).status == (status == .creating ? .creating : .deleting)
+        )
+        var update = UpdateTableRequest(table: "music")
+        update.replicas = [.create(region: "there")]
+        #expect(refusal(plane, .update(update))?.contains("in use") == true)
+    }
+
+    @Test("of destinations that were switched off a table keeps the latest")
+    func destinations() throws {
+        let plane = Self.plane(.active) { record in
+            record.options.kinesis = (0..<30 as Range<Int>).map {
+                var former = KinesisDestination(
+                    "\($0)",
+                    .millisecond,
+                    number: UInt64($0),
+                    enabledAt: record.createdAt
+                )
+                former.isActive = false
+                return former
+            }
+        }
+        let change = TableOptionOperation.changeKinesis(.enable(nil), table: "music", stream: "30")
+        guard case .propose(.changeTable(let next), _, _) = try plane.decide(.option(change)) else {
+            throw TestFailure()
+        }
+        #expect(next.options.kinesis.map(\.stream) == (11...30).map { "\($0)" })
     }
 }

@@ -389,4 +389,4 @@ import Testing
     }
 }
 
-private struct TestFailure: Error {}
+struct TestFailure: Error {}

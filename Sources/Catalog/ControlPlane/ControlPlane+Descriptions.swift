@@ -64,9 +64,12 @@ extension ControlPlane {
     }
 
     private func describeReplicas(of table: TableRecord, in description: inout TableDescription) {
-        guard let global = table.global, table.isGlobal else { return }
-        description.replicas = global.replicas.map { replica in
-            ReplicaDescription(region: self.layout.name(of: replica.region), status: replica.status)
+        guard let global = table.global else { return }
+        // The last replica lists none, and may be coming or going all the same.
+        if table.isGlobal {
+            description.replicas = global.replicas.map {
+                ReplicaDescription(region: self.layout.name(of: $0.region), status: $0.status)
+            }
         }
         let isChanging = global.replicas.contains { $0.status != .active }
         if isChanging, description.status == .active { description.status = .updating }

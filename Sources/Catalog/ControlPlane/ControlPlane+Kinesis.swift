@@ -3,6 +3,9 @@ public import Service
 
 /// Kinesis data streams as destinations of a table's changes.
 extension ControlPlane {
+    /// Of those that were switched off before the latest; every change of a table carries them all.
+    private static let formerDestinationsMax = 19
+
     /// Changes a table's destination, and says how it stands then.
     func change(
         _ table: inout TableRecord,
@@ -33,6 +36,7 @@ extension ControlPlane {
                 enabledAt: self.wall
             )
             table.options.kinesis.removeAll { $0.stream == stream }
+            table.options.kinesis = table.options.kinesis.suffix(Self.formerDestinationsMax)
             table.options.kinesis.append(destination)
             return .kinesisChanged(destination, table: table.name, .enabling)
         case .update(let precision):
