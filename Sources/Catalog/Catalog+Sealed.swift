@@ -47,12 +47,14 @@ extension Catalog {
 
     // MARK: Changes
 
-    /// Takes a table out; it is sealed if it ever served and had a stream.
-    mutating func remove(_ position: Int, at time: WallTime) -> Change {
+    /// Takes a table out; it is sealed if it ever served and had a stream, or is exported.
+    mutating func remove(_ position: Int, at time: WallTime, version: UInt64) -> Change {
         let removed = self.tables.remove(at: position)
         self.reindex()
         var partitions = removed.options.globals.flatMap { self.displace($0.id) }
-        let sealed = removed.sealed(at: time)
+        var sealed = removed.sealed(at: time)
+        // What was meant for the table as it was is decided anew.
+        sealed.version = version
         if sealed.options.formerStreams.isEmpty || removed.isBeingMade(in: self.region) {
             partitions += self.displace(removed.id)
         } else {
@@ -106,7 +108,11 @@ extension TableRecord {
         sealed.options.triggers = self.options.triggers
         sealed.options.kinesis = self.options.kinesis
         sealed.options.restore(self.options.formerStreams)
-        if let stream = self.settings.stream { sealed.options.retire(stream, at: time) }
+        // An export that no stream carries has shards of its own, which are kept as long.
+        let export = self.exportsSince.map {
+            StreamDescription(view: .newAndOldImages, enabledAt: $0)
+        }
+        if let stream = self.settings.stream ?? export { sealed.options.retire(stream, at: time) }
         sealed.settings.stream = nil
         sealed.global = nil
         return sealed

@@ -142,7 +142,7 @@ public struct Catalog: Sendable {
         case .deleteTable(let id, let version, let time):
             guard let position = self.position(of: id) else { return .noSuchTable }
             guard self.tables[position].version == version else { return .stale(id) }
-            return self.remove(position, at: time)
+            return self.remove(position, at: time, version: index)
         case .forgetSealed(let id): return .forgotten(partitions: self.forgetSealed(id))
         case .placeAnew(let id, let lost, let version):
             guard let position = self.position(of: id) else { return .noSuchTable }

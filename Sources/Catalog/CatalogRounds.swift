@@ -176,7 +176,7 @@ public struct CatalogRounds {
             steps += self.next(catalog.tables[position], catalog)
         }
         for table in catalog.sealedTables
-        where table.streams(at: self.wall, keptFor: self.streamsKeptFor).isEmpty {
+        where table.formerStreams(at: self.wall, keptFor: self.streamsKeptFor).isEmpty {
             steps.append(.propose(.forgetSealed(table.id)))
         }
         return steps

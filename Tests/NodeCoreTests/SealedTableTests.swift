@@ -85,6 +85,16 @@ import Testing
         #expect(self.catalog.checkInvariants() == [])
     }
 
+    @Test("take no change that was made of the table while it was there")
+    mutating func overtaken() throws {
+        var record = CatalogSamples.record("music", Requests.plain, .active)
+        record.settings.stream = CatalogSamples.stream
+        _ = self.apply(.createTable(record))
+        let table = try #require(self.catalog.table(named: "music"))
+        _ = self.apply(.deleteTable(table.id, version: table.version, at: table.createdAt))
+        #expect(self.apply(.changeTable(table)) == .stale(table.id))
+    }
+
     @Test("are forgotten when no stream of theirs can be read") mutating func rounds() throws {
         try self.seal("music")
         let sealed = self.catalog.sealedTables[0].id

@@ -146,3 +146,16 @@ def test_nothing_is_lost_while_kinesis_is_gone(cluster, kinesis):
     assert kinesis.stream(stream) == arn
     wait_until(lambda: values(kinesis.records(stream))[-1:] == [29], 30, "the last change")
     assert list(dict.fromkeys(values(kinesis.records(stream)))) == list(range(2, 30))
+
+
+def test_the_last_changes_arrive_after_the_table_is_gone(cluster, kinesis):
+    table, stream = unique("exported"), unique("stream")
+    client = cluster.create_table(table)
+    # The data stream is made later, so that the changes have to wait.
+    arn = kinesis.stream(stream + "-other").removesuffix("-other")
+    client.enable_kinesis_streaming_destination(TableName=table, StreamArn=arn)
+    put(client, table, "a", 1)
+    client.delete_table(TableName=table)
+    kinesis.stream(stream)
+    wait_until(lambda: values(kinesis.records(stream))[:1] == [1], 20, "the last change")
+    assert "It ends by itself" in " ".join(cluster.atoll("triggers").stdout.split())

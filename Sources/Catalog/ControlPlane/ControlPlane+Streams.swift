@@ -55,11 +55,18 @@ extension TableRecord {
     /// All that can be read at a time, the one that is on at the end; others for so long after they
     /// were switched off.
     public func streams(at now: WallTime, keptFor: Nanoseconds) -> [StreamDescription] {
-        let former = self.options.formerStreams.filter { stream in
-            let disabledAt = stream.disabledAt.nanoseconds
-            return now.nanoseconds - min(now.nanoseconds, disabledAt) < keptFor
+        // What is kept for an export alone is no stream to clients.
+        let former = self.formerStreams(at: now, keptFor: keptFor).filter {
+            $0.enabledAt != self.exportsSince
         }
-        return former.map(\.stream) + (self.settings.stream.map { [$0] } ?? [])
+        return former + (self.settings.stream.map { [$0] } ?? [])
+    }
+
+    /// Those that have ended, and whose changes are still kept.
+    func formerStreams(at now: WallTime, keptFor: Nanoseconds) -> [StreamDescription] {
+        self.options.formerStreams.filter { stream in
+            now.nanoseconds - min(now.nanoseconds, stream.disabledAt.nanoseconds) < keptFor
+        }.map(\.stream)
     }
     /// The stream that a request means.
     public func stream(

@@ -87,10 +87,12 @@ struct TriggerView {
             )
         }
         if trigger["deleted"]?.bool == true {
-            lines.append(
-                "its table was deleted; what had changed before is still told. Remove it: atoll "
-                    + "trigger remove \(Self.shortened(trigger["id"]))"
-            )
+            // Kinesis is named by an ARN, and is no trigger to Lambda's API.
+            let end =
+                trigger["function"]?.string?.hasPrefix("arn:") == true
+                ? "It ends by itself, when those changes are no longer kept"
+                : "Remove it: atoll trigger remove \(Self.shortened(trigger["id"]))"
+            lines.append("its table was deleted; what had changed before is still told. \(end)")
         } else if trigger["ended"]?.bool == true {
             lines.append(
                 "the table's stream that it reads was switched off; a new one needs a trigger of "
