@@ -11,6 +11,11 @@ extension SteeredCluster {
         self.world.put(event, to: self.world.machines[node])
     }
 
+    /// Gives every call of a function to whoever steers, who may answer by ``put(_:to:)``.
+    public func takeCalls(_ take: @escaping (_ call: FunctionCall, _ node: Int) -> Void) {
+        self.world.caller = { [unowned self] call, node in self.after(.zero) { take(call, node) } }
+    }
+
     // MARK: Processes
 
     /// The process dies; its disk keeps what was committed.

@@ -43,6 +43,8 @@ final class World {
     @exclusivity(unchecked) var refusals: [String] = []
     /// Sees every message before it is sent; one that does not pass is lost.
     var filter: ((_ message: Message, _ from: Int, _ to: Int) -> Bool)?
+    /// Is given the calls of functions, in the place of those that the simulation plays.
+    var caller: ((_ call: FunctionCall, _ machine: Int) -> Void)?
     /// By region, whose turn it was last to get a request from the gateway.
     @exclusivity(unchecked) var turnOfRegion: [Int]
     /// Watches, when the run is filmed.
@@ -340,6 +342,7 @@ final class World {
         case .adoptIncarnation(let incarnation):
             self.adopt(incarnation, machine)
         case .call(let call):
+            if let caller = self.caller { return caller(call, machine.index) }
             let (place, delay) = self.functions.begin(call, on: machine.index, life: machine.life)
             self.agenda.plan(.functionEnds, place, at: self.now + delay)
         case .complaint(let text): self.refusals.append("\(self.name(machine.index)): \(text)")

@@ -44,6 +44,8 @@ struct TriggerDesk {
     private var deliveries: [DeliveryRecord]?
     private(set) var readers: [TriggerReader] = []
     private var calls = SlotTable<Call>()
+    /// Those of the calls that only tell of what was given up.
+    private var reportCount = 0
     private(set) var journal = TriggerJournal()
 
     init(region: String, recordsDeliveries: Bool) {
@@ -147,19 +149,30 @@ struct TriggerDesk {
             } catch {
                 Self.note(error, &turn)
             }
+            defer { self.record(place, group, catalog.version, &turn) }
+            guard !self.awaitsReports(self.readers[place]) else { continue }
             let source = self.source(of: self.readers[place].trigger, table)
             for event in self.readers[place].abandoned(wall: turn.wall, now: turn.now) {
                 // Told once: whoever is to hear of it may not be there.
                 outbox.add(.call(self.call(event, place, source, now: turn.now)))
             }
             for (lane, event) in self.readers[place].due(now: turn.now, wall: turn.wall) {
-                guard self.calls.count < TriggerLimits.callsMax else { break }
+                guard self.calls.count - self.reportCount < TriggerLimits.callsMax else { break }
                 let call = self.call(event, place, source, now: turn.now)
                 self.readers[place].called(lane, call.id, now: turn.now)
                 outbox.add(.call(call))
             }
-            self.record(place, group, catalog.version, &turn)
         }
+    }
+
+    /// Whether a reader has given up more than its destination has taken yet: then it waits, and no
+    /// other does.
+    private func awaitsReports(_ reader: TriggerReader) -> Bool {
+        guard self.reportCount >= TriggerLimits.reportsMax else { return false }
+        let own = self.calls.ids {
+            $0.isReport && $0.trigger == reader.trigger.number && $0.partition == reader.partition
+        }
+        return own.count >= TriggerLimits.reportsMax
     }
 
     private func source(of trigger: Trigger, _ table: TableRecord) -> StreamSummary {
@@ -185,6 +198,7 @@ struct TriggerDesk {
         case .changes(let changes, _, _), .exported(let changes, _): call.changes = changes.count
         case .abandoned:
             call.isReport = true
+            self.reportCount += 1
             function = settings.onFailure ?? ""
         }
         return FunctionCall(
@@ -219,6 +233,7 @@ struct TriggerDesk {
     ) -> FunctionCall? {
         guard let call = self.calls.remove(id) else { return nil }
         if call.isReport {
+            self.reportCount -= 1
             guard case .failed(let text) = answer,
                 let place = self.place(call.trigger, call.partition)
             else { return nil }

@@ -133,6 +133,11 @@ public struct TriggerLane: Sendable {
         return batch
     }
 
+    /// Takes out the next batch, which is not with the function, if it has failed.
+    mutating func takeFailed() -> Batch? {
+        self.batches.first?.failures ?? 0 > 0 ? self.batches.removeFirst() : nil
+    }
+
     // MARK: Answers
 
     /// Takes in how the call went.
@@ -200,6 +205,8 @@ enum TriggerLimits {
     static let stateBytesMax = 1 << 20
     /// Calls of one node that are under way.
     static let callsMax = 256
+    /// Beside them, of one trigger and partition, those that tell of what was given up.
+    static let reportsMax = 16
     /// So often at most a trigger's place is put on record.
     static let recordInterval: Nanoseconds = .milliseconds(100)
 

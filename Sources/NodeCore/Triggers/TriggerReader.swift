@@ -23,6 +23,8 @@ public struct TriggerReader: Sendable {
     private var seen: StreamPosition
     /// The one that is being read.
     private(set) var shard: StreamShard?
+    /// It is no longer kept: what fails of it is not tried again.
+    private var isShardGone = false
     private var window: TriggerWindow?
     private var recorded: (position: StreamPosition, state: [UInt8], at: Instant)
     public internal(set) var account = TriggerAccount()
@@ -84,6 +86,7 @@ public struct TriggerReader: Sendable {
         {
             self.lanes = Self.lanes(self.trigger)
         }
+        self.isShardGone = self.shard?.start ?? .max < group.shards.first?.start ?? .max
         let stream = table.everyStream.first { $0.enabledAt == self.trigger.stream }
         // The log may hold more than the stream is to show.
         let shown =
@@ -119,6 +122,7 @@ public struct TriggerReader: Sendable {
         if self.read.entry > 0, next.start > self.read.entry { self.account.hasMissed = true }
         self.window = nil
         self.shard = next
+        self.isShardGone = false
         self.read = max(self.read, StreamPosition(entry: next.start))
         self.seen = self.read
         return next
@@ -142,10 +146,11 @@ public struct TriggerReader: Sendable {
     /// What is to be given up before anything is called.
     mutating func abandoned(wall: WallTime, now: Instant) -> [FunctionEvent] {
         self.lanes.indices.compactMap { lane in
-            guard self.lanes[lane].due(now: now) != nil,
-                let batch = self.lanes[lane].takeOverdue(self.trigger.settings, wall: wall)
-            else { return nil }
-            return self.giveUp(batch, .tooOld)
+            guard self.lanes[lane].due(now: now) != nil else { return nil }
+            let failed = self.isShardGone ? self.lanes[lane].takeFailed() : nil
+            if failed?.window?.isOver == true { self.window = nil }
+            let batch = failed ?? self.lanes[lane].takeOverdue(self.trigger.settings, wall: wall)
+            return batch.flatMap { self.giveUp($0, .tooOld) }
         }
     }
 

@@ -1,0 +1,122 @@
+import DataModel
+import NodeCore
+import Primitives
+import Service
+import Simulation
+import Tables
+import Testing
+
+/// What the nodes of a cluster have their hosts call, when functions hang and tables go.
+@Suite("Calls of functions") struct FunctionCallTests {
+    private static let done = FunctionAnswer.done(failures: [], state: nil)
+
+    private func cluster() -> Cluster {
+        var plan = Cluster.Plan(seed: 1)
+        plan.partitionsPerTable = 1
+        plan.tune = {
+            $0.hasKinesis = true
+            $0.shards.ageMax = .seconds(3)
+            $0.shards.keptFor = .seconds(10)
+        }
+        return Cluster.withTable("music", plan)
+    }
+
+    private func put(_ values: Range<Int>, _ cluster: Cluster) {
+        for value in values {
+            cluster.insist(Requests.put("music", Requests.item("a", value: value)), of: 0)
+        }
+    }
+
+    private func kinesis(_ change: KinesisChange, _ name: String) -> Service.Operation {
+        .table(.option(.changeKinesis(change, table: "music", stream: name)))
+    }
+
+    @Test("Kinesis gets what changed before the end of a table that has no stream")
+    func exportOutlivesTable() {
+        let cluster = self.cluster()
+        var isThere = false
+        var values: Set<Int?> = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            guard isThere, case .exported(let changes, _) = call.event else {
+                return cluster.put(.answered(call.id, .failed("not there")), to: node)
+            }
+            values.formUnion(changes.map(\.current?.value))
+            cluster.put(.answered(call.id, Self.done), to: node)
+        }
+        cluster.insist(self.kinesis(.enable(nil), "stream"), of: 0)
+        cluster.run(for: .milliseconds(10))
+        self.put(0..<5, cluster)
+        cluster.insist(.table(.delete("music")), of: 0)
+        cluster.run(for: .seconds(1))
+        isThere = true
+        #expect(cluster.run(within: .seconds(5)) { values.count == 5 } != nil)
+        #expect(StreamConsumer(cluster: cluster).list("music").isEmpty)
+        let took = cluster.run(within: .seconds(15), every: .milliseconds(100)) {
+            cluster.machines.allSatisfy { $0.process?.loop.node.groupViews.count == 1 }
+        }
+        #expect(took != nil, "its logs go as those of streams do")
+        #expect(cluster.violations == [])
+    }
+
+    // MARK: Triggers
+
+    private func trigger(_ cluster: Cluster, _ settings: [TriggerChange]) throws {
+        var update = UpdateTableRequest(table: "music")
+        update.stream = .enable(.newImage)
+        _ = cluster.ask(.table(.update(update)), of: 0)
+        let stream = try #require(StreamConsumer(cluster: cluster).list("music").first)
+        cluster.insist(.table(.trigger(.create(stream, .trimHorizon, settings))), of: 0)
+        cluster.run(for: .milliseconds(10))
+    }
+
+    @Test("a destination of failures that does not answer holds up its own trigger alone")
+    func silentDestination() throws {
+        let cluster = self.cluster()
+        var calls: [String: Int] = [:]
+        var reports: [(id: UInt64, node: Int)] = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            calls[call.function, default: 0] += 1
+            switch call.function {
+            case "silent": reports.append((call.id, node))
+            case "failing": cluster.put(.answered(call.id, .failed("it fails")), to: node)
+            default: cluster.put(.answered(call.id, Self.done), to: node)
+            }
+        }
+        try self.trigger(
+            cluster,
+            [.function("failing"), .batchSize(1), .retriesMax(0), .onFailure("silent")]
+        )
+        self.put(0..<270, cluster)
+        cluster.run(for: .milliseconds(500))
+        try self.trigger(cluster, [.function("other")])
+        #expect(cluster.run(within: .seconds(1)) { calls["other"] != nil } != nil)
+        // None is lost for that.
+        let took = cluster.run(within: .seconds(2)) {
+            for (id, node) in reports { cluster.put(.answered(id, Self.done), to: node) }
+            reports = []
+            return calls["silent"] == 270
+        }
+        #expect(took != nil, "\(calls)")
+    }
+
+    @Test("a batch that fails for ever is given up when its shard is no longer kept")
+    func poison() throws {
+        let cluster = self.cluster()
+        var taken: [Int?] = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            guard case .changes(let changes, _, _) = call.event, changes[0].current?.value != 0
+            else { return cluster.put(.answered(call.id, .failed("poison")), to: node) }
+            taken += changes.map(\.current?.value)
+            cluster.put(.answered(call.id, Self.done), to: node)
+        }
+        try self.trigger(cluster, [.function("careful")])
+        self.put(0..<1, cluster)
+        cluster.run(for: .seconds(9))
+        self.put(1..<2, cluster)
+        cluster.run(for: .seconds(1))
+        #expect(taken == [])
+        #expect(cluster.run(within: .seconds(12)) { taken == [1] } != nil)
+        let told = cluster.machines.flatMap { $0.process?.loop.node.triggerReports ?? [] }
+        #expect(told.first?.account.abandoned == 1)
+    }
+}
