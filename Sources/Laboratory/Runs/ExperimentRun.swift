@@ -84,6 +84,7 @@ import Topology
         await self.converge()
         await self.followClients()
         await self.stopTraffic()
+        await self.awaitLastWrites()
         if self.plan.asksForDeliveries {
             self.progress.say("waiting until functions have got every change")
             self.events.undelivered = await self.functions.wait()
@@ -327,6 +328,13 @@ import Topology
         } catch {
             self.events.difference = error.message
         }
+    }
+
+    /// Whether writes are lost is not known while they are on their way.
+    private func awaitLastWrites() async {
+        guard self.events.difference == nil, !self.cluster.isGone else { return }
+        // What has not arrived by then, the figures tell.
+        _ = try? await self.cluster.ask("GET", "/v1/diff?waitMs=\(Self.convergenceMilliseconds)")
     }
 
     /// At least, and at most: clients need their time to come back.
