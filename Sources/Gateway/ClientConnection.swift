@@ -85,7 +85,7 @@ final class ClientConnection {
     func answer(_ response: HTTPResponse, from parser: ResponseParser) {
         self.takeRecord()?.answered(response, parser.bytes)
         guard self.state == .busy else { return }
-        self.count(response.status)
+        self.count(isError: response.status >= 500)
         self.tcp.append {
             parser.appendRelayed(response, keepsAlive: self.keepsAlive, to: &$0)
         }
@@ -111,16 +111,22 @@ final class ClientConnection {
 
     func answer(status: Int, _ type: ContentType, _ body: [UInt8]) {
         guard self.state == .busy else { return }
-        self.count(status)
+        // Whatever its status: the gateway answers for a region only where that fails.
+        self.count(isError: status >= 400)
         var head = ResponseHead(status: status, contentType: type, keepsAlive: self.keepsAlive)
         head.isHead = self.method == .head
         self.tcp.append { self.gateway.writer.append(head, body: body, to: &$0) }
         self.finish()
     }
 
-    private func count(_ status: Int) {
+    private func count(isError: Bool) {
         guard let region = self.region, let request = self.request else { return }
-        region.traffic.answered(self.parser.bytes[request.operation], status: status)
+        let bytes = self.parser.bytes
+        region.traffic.answered(
+            bytes[request.operation],
+            body: bytes[request.body],
+            isError: isError
+        )
     }
 
     /// Whether the request under way has waited for so long, also where nobody will answer it.

@@ -2,10 +2,14 @@
 public struct OperationKinds: Sendable {
     public var reads: Set<[UInt8]>
     public var writes: Set<[UInt8]>
+    /// Those of the writes that only read where their first statement is a SELECT.
+    public var statements: Set<[UInt8]>
 
-    public init(reads: Set<[UInt8]> = [], writes: Set<[UInt8]> = []) {
+    public init(reads: Set<[UInt8]> = [], writes: Set<[UInt8]> = [], statements: Set<[UInt8]> = [])
+    {
         self.reads = reads
         self.writes = writes
+        self.statements = statements
     }
 }
 
@@ -14,23 +18,40 @@ struct Traffic {
     /// Requests for items that were answered, whatever the answer was, errors of the service apart.
     private(set) var reads: UInt64 = 0
     private(set) var writes: UInt64 = 0
-    /// Answers that put the blame on the service (5xx), and clients that left without one.
+    /// Answers that put the blame on the service (5xx), refusals by a fault, and clients that left
+    /// without an answer.
     var errors: UInt64 = 0
     private let kinds: OperationKinds
 
     init(_ kinds: OperationKinds) { self.kinds = kinds }
 
     /// `operation` is `X-Amz-Target`.
-    mutating func answered(_ operation: ArraySlice<UInt8>, status: Int) {
-        guard status < 500 else {
+    mutating func answered(_ operation: ArraySlice<UInt8>, body: ArraySlice<UInt8>, isError: Bool) {
+        guard !isError else {
             self.errors += 1
             return
         }
         let operation = Array(operation)
-        if self.kinds.reads.contains(operation) {
+        if self.kinds.reads.contains(operation)
+            || self.kinds.statements.contains(operation) && Self.selects(body)
+        {
             self.reads += 1
         } else if self.kinds.writes.contains(operation) {
             self.writes += 1
         }
+    }
+
+    /// Statements of one request all read or all write, so the first word of the first one tells.
+    private static func selects(_ body: ArraySlice<UInt8>) -> Bool {
+        let name = Array("\"Statement\"".utf8)
+        guard let place = body.indices.first(where: { body[$0...].starts(with: name) }) else {
+            return false
+        }
+        var rest = body[(place + name.count)...]
+        // Up to the first letter that is no part of an escape, such as \n.
+        while let byte = rest.first, !(0x61...0x7A).contains(byte | 0x20) {
+            rest = rest.dropFirst(byte == UInt8(ascii: "\\") ? 2 : 1)
+        }
+        return rest.prefix(6).lazy.map { $0 | 0x20 }.elementsEqual("select".utf8)
     }
 }

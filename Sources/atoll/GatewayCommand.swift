@@ -91,10 +91,14 @@ enum GatewayCommand {
                 )
             }
         )
-        func targets(_ need: ServiceOperation.Need) -> Set<[UInt8]> {
-            Set(Registry.all.filter { $0.need == need }.map { Array($0.target.utf8) })
+        func targets(where isMeant: (ServiceOperation) -> Bool) -> Set<[UInt8]> {
+            Set(Registry.all.filter(isMeant).map { Array($0.target.utf8) })
         }
-        configuration.operations = OperationKinds(reads: targets(.read), writes: targets(.write))
+        configuration.operations = OperationKinds(
+            reads: targets { $0.need == .read },
+            writes: targets { $0.need == .write },
+            statements: targets { $0.capacity == .statements }
+        )
         return configuration
     }
 }
