@@ -51,6 +51,8 @@ extension NodeHost {
         let now = self.loop.now
         let wall = self.wallClock.now(now).nanoseconds
         let account = report.account
+        // After a clock was put back, changes are of its future: they wait all the same.
+        let waited = report.waitingSince.map { now - min(now, $0.nanoseconds) } ?? 0
         return [
             "id": .string(report.id.text), "partition": .integer(report.partition),
             "taken": .integer(account.taken), "abandoned": .integer(account.abandoned),
@@ -60,7 +62,7 @@ extension NodeHost {
             "lastError": account.lastError.map { .string($0) } ?? .null,
             "reportError": account.reportError.map { .string($0) } ?? .null,
             "oldestAgeNs": report.oldest.map {
-                .integer(wall - min(wall, $0.nanoseconds))
+                .integer(max(waited, wall - min(wall, $0.nanoseconds)))
             } ?? .null,
             "callingNs": report.callingSince.map {
                 .integer(now - min(now, $0.nanoseconds))

@@ -94,7 +94,10 @@ struct TriggerCensus {
 
     private func json(_ id: String, _ trigger: Trigger, _ command: String?) -> JSONValue {
         let readers = trigger.readers.values
-        func sum(_ name: String) -> JSONValue { .integer(trigger.sum(name)) }
+        // Readers alone tell the counts, and a trigger that is switched off has none.
+        func sum(_ name: String) -> JSONValue {
+            readers.isEmpty ? .null : .integer(trigger.sum(name))
+        }
         func greatest(_ name: String) -> JSONValue {
             trigger.greatest(name).map { .integer($0) } ?? .null
         }
@@ -126,6 +129,12 @@ extension Supervisor {
         let answers = await self.askAll("/_atoll/triggers")
         var census = TriggerCensus()
         for (node, answer) in zip(self.nodes, answers) { census.take(answer, of: node.region) }
+        // A region that does not answer has the triggers that it had.
+        let silent = self.silent(answers)
+        for account in self.changes.census.accounts
+        where silent.array?.contains(.string(account.name)) == true {
+            census.take(known: account.triggers, of: account.name)
+        }
         let functions = FunctionFolder(self.directory)
         return census.json { functions.definition(of: $0)?.text }
     }

@@ -18,17 +18,24 @@ struct TriggerView {
                 + [.shorten("function", to: 16), .drop("region")]
         )
         for trigger in triggers {
-            let abandoned = trigger["abandoned"]?.int ?? 0
+            let abandoned = Self.count("abandoned", of: trigger)
             table.row([
                 .plain(Self.shortened(trigger["id"])), .plain(trigger["table"]?.string ?? ""),
                 .plain(trigger["region"]?.string ?? ""),
                 .plain(Self.function(trigger)),
-                self.behind(trigger), .number(trigger["taken"]?.numberText ?? "–"),
-                abandoned > 0 ? .warningNumber("\(abandoned)") : .number("0"),
+                self.behind(trigger), .number(Self.count("taken", of: trigger).text()),
+                abandoned.least ?? 0 > 0
+                    ? .warningNumber(abandoned.text()) : .number(abandoned.text()),
             ])
         }
         return table.rendered(self.style)
             + triggers.map { self.troubles(of: $0, logs) }.joined()
+    }
+
+    /// What a partition that nobody reads has counted is missing.
+    private static func count(_ name: String, of trigger: JSONValue) -> Measured {
+        guard let count = trigger[name]?.uint64 else { return .unknown }
+        return trigger["partitionsRead"] == trigger["partitions"] ? .exact(count) : .atLeast(count)
     }
 
     private static func function(_ trigger: JSONValue) -> String {

@@ -40,6 +40,8 @@ public struct TriggerReport: Sendable {
     public var account: TriggerAccount
     /// When the oldest change was made that the function has not taken; nil when there is none.
     public var oldest: WallTime?
+    /// Since when one has waited here, by the clock that no fault touches.
+    public var waitingSince: Instant?
     /// Changes that were read and are not taken.
     public var waiting: Int
     /// Since when the longest call has lasted.
@@ -59,6 +61,7 @@ public struct TriggerReport: Sendable {
         self.partition = partition
         self.account = reader.account
         self.oldest = reader.first?.at
+        self.waitingSince = reader.lanes.compactMap(\.firstSince).min()
         self.waiting = reader.lanes.reduce(0) { sum, lane in
             lane.batches.reduce(sum + lane.waiting.count) { $0 + $1.changes.count }
         }

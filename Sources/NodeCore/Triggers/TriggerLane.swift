@@ -16,6 +16,8 @@ public struct TriggerLane: Sendable {
         public var changes: [StreamedChange]
         public var window: TriggerWindow?
         var state: State
+        /// Since when it has waited here, at least.
+        var since: Instant
         /// Calls that failed, but for those after which it was cut.
         var failures = 0
         public var calls = 0
@@ -52,6 +54,12 @@ public struct TriggerLane: Sendable {
         self.batches.lazy.compactMap(\.changes.first).first ?? self.waiting.first
     }
 
+    /// Since when that has waited here, at least.
+    var firstSince: Instant? {
+        self.batches.first { !$0.changes.isEmpty }?.since
+            ?? (self.waiting.isEmpty ? nil : self.waitingSince)
+    }
+
     public init() {}
 
     public mutating func append(_ change: StreamedChange, now: Instant) {
@@ -74,7 +82,7 @@ public struct TriggerLane: Sendable {
         let seconds = UInt64(settings.tumblingWindow)
         if var window, self.isOver(window, wall) {
             window.isOver = true
-            self.batches = [Batch(changes: [], window: window, state: .due(at: now))]
+            self.batches = [Batch(changes: [], window: window, state: .due(at: now), since: now)]
             return
         }
         guard let first = self.waiting.first else { return }
@@ -97,7 +105,8 @@ public struct TriggerLane: Sendable {
                 changes: Array(self.waiting.prefix(count)),
                 window: seconds == 0
                     ? nil : window ?? TriggerWindow(start: start, end: start + seconds),
-                state: .due(at: now)
+                state: .due(at: now),
+                since: self.waitingSince
             )
         ]
         self.waiting.removeFirst(count)
