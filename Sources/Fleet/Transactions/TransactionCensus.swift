@@ -178,9 +178,10 @@ public struct TransactionCensus: Sendable {
             }
         }
         spans.sort()
+        // The least that so many do not exceed, as in every other figure.
         let quantile = { (perMille: Int) -> JSONValue in
             guard !spans.isEmpty else { return .null }
-            return .integer(spans[(spans.count - 1) * perMille / 1_000] / 1_000)
+            return .integer(spans[(spans.count * perMille + 999) / 1_000 - 1] / 1_000)
         }
         return [
             "source": .string(way.source), "destination": .string(way.destination),
