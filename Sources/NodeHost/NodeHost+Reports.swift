@@ -75,7 +75,8 @@ extension NodeHost {
                 guard seconds == Self.lagWindows[0] else { continue }
                 outbound.append([
                     "table": .string(name), "source": .string(own), "destination": .string(own),
-                    "backlogChanges": .integer(lag.backlogEntries), "backlogBytes": 0,
+                    "backlogChanges": .integer(lag.backlogEntries),
+                    "led": .integer(lag.partitionsLed), "partitions": .integer(lag.partitions),
                     "watermarkAgeUs": .integer(lag.oldest / 1_000),
                 ])
             }

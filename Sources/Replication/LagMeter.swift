@@ -34,24 +34,15 @@ public struct SlidingHistogram: Equatable, Sendable {
 
     public init() {}
 
-    /// Counts a value under the second of `at`.
-    ///
-    /// By `now` it is decided which seconds have passed out of the minute; a sample older than the
-    /// minute is not counted.
-    public mutating func record(_ value: Nanoseconds, at: Instant, now: Instant) {
-        let number = at.nanoseconds / Self.slotLength
+    /// Counts a value under the running second.
+    public mutating func record(_ value: Nanoseconds, now: Instant) {
+        let number = now.nanoseconds / Self.slotLength
         let oldest = Self.oldestSlot(now: now, slots: Self.slotCount)
         while let first = self.slots.first, first.number < oldest { self.slots.removeFirst() }
-        guard number >= oldest else { return }
-        if let last = self.slots.last, last.number == number {
-            self.slots[self.slots.count - 1].histogram.record(value)
-            return
+        if self.slots.last.map({ $0.number < number }) ?? true {
+            self.slots.append(Slot(number: number))
         }
-        let place = self.slots.firstIndex { $0.number >= number } ?? self.slots.endIndex
-        if place == self.slots.endIndex || self.slots[place].number != number {
-            self.slots.insert(Slot(number: number), at: place)
-        }
-        self.slots[place].histogram.record(value)
+        self.slots[self.slots.count - 1].histogram.record(value)
     }
 
     /// Everything of the last `seconds` seconds (at most 60), the running second included.
@@ -75,12 +66,11 @@ public struct SlidingHistogram: Equatable, Sendable {
 /// The destination's meter of one (table, source region): apply time minus commit time on the
 /// reference clock, per change.
 ///
-/// Windows go by **commit** time, which is unbiased: a slow change belongs to the second it was
-/// written in, even when it arrives much later. While nothing arrives they are blind; that is why
-/// the sender's ``BacklogMeter`` stands beside this one.
+/// Windows go by **arrival**: by commit, no lag could show that is longer than its window. While
+/// nothing arrives they are blind; that is why the sender's ``BacklogMeter`` stands beside it.
 public struct LagMeter: Equatable, Sendable {
-    private(set) public var byCommit = SlidingHistogram()
-    /// Of the lags by commit, what passed before a change was sent: the rest is the way.
+    private(set) public var lags = SlidingHistogram()
+    /// Of the lags, what passed before a change was sent: the rest is the way.
     private(set) public var untilSent = SlidingHistogram()
 
     public init() {}
@@ -96,13 +86,13 @@ public struct LagMeter: Equatable, Sendable {
         // ahead is only a node whose turn began later.
         guard committedAt.since(appliedAt) < .seconds(1) else { return }
         if sentAt > .zero {
-            self.untilSent.record(sentAt.since(committedAt), at: committedAt, now: appliedAt)
+            self.untilSent.record(sentAt.since(committedAt), now: appliedAt)
         }
-        self.byCommit.record(appliedAt.since(committedAt), at: committedAt, now: appliedAt)
+        self.lags.record(appliedAt.since(committedAt), now: appliedAt)
     }
 
-    /// The changes committed in the last so many seconds that have arrived.
+    /// The changes that arrived in the last so many seconds.
     public func summary(lastSeconds seconds: Int, now: Instant) -> LagSummary {
-        LagSummary(self.byCommit.window(seconds: seconds, now: now))
+        LagSummary(self.lags.window(seconds: seconds, now: now))
     }
 }

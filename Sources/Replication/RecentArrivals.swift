@@ -2,8 +2,6 @@ public import Primitives
 
 /// What came in from one region: how much in all, and the longest that a change of the last second
 /// took.
-///
-/// It goes by arrival, unlike ``LagMeter``: what a view shows of a second is then complete.
 public struct RecentArrivals: Equatable, Sendable {
     private struct Slot: Equatable, Sendable {
         var number: UInt64

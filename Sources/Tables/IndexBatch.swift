@@ -121,6 +121,8 @@ public struct IndexCollector: Sendable {
     private(set) public var bytes = 0
     /// When the writes were committed, for lag.
     private(set) public var committedAt: [Instant] = []
+    /// Stands for the commit of other regions' writes: their way here is no lag of the index.
+    public var readAt: Instant?
     private let definition: IndexDefinition
     private let schema: KeySchema
     private var places: [ItemKey: Int] = [:]
@@ -158,9 +160,8 @@ public struct IndexCollector: Sendable {
             }
         case .remoteBatch(let batch):
             for winner in batch.winners {
-                self.take(winner.key, winner.record, winner.index, nil)
+                self.take(winner.key, winner.record, winner.index, self.readAt)
             }
-            self.committedAt += batch.committedAt
         default: break
         }
     }

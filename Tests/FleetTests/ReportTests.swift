@@ -43,7 +43,7 @@ import Testing
 
     @Test("what passed before changes were sent is told apart from the way")
     func untilSent() {
-        var answer = self.answer([[100, 3]], count: 3, max: 7)
+        var answer = self.answer([[100, 3]], count: 3, max: 700)
         var inbound = answer["inbound"]?.array?.first ?? .null
         inbound["untilSent"] = [[.integer(LogLinearBuckets.bucket(of: 90_000)), 3]]
         answer["inbound"] = [inbound]
@@ -65,6 +65,15 @@ import Testing
         #expect(entries.map { $0["count"] } == [.null, 0])
         #expect(entries.map { $0["p50Us"] } == [.null, .null])
         #expect(entries.map { $0["backlogChanges"] } == [0, .null])
+    }
+
+    @Test("a count is not whole while its window reaches back to the end of a node")
+    func blindness() {
+        var report = LagReport()
+        report.addArrivals(self.answer([[10, 1]], count: 1, max: 7))
+        report.blindUntil = ["b": .seconds(100)]
+        #expect(report.json(now: .seconds(159)).first?["isWhole"] == false)
+        #expect(report.json(now: .seconds(161)).first?["isWhole"] == true)
     }
 
     @Test("merging is independent of the order and of how counts are spread over nodes")

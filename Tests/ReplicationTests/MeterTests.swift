@@ -111,18 +111,19 @@ struct MeterTests {
         #expect(abs(meanBacklog - expected) <= 0.05 * expected, "seed \(seed)")
     }
 
-    @Test("a late change counts in the second of its commit")
+    @Test("a change counts in the second of its arrival, however late it is")
     func windows() {
         var meter = LagMeter()
         let now = Instant(nanoseconds: .seconds(100))
         meter.applied(committedAt: Instant(nanoseconds: .seconds(70)), appliedAt: now)
         meter.applied(committedAt: Instant(nanoseconds: .seconds(20)), appliedAt: now)
         meter.applied(committedAt: Instant(nanoseconds: .seconds(99)), appliedAt: now)
-        #expect(meter.summary(lastSeconds: 10, now: now).count == 1)
-        #expect(meter.summary(lastSeconds: 60, now: now).count == 2)
+        #expect(meter.summary(lastSeconds: 10, now: now).count == 3)
+        #expect(meter.summary(lastSeconds: 10, now: now).max == .seconds(80))
         let later = now + .seconds(30)
         #expect(meter.summary(lastSeconds: 10, now: later).count == 0)
-        #expect(meter.summary(lastSeconds: 60, now: later).count == 1)
+        #expect(meter.summary(lastSeconds: 60, now: later).count == 3)
+        #expect(meter.summary(lastSeconds: 60, now: later + .seconds(30)).count == 0)
     }
 
     @Test(

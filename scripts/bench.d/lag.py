@@ -1,7 +1,7 @@
 """Replication lag minus the configured one-way delay, per pair of regions, at fixed write rates.
 
 Lag is from commit at the source's leader to apply at the destination's leader, on the machine's one
-monotonic clock, as the nodes measure it. Windows go by commit time and are read after everything has
+monotonic clock, as the nodes measure it. Windows go by arrival and are read after everything has
 arrived, so that slow changes are counted.
 """
 import json

@@ -10,7 +10,11 @@ public struct LagView {
 
     var text: String {
         let entries = self.json.list("lag")
+        let silent = self.json.texts("silent").map {
+            self.style.yellow("no node of \($0) answers") + ": its indexes are missing\n"
+        }.joined()
         guard !entries.isEmpty else {
+            guard silent.isEmpty else { return silent }
             guard !self.isOfIndexes else { return "no table has a global index\n" }
             return Self.unlinked(self.json, self.style)
         }
@@ -26,12 +30,18 @@ public struct LagView {
                 .drop("p50"), .shorten(nameHeading, to: 10), .drop("arrived"),
             ]
         )
+        var note = ""
         for entry in entries {
             let window = entry["window"]?.int ?? 0
             guard window == wanted || window == 0 else { continue }
             table.row(Self.row(entry, window: window))
+            if case .atLeast = Self.arrived(entry) {
+                note = self.style.dim(
+                    "≥ arrived: a node ended, or is silent, with what it measured\n"
+                )
+            }
         }
-        return table.rendered(self.style) + StrandedView.text(self.json, self.style)
+        return table.rendered(self.style) + note + silent + StrandedView.text(self.json, self.style)
     }
 
     /// Without global tables a region that died may still have what is nowhere else.
@@ -41,6 +51,11 @@ public struct LagView {
                 "add a replica, asking a region that has the table: "
                     + ReplicaHint.command(to: "OTHER", from: "REGION", table: "TABLE") + "\n"
             ) + StrandedView.text(json, style)
+    }
+
+    private static func arrived(_ entry: JSONValue) -> Measured {
+        guard let count = entry["count"]?.uint64 else { return .unknown }
+        return entry["isWhole"]?.bool == false ? .atLeast(count) : .exact(count)
     }
 
     private static func row(_ entry: JSONValue, window: Int) -> [TableCell] {
@@ -53,7 +68,7 @@ public struct LagView {
             .plain(entry["table"]?.string ?? ""), .plain(entry["source"]?.string ?? ""),
             .plain(entry["destination"]?.string ?? ""),
             .number(window == 0 ? "–" : "\(window) s"),
-            .number(entry["count"]?.numberText ?? "–"),
+            .number(Self.arrived(entry).text()),
         ] + lags + [
             changes == .exact(0) ? .number("0") : .warningNumber(changes.text()),
             .number(Measured("backlogBytes", of: entry).text(Figures.bytes)),

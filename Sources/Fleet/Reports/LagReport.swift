@@ -38,7 +38,13 @@ public struct LagReport: Equatable, Sendable {
         /// Bounded by the exact maximum, which a bucket's middle may exceed; nil when nothing
         /// arrived.
         public func quantile(perMille: UInt64) -> UInt64? {
-            self.histogram.quantile(perMille: perMille).map { min($0, self.max * 1_000) / 1_000 }
+            self.bounded(self.histogram.quantile(perMille: perMille))
+        }
+
+        var untilSentMedian: UInt64? { self.bounded(self.untilSent.quantile(perMille: 500)) }
+
+        private func bounded(_ nanoseconds: UInt64?) -> UInt64? {
+            nanoseconds.map { min($0 / 1_000, self.max) }
         }
     }
 
@@ -46,6 +52,10 @@ public struct LagReport: Equatable, Sendable {
     public private(set) var backlogs: [Route: Backlog]
     /// Regions that cannot say what arrived, or what is still to be sent.
     private let silent: Set<String>
+    /// By region: what its nodes measured until then may be missing, since one ended or is silent.
+    public var blindUntil: [String: UInt64] = [:]
+    /// Of an index: partitions of its table that nobody has spoken for.
+    private var unled: [Route: Int] = [:]
 
     public init(backlogs: [Route: Backlog] = [:], silent: Set<String> = []) {
         self.backlogs = backlogs
@@ -84,8 +94,25 @@ public struct LagReport: Equatable, Sendable {
                 bytes: Measured("backlogBytes", of: entry),
                 age: Measured("watermarkAgeUs", of: entry)
             )
-            self.backlogs[route] = (self.backlogs[route] ?? .none) + backlog
+            self.backlogs[route] = self.backlogs[route].map { $0 + backlog } ?? backlog
+            if let all = entry["partitions"]?.int, let led = entry["led"]?.int {
+                self.unled[route, default: all] -= led
+            }
         }
+    }
+
+    private func backlog(of route: Route) -> Backlog? {
+        guard let backlog = self.backlogs[route] else { return nil }
+        return self.unled[route] ?? 0 > 0 ? backlog + .unknown(heardAt: nil) : backlog
+    }
+
+    /// A route without arrivals speaks for the longest window.
+    private static let longestSeconds = 60
+
+    /// Whether all that arrived within a window is counted.
+    private func isWhole(_ window: Window, _ route: Route, now: UInt64) -> Bool {
+        let seconds = UInt64(window.seconds > 0 ? window.seconds : Self.longestSeconds)
+        return self.blindUntil[route.destination].map { $0 + seconds * 1_000_000_000 < now } ?? true
     }
 
     /// One entry a route and window; a route without arrivals has one with a count of zero.
@@ -95,7 +122,7 @@ public struct LagReport: Equatable, Sendable {
             let isHeard = !self.silent.contains(route.destination)
             // What is no longer linked has nothing to come.
             let isOver = isHeard && !self.silent.contains(route.source)
-            let backlog = self.backlogs[route] ?? (isOver ? .none : .unknown(heardAt: nil))
+            let backlog = self.backlog(of: route) ?? (isOver ? .none : .unknown(heardAt: nil))
             let figure = { (value: UInt64?) -> JSONValue in value.map { .integer($0) } ?? .null }
             for window in self.windows[route] ?? [Window(seconds: 0)] {
                 let members: [JSONValue.Member] = [
@@ -103,14 +130,12 @@ public struct LagReport: Equatable, Sendable {
                     .init("destination", .string(route.destination)),
                     .init("window", .integer(window.seconds)),
                     .init("count", figure(isHeard ? window.count : nil)),
+                    .init("isWhole", .bool(isHeard && self.isWhole(window, route, now: now))),
                     .init("p50Us", figure(window.quantile(perMille: 500))),
                     .init("p90Us", figure(window.quantile(perMille: 900))),
                     .init("p99Us", figure(window.quantile(perMille: 990))),
                     .init("maxUs", figure(window.count > 0 ? window.max : nil)),
-                    .init(
-                        "untilSentP50Us",
-                        figure(window.untilSent.quantile(perMille: 500).map { $0 / 1_000 })
-                    ),
+                    .init("untilSentP50Us", figure(window.untilSentMedian)),
                 ]
                 entries.append(.object(members + backlog.members(now: now)))
             }

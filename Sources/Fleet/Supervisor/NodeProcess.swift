@@ -27,6 +27,8 @@ import Topology
     var lookedAt: UInt64 = 0
     /// How the last process ended, for people.
     private(set) var lastExit: String?
+    /// When the last process ended; what it had measured went with it.
+    private(set) var endedAt: UInt64?
     /// The last process ended because what it has on disk is damaged.
     private(set) var isDamaged = false
     private(set) var startedAt: UInt64 = 0
@@ -66,6 +68,7 @@ import Topology
             // Functions that it called belong to its group, and would do their work twice.
             if let pid = self.pid { _ = Glibc.kill(-pid, SIGKILL) }
             self.child = nil
+            self.endedAt = loop.now
             self.isStopped = false
             self.isDamaged = signal == 0 && status == Int64(ExitCode.damagedData)
             self.lastExit =

@@ -155,10 +155,22 @@ extension Supervisor {
             backlogs: census.backlogs(now: now),
             silent: Set(self.topology.regions.map(\.name).filter { !census.isPresent($0) })
         )
-        for answer in await self.askAll("/_atoll/lag") {
-            if let answer { report.addArrivals(answer) }
-        }
+        let answers = await self.askAll("/_atoll/lag")
+        for case let answer? in answers { report.addArrivals(answer) }
+        report.blindUntil = self.blindness(answers)
         return ["lag": .array(report.json(now: now)), "stranded": self.stranded()]
+    }
+
+    /// By region, until when what its nodes measured may be missing in their answers.
+    private func blindness(_ answers: [JSONValue?]) -> [String: UInt64] {
+        let earlier = self.options.admission.beginsAnew ? nil : self.startedAt
+        var times: [String: UInt64] = [:]
+        for (node, answer) in zip(self.nodes, answers) {
+            let isSilent = answer == nil && node.pid != nil
+            guard let time = isSilent ? self.loop.now : node.endedAt ?? earlier else { continue }
+            times[node.region] = max(time, times[node.region] ?? 0)
+        }
+        return times
     }
 
     /// What a region that cannot send has, and no other region.
@@ -182,11 +194,21 @@ extension Supervisor {
     /// From tables to their global indexes, within each region.
     func indexLag() async -> JSONValue {
         var report = LagReport()
-        for answer in await self.askAll("/_atoll/lag") {
+        let answers = await self.askAll("/_atoll/lag")
+        report.blindUntil = self.blindness(answers)
+        for answer in answers {
             guard let indexes = answer?["indexes"] else { continue }
             report.addArrivals(indexes)
             report.addBacklogs(indexes)
         }
-        return ["lag": .array(report.json(now: self.loop.now))]
+        return ["lag": .array(report.json(now: self.loop.now)), "silent": self.silent(answers)]
+    }
+
+    /// The regions of which no node has answered.
+    func silent(_ answers: [JSONValue?]) -> JSONValue {
+        let silent = self.topology.regions.filter { region in
+            region.nodes.allSatisfy { answers[Int($0.index)] == nil }
+        }
+        return .array(silent.map { .string($0.name) })
     }
 }

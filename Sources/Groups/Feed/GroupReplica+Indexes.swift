@@ -165,6 +165,7 @@ extension GroupReplica {
             bytesMax: GroupLimits.batchBytes
         )
         collector.bug = turn.settings.bug
+        collector.readAt = turn.now
         try self.feed.read(
             from: read + 1,
             through: applied,

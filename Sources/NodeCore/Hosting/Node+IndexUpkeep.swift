@@ -134,15 +134,16 @@ extension Node {
                 let progress = self.catalog.partitions(of: table.id).compactMap { partition in
                     self.groups[partition.id]?.indexProgress.first { $0.id == index.id }
                 }
-                guard meter != nil || !progress.isEmpty else { continue }
                 var lag = IndexLag(
                     table: table.name,
                     index: index.name,
                     windowSeconds: seconds,
-                    histogram: meter?.byCommit.window(seconds: seconds, now: now) ?? Histogram(),
+                    histogram: meter?.lags.window(seconds: seconds, now: now) ?? Histogram(),
                     backlogEntries: progress.reduce(0) { $0 + $1.backlogEntries },
                     oldest: 0,
-                    isBackfilling: progress.contains(where: \.isBackfilling)
+                    isBackfilling: progress.contains(where: \.isBackfilling),
+                    partitionsLed: progress.count,
+                    partitions: table.partitionCount
                 )
                 for case let oldest? in progress.map(\.oldest) {
                     lag.oldest = max(lag.oldest, now.since(oldest))
@@ -165,4 +166,7 @@ public struct IndexLag: Sendable {
     /// How long the oldest batch under way has been committed.
     public var oldest: Nanoseconds
     public var isBackfilling: Bool
+    /// Of the table: those of which the backlog tells, and all.
+    public var partitionsLed: Int
+    public var partitions: Int
 }

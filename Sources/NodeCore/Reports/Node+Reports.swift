@@ -104,7 +104,7 @@ extension Node {
                 table: table.name,
                 source: entry.source,
                 windowSeconds: seconds,
-                histogram: entry.meter.byCommit.window(seconds: seconds, now: now),
+                histogram: entry.meter.lags.window(seconds: seconds, now: now),
                 untilSent: entry.meter.untilSent.window(seconds: seconds, now: now)
             )
         }
