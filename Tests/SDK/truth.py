@@ -1,0 +1,367 @@
+"""Figures from a raw history (docs/HISTORIES.md), by their definitions and the slow way.
+
+It shares nothing with Sources/Measures: no sweeps, no vector clocks, no buckets. Times are
+nanoseconds. A figure is a `Figure`, or None where nothing speaks of it.
+"""
+import collections
+import json
+import math
+import pathlib
+from dataclasses import dataclass
+
+SECOND = 10**9
+BIN = SECOND // 10
+NEVER = math.inf
+
+# What a service that is well answers to requests that it does not like.
+OWN_AFFAIR = {
+    "ConditionalCheckFailedException", "TransactionCanceledException", "ValidationException",
+    "TransactionConflictException", "DuplicateItemException", "ResourceNotFoundException",
+}
+NO_ANSWER = {"Timeout", "Abandoned", "the client has gone"}
+
+Figure = collections.namedtuple("Figure", "value is_exact", defaults=[True])
+Fault = collections.namedtuple("Fault", "text start end")
+
+
+@dataclass
+class Request:
+    region: str
+    kind: str
+    start: int
+    end: float = NEVER
+    is_answered: bool = False
+    is_served: bool = False
+
+    @property
+    def is_good(self):
+        return self.is_served and self.end - self.start <= SECOND
+
+
+@dataclass
+class Write:
+    """One that was acknowledged."""
+    item: tuple
+    name: str
+    region: str
+    operation: str
+    stamp: tuple
+    at: int
+    transaction: int
+
+
+def percentile(values, thousandths):
+    """The least of them that so many do not exceed."""
+    ordered = sorted(values)
+    return next(value for count, value in enumerate(ordered, 1)
+                if count * 1000 >= len(ordered) * thousandths)
+
+
+def bounded(spans, thousandths):
+    """A percentile of (length, is over)."""
+    length = percentile([length for length, _ in spans], thousandths)
+    return Figure(length, (length, False) not in spans)
+
+
+def worst(figures):
+    figures = list(figures)
+    if not figures:
+        return None
+    return Figure(max(f.value for f in figures), all(f.is_exact for f in figures))
+
+
+class History:
+    def __init__(self, folder):
+        events = []
+        for path in sorted(pathlib.Path(folder).glob("*.jsonl")):
+            # What follows the last line's end is still being written.
+            header, *lines = map(json.loads, path.read_text().split("\n")[:-1])
+            self.regions = header["regions"]
+            events += lines
+        for event in events:
+            event["at"] = event.get("virtual", event.get("monotonic"))
+        self.events = sorted((e for e in events if e["at"] is not None), key=lambda e: e["at"])
+        self.read_clients()
+        self.read_replicas()
+        self.read_faults()
+
+    def of(self, *types):
+        return [event for event in self.events if event["type"] in types]
+
+    def read_clients(self):
+        self.requests, self.writes, self.reads = [], [], []
+        asked, requests = {}, {}
+        for event in self.of("invoke", "ask"):
+            asked[event["id"]] = event
+            kind = "Transaction" if "transaction" in event else \
+                event["operation"].title() + "Item" if "operation" in event else "Query"
+            requests.setdefault(
+                (event["client"], event["at"]), Request(event["region"], kind, event["at"]))
+        self.requests = list(requests.values())
+        deaf = set()
+        for event in self.of("ok", "page", "fail", "info", "left", "unheard"):
+            question = asked[event["id"]]
+            request = requests[question["client"], question["at"]]
+            if event["type"] == "ok":
+                self.take(question, event)
+            if event["type"] == "left":
+                request.end = event["at"]
+                deaf.add(id(request))
+            elif event["type"] == "unheard":
+                deaf.add(id(request))
+            elif id(request) not in deaf:
+                request.end, error = event["at"], event.get("error")
+                request.is_answered = error not in NO_ANSWER
+                request.is_served = not error or error in OWN_AFFAIR
+
+    def take(self, question, answer):
+        item = (question["table"], question["key"])
+        stamp = tuple(answer.get("stamp") or ())
+        if question["operation"] == "get":
+            self.reads.append((item, stamp, question))
+        elif stamp:
+            self.writes.append(Write(
+                item, question["write"], question["region"], question["operation"], stamp,
+                answer["at"], question.get("transaction")))
+
+    def read_replicas(self):
+        """By item and region: when it first decided about each version."""
+        self.decided = collections.defaultdict(lambda: collections.defaultdict(dict))
+        self.steps = collections.defaultdict(list)
+        self.homes = collections.defaultdict(set)
+        for event in self.of("apply"):
+            item = (event["table"], event["key"])
+            region, stamp = event["region"], tuple(event["stamp"])
+            if stamp not in self.decided[item][region]:
+                self.decided[item][region][stamp] = event["at"]
+                self.steps[item].append((event["at"], region, stamp))
+            self.homes[event["table"]].add(region)
+
+    def read_faults(self):
+        healed = {event["text"]: event["at"] for event in self.of("heal")}
+        self.faults = [Fault(event["text"], event["at"], healed.get(event["text"], NEVER))
+                       for event in self.of("fault")]
+
+    def origin(self, stamp):
+        return self.regions[stamp[1]]
+
+    def arrival(self, write, region):
+        """When a region had it or a newer one from there; or, if another region's version
+        replaced it before it was sent, when both had something newer."""
+        def first(place, is_wanted):
+            times = self.decided[write.item][place].items()
+            return min((at for stamp, at in times if is_wanted(stamp)), default=NEVER)
+
+        def is_rival(stamp):
+            return stamp > write.stamp and self.origin(stamp) != write.region
+
+        direct = first(region, lambda s: s >= write.stamp and self.origin(s) == write.region)
+        replaced = max(first(write.region, is_rival), first(region, is_rival))
+        return max(write.at, min(direct, replaced))
+
+    def journeys(self):
+        """By (from, to): every write with its arrival."""
+        found = collections.defaultdict(list)
+        for write in self.writes:
+            for region in self.homes[write.item[0]] - {write.region}:
+                found[write.region, region].append((write, self.arrival(write, region)))
+        return found
+
+    def versions(self, item):
+        """Of each version what it was built upon and all that its region had heard of; and the
+        pairs between which a region had to choose."""
+        held, heard = {}, collections.defaultdict(set)
+        bases, pasts, met = {}, {}, {}
+        for at, region, stamp in self.steps[item]:
+            if self.origin(stamp) == region:
+                bases[stamp], pasts[stamp] = held.get(region), set(heard[region])
+            if region in held:
+                met.setdefault(frozenset((stamp, held[region])), at)
+            heard[region] |= pasts.get(stamp, set()) | {stamp}
+            held[region] = max(stamp, held.get(region, stamp))
+        return bases, pasts, met
+
+    def conflicts(self):
+        """(item, loser, winner, when they met) of versions of which neither had seen the other."""
+        found = []
+        for item in list(self.decided):
+            _, pasts, met = self.versions(item)
+            for pair, at in met.items():
+                loser, winner = sorted(pair)
+                if loser not in pasts[winner] and winner not in pasts[loser]:
+                    found.append((item, loser, winner, at))
+        return found
+
+    def lost(self):
+        """Writes that neither the last version nor a put or delete was built upon."""
+        found = []
+        by_item = collections.defaultdict(list)
+        for write in self.writes:
+            by_item[write.item].append(write)
+        for item, writes in by_item.items():
+            bases, _, _ = self.versions(item)
+            whole = [write.stamp for write in writes if write.operation != "update"]
+            kept = {max(bases)}
+            for stamp in [max(bases), *whole]:
+                while (stamp := bases.get(stamp)) is not None:
+                    kept.add(stamp)
+            found += [write for write in writes if write.stamp not in kept]
+        return found
+
+    def staleness(self, is_consistent):
+        """For each read: how long before it began something newer was first acknowledged, and
+        how many such writes there were."""
+        found = []
+        for item, stamp, question in self.reads:
+            if question.get("consistent", False) == is_consistent:
+                newer = [write.at for write in self.writes if write.item == item
+                         and write.stamp > stamp and write.at < question["at"]]
+                found.append((question["at"] - min(newer, default=question["at"]), len(newer)))
+        return found
+
+
+class Run:
+    """The figures of docs/EXPERIMENTS.md, from a time on."""
+
+    def __init__(self, history, since=0, faults=None):
+        self.history = history
+        self.since = since
+        self.requests = [request for request in history.requests if request.end >= since]
+        self.faults = [f for f in (history.faults if faults is None else faults) if f.end >= since]
+        self.start = max(since, min(request.start for request in self.requests))
+        self.end = history.of("invoke", "ok", "fail", "info", "page", "apply", "delivery")[-1]["at"]
+        self.journeys = history.journeys()
+
+    def of(self, region):
+        return [request for request in self.requests if region in (None, request.region)]
+
+    def troubled(self, region, grace=0):
+        return [r for r in self.of(region) if not self.faults
+                or any(r.start <= f.end + grace and r.end >= f.start for f in self.faults)]
+
+    def availability(self, region=None):
+        made = self.troubled(region, 2 * SECOND)
+        return Figure(sum(r.is_good for r in made) / len(made)) if made else None
+
+    def windows(self, region):
+        requests, found, is_mended = self.of(region), [], True
+        for start in range(self.start, self.end + 1, BIN):
+            here = [r for r in requests if max(r.start, self.start) < start + BIN
+                    and (max(r.start, self.start) if r.is_good else r.end) >= start]
+            if not here:
+                continue
+            if sum(r.is_good for r in here) * 100 >= len(here) * 99:
+                is_mended = True
+                continue
+            if not found or is_mended and start - found[-1][1] >= SECOND:
+                found.append([start, None])
+            found[-1][1], is_mended = min(start + BIN, self.end), False
+        return found
+
+    def unavailable(self):
+        return worst(Figure(sum(end - start for start, end in self.windows(region)))
+                     for region in self.history.regions if self.troubled(region))
+
+    def detection(self):
+        alarms = []
+        for region in self.history.regions if self.faults else []:
+            learned = [(min(r.end, r.start + SECOND), r.is_good) for r in self.of(region)]
+            for at in sorted(at for at, is_good in learned if not is_good):
+                last = [is_good for time, is_good in learned if at - SECOND <= time <= at]
+                if self.faults[0].start <= at <= self.end and sum(last) * 100 < len(last) * 99:
+                    alarms.append(at)
+                    break
+        if not alarms:
+            return None
+        return Figure(min(alarms) - max(f.start for f in self.faults if f.start <= min(alarms)))
+
+    def latency(self, region, kind):
+        spans = [(min(r.end, self.end) - r.start, r.is_answered)
+                 for r in self.of(region) if r.kind == kind]
+        return bounded(spans, 990)
+
+    def lag(self, thousandths=990):
+        ways = [[(min(at, self.end) - write.at, at != NEVER) for write, at in way
+                 if at >= self.start] for way in self.journeys.values()]
+        return worst(bounded(spans, thousandths) for spans in ways if spans)
+
+    def behind(self, way, moment):
+        """The writes that had left and not arrived."""
+        return [write for write, at in self.journeys[way] if write.at <= moment < at]
+
+    def at_stake(self):
+        """For each way and each fault that took its source: the moment, and what was missing."""
+        def named(fault):
+            return set(fault.text.split()) & set(self.history.regions)
+
+        is_any = any(map(named, self.faults))
+        return [(fault.start, self.behind(way, fault.start)) for way in list(self.journeys)
+                for fault in self.faults if way[0] in named(fault) or not is_any]
+
+    def late(self, by_time):
+        if not self.faults:
+            return None
+        return Figure(max(
+            (moment - min(w.at for w in writes) if by_time else len(writes)
+             for moment, writes in self.at_stake() if writes), default=0))
+
+    def converged(self):
+        healed = max((fault.end for fault in self.faults), default=NEVER)
+        if healed == NEVER:
+            return None
+        last = max([healed] + [at for way in self.journeys.values() for write, at in way
+                               if write.at <= healed])
+        return Figure(min(last, self.end) - healed, last != NEVER)
+
+    def lost(self):
+        return [write for write in self.history.lost() if write.at >= self.since]
+
+    def conflicts(self):
+        return Figure(sum(at >= self.since for *_, at in self.history.conflicts()))
+
+    def fractures(self, way):
+        """For each transaction the time between the first and the last of its writes there."""
+        times = collections.defaultdict(list)
+        for write, at in self.journeys[way]:
+            if write.transaction is not None and write.at >= self.start:
+                times[write.transaction].append(at)
+        return [max(parts) - min(parts) for parts in times.values()]
+
+    def delivered_twice(self):
+        taken = collections.Counter(
+            (event["table"], event["key"], tuple(event["stamp"]))
+            for event in self.history.of("delivery") if event["at"] >= self.since)
+        return Figure(sum(count > 1 for count in taken.values())) if taken else None
+
+    def figures(self):
+        """By name and scope, as a report has them."""
+        lost = Figure(len(self.lost()))
+        found = {
+            ("availability", None): self.availability(), ("unavailable", None): self.unavailable(),
+            ("detection", None): self.detection(), ("late", "by time"): self.late(True),
+            ("late", "writes"): self.late(False), ("lost", None): lost,
+            ("overwritten", None): lost, ("lag", "p99"): self.lag(),
+            ("converged", None): self.converged(), ("conflicts", None): self.conflicts(),
+            ("fracture window", None): worst(
+                Figure(span) for way in list(self.journeys) for span in self.fractures(way)),
+            ("delivered twice", None): self.delivered_twice(),
+        }
+        for region, kind in {(request.region, request.kind) for request in self.requests}:
+            found["latency", f"p99 {kind} {region}"] = self.latency(region, kind)
+        return found
+
+
+def differences(report, run):
+    """Where a report's figures are not those of the run, in words."""
+    found, truths = [], run.figures()
+    for figure in report["figures"]:
+        truth = truths.pop((figure["name"], figure["scope"]), "nothing")
+        shown = None if figure["value"] is None else Figure(figure["value"], not figure["why"])
+        if isinstance(truth, Figure) and figure["unit"] == "seconds":
+            truth = truth._replace(value=truth.value / SECOND)
+        # Reports cut off behind microseconds and millionths.
+        is_same = shown == truth or isinstance(truth, Figure) and shown is not None \
+            and abs(shown.value - truth.value) < 2e-6 and shown.is_exact == truth.is_exact
+        if not is_same:
+            found.append(f"{figure['name']} {figure['scope']}: {figure['text']}, not {truth}")
+    return found + [f"{name} is missing" for name in truths]
