@@ -41,8 +41,6 @@ def test_states_and_refusals(cluster, client):
         "ValidationException", "TimeToLive is already disabled",
     )
     assert enable(client, table) == {"Enabled": True, "AttributeName": "expires"}
-    assert status(client, table)["TimeToLiveStatus"] in ("ENABLING", "ENABLED")
-    wait_until(lambda: is_enabled(client, table), 10, "ENABLED")
     assert status(client, table) == {"TimeToLiveStatus": "ENABLED", "AttributeName": "expires"}
     assert error_of(enable, client, table) == (
         "ValidationException", "TimeToLive is already enabled",

@@ -260,7 +260,12 @@ extension ControlPlane {
             throw .validation("TimeToLive is already disabled")
         case .enabled, .disabled, .enabling, .disabling, nil: break
         }
-        return TimeToLive(attribute: attribute, status: isEnabled ? .enabling : .disabling)
+        guard isEnabled else { return TimeToLive(attribute: attribute, status: .disabling) }
+        // The service shows ENABLED to the very next request, and programs count on that.
+        return TimeToLive(
+            attribute: attribute,
+            status: self.rounds.delay > 0 ? .enabling : .enabled
+        )
     }
 }
 

@@ -5,7 +5,7 @@ from facts.fact import ANY, COUNTED, INVALID, answered, refused
 from facts.tables import NOT_FOUND, table
 
 TABLES = {"plain": table(""), "expiring": table(""), "tagged": table(""), "retagged": table(""),
-          "expired": table(""),
+          "expired": table(""), "enabled": table(""),
           "shared": table(""), "unshared": table(""), "renamed": table(""),
           "revised": table(""), "streamed": table("", StreamSpecification={
               "StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})}
@@ -46,10 +46,13 @@ FACTS = [
     answered("a time to live is answered as it was set", "UpdateTimeToLive",
              expires("@expiring", "until"),
              {"TimeToLiveSpecification": {"Enabled": True, "AttributeName": "until"}}),
-
+    answered("a time to live is enabled for the next request", "DescribeTimeToLive",
+             {"TableName": "@enabled"},
+             {"TimeToLiveDescription": {"TimeToLiveStatus": "ENABLED", "AttributeName": "until"}},
+             before=[("UpdateTimeToLive", expires("@enabled", "until"))]),
     refused("the time to live stays with its attribute", "UpdateTimeToLive",
             expires("@renamed", "after"),
-            OTHER_TIME, answer={"message": OTHER_TIME}, later=True,
+            OTHER_TIME, answer={"message": OTHER_TIME},
             before=[("UpdateTimeToLive", expires("@renamed", "until"))]),
     refused("the time to live's attribute has 255 characters at most", "UpdateTimeToLive",
             expires("@plain", "a" * 256),
