@@ -36,6 +36,9 @@ extension ConditionExpression {
                 return true
             }
             return false
+        case .isAmong(let path, let start, let count):
+            guard let value = self.paths.value(at: path, in: item) else { return false }
+            return Self.finds(value, in: self.values[Int(start)..<Int(start) + Int(count)])
         case .attributeExists(let path): return self.paths.value(at: path, in: item) != nil
         case .attributeNotExists(let path): return self.paths.value(at: path, in: item) == nil
         case .attributeType(let operand, let type): return self.value(operand, item)?.type == type
@@ -50,6 +53,20 @@ extension ConditionExpression {
             return value.contains(part)
         case .invalid: preconditionFailure("a condition with a mistake was evaluated")
         }
+    }
+
+    private static func finds(_ value: PackedValue, in ascending: ArraySlice<PackedValue>) -> Bool {
+        var (low, high) = (ascending.startIndex, ascending.endIndex)
+        while low < high {
+            let middle = low + (high - low) / 2
+            guard let order = value.order(against: ascending[middle]) else { return false }
+            switch order {
+            case .less: high = middle
+            case .equal: return true
+            case .greater: low = middle + 1
+            }
+        }
+        return false
     }
 
     private func value(_ operand: Operand, _ item: Item?) -> PackedValue? {

@@ -42,6 +42,9 @@ enum ConditionNode: Sendable {
     case between(Operand, Operand, Operand)
     /// The operand, and the range of ``ConditionExpression/lists`` it is looked for in.
     case isIn(Operand, start: UInt16, count: UInt16)
+    /// `IN` of the older parameters, which may have thousands of values: a range of
+    /// ``ConditionExpression/values`` that are scalars of one type, in ascending order.
+    case isAmong(PathReference, start: UInt16, count: UInt16)
     case attributeExists(PathReference)
     case attributeNotExists(PathReference)
     case attributeType(Operand, AttributeType)

@@ -67,7 +67,9 @@ extension ConditionExpression {
             case .isIn(let value, let start, let count):
                 add(value)
                 for position in Int(start)..<Int(start) + Int(count) { add(self.lists[position]) }
-            case .attributeExists(let path), .attributeNotExists(let path): found.append(path)
+            case .attributeExists(let path), .attributeNotExists(let path),
+                .isAmong(let path, _, _):
+                found.append(path)
             case .attributeType(let value, _): add(value)
             }
         }

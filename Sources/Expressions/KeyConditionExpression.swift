@@ -184,8 +184,8 @@ private struct KeyConditionTree {
         case .and(let left, let right):
             try self.collect(Int(left), into: &parts)
             return try self.collect(Int(right), into: &parts)
-        case .or, .not, .isIn, .compare(.notEqual, _, _), .attributeExists, .attributeNotExists,
-            .attributeType, .contains:
+        case .or, .not, .isIn, .isAmong, .compare(.notEqual, _, _), .attributeExists,
+            .attributeNotExists, .attributeType, .contains:
             throw Self.unusable
         case .compare(let comparator, let left, let right):
             part = try self.comparison(comparator, left, right)

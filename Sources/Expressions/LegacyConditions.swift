@@ -96,12 +96,16 @@ public struct LegacyConditions: Equatable, Sendable {
     /// `OR`: one of them suffices.
     public var isDisjunction: Bool
 
-    /// Bounds the tree that they become; the service tells of no such bound, but requests of any
-    /// sense stay far below.
-    public static let weightMax = 1_000
+    /// The service tells of no bounds, but each condition costs time for each item that is read.
+    public static let conditionsMax = 1_000
+    /// Values are many only behind `IN`, which takes more than the 100 of an expression, and are
+    /// found there by halving.
+    public static let valuesMax = 10_000
 
-    /// How many conditions and values there are.
-    public var weight: Int { self.conditions.reduce(0) { $0 + 1 + $1.values.count } }
+    public var isWithinBounds: Bool {
+        self.conditions.count <= Self.conditionsMax
+            && self.conditions.reduce(0) { $0 + $1.values.count } <= Self.valuesMax
+    }
 
     public init(_ conditions: [LegacyCondition], isDisjunction: Bool = false) {
         self.conditions = conditions
@@ -116,13 +120,13 @@ extension ConditionExpression {
     /// attribute that is missing.
     public init?(_ legacy: LegacyConditions) {
         guard !legacy.conditions.isEmpty else { return nil }
-        precondition(legacy.weight <= LegacyConditions.weightMax, "checked by the decoder")
+        precondition(legacy.isWithinBounds, "checked by the decoder")
         var builder = LegacyTree()
         let leaves = legacy.conditions.map { builder.leaf($0) }
         let root = builder.joined(leaves[...], isDisjunction: legacy.isDisjunction)
         self.init(
             nodes: builder.nodes,
-            lists: builder.lists,
+            lists: [],
             paths: builder.paths,
             values: builder.values,
             root: Int(root)
@@ -133,7 +137,6 @@ extension ConditionExpression {
 /// Builds a condition's tree without a text.
 private struct LegacyTree {
     var nodes: [ConditionNode] = []
-    var lists: [Operand] = []
     var paths = PathTable()
     var values: [PackedValue] = []
 
@@ -175,11 +178,9 @@ private struct LegacyTree {
         case .between:
             return self.add(.between(subject, first, .value(UInt32(start + 1))))
         case .isIn:
-            let list = self.lists.count
-            for index in start..<self.values.count { self.lists.append(.value(UInt32(index))) }
-            return self.add(
-                .isIn(subject, start: UInt16(list), count: UInt16(condition.values.count))
-            )
+            self.values[start...].sort { $0.order(against: $1) == .less }
+            let count = UInt16(condition.values.count)
+            return self.add(.isAmong(path, start: UInt16(start), count: count))
         }
     }
 }

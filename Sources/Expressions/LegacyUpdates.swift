@@ -49,7 +49,7 @@ public struct LegacyUpdate: Equatable, Sendable {
 }
 
 extension UpdateExpression {
-    /// Bounds what legacy entries become, as ``LegacyConditions/weightMax`` does.
+    /// Bounds what legacy entries become, as ``LegacyConditions/valuesMax`` does.
     public static let legacyMax = 10_000
 
     /// The update that legacy entries, one for each attribute, mean; nil for none.

@@ -116,6 +116,9 @@ extension ConditionExpression {
         case .isIn(let operand, let start, let count):
             self.lists[Int(start)..<Int(start) + Int(count)]
                 .reduce(50 + sizes.operand(operand)) { $0 + sizes.operand($1) }
+        case .isAmong(let path, let start, let count):
+            (UInt32(start)..<UInt32(start) + UInt32(count))
+                .reduce(50 + sizes.operand(.path(path))) { $0 + sizes.operand(.value($1)) }
         case .attributeExists(let path): 48 + sizes.source(path)
         case .attributeNotExists(let path): 52 + sizes.source(path)
         case .attributeType(let operand, let type): 54 + sizes.operand(operand) + type.code.count

@@ -108,20 +108,43 @@ struct LegacyConditionTests {
     }
 
     @Test("as many conditions as are allowed become a tree that can be evaluated")
-    func weight() throws {
-        let values = (0..<(LegacyConditions.weightMax - 1)).map {
+    func bounds() throws {
+        let values = (0..<LegacyConditions.valuesMax).map {
             AttributeValue.number(DecimalNumber($0))
         }
         let long = try #require(
             ConditionExpression(LegacyConditions([condition("n", .isIn, values)]))
         )
         #expect(try long.evaluate(on: Self.item))
-        let many = (0..<LegacyConditions.weightMax / 2).map {
+        let many = (0..<LegacyConditions.conditionsMax).map {
             condition("a\($0)", .notContains, [1])
         }
         let wide = try #require(ConditionExpression(LegacyConditions(many, isDisjunction: true)))
         #expect(try !wide.evaluate(on: Self.item))
         #expect(ConditionExpression(LegacyConditions([])) == nil)
+    }
+
+    @Test("IN finds what EQ with one of its values finds, in whatever order they come")
+    func among() throws {
+        let kinds: [[AttributeValue]] = [
+            [10, -3, 9, 0, 100, -20], ["b", "", "ab", "é", "a", "10"],
+            [[0xFF], [], [0], [0, 0], [0x80], [0x61]].map { .binary($0) },
+        ]
+        let subjects = kinds.joined() + [.null, [10], .stringSet([bytes("a")])]
+        for kind in kinds {
+            for choice in 1..<(1 << kind.count) {
+                let values = kind.indices.filter { choice >> $0 & 1 == 1 }.map { kind[$0] }
+                // The values of the first condition lie before those of the second.
+                let both = LegacyConditions([
+                    condition("a", .isIn, ["z", "y"]), condition("x", .isIn, values + [values[0]]),
+                ])
+                let tree = try #require(ConditionExpression(both))
+                for subject in subjects {
+                    let holds = try tree.evaluate(on: Item(["a": "y", "x": subject]))
+                    #expect(holds == values.contains(subject), "\(subject) among \(values)")
+                }
+            }
+        }
     }
 
     static let refused: [(LegacyCondition, String)] = [

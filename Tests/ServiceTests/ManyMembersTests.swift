@@ -6,8 +6,9 @@ import Testing
 /// A node has one thread: what takes it seconds, or ends it, must not come with one request.
 ///
 /// With a comparison of each member with each other one, these take minutes.
-@Suite("Requests with 200,000 members of a kind") struct ManyMembersTests {
-    private static let count = 200_000
+@Suite("Requests with 70,000 members of a kind") struct ManyMembersTests {
+    /// More than sixteen bits can count.
+    private static let count = 70_000
 
     private static func many(_ member: (Int) -> String) -> String {
         (0..<self.count).map(member).joined(separator: ",")
@@ -65,7 +66,9 @@ import Testing
         (
             .updateTable,
             #"{\#(table),"GlobalSecondaryIndexUpdates":["#
-                + many { #"{"Delete":{"IndexName":"ind\#($0)"}}"# } + "]}"
+                + many { #"{"Delete":{"IndexName":"ind\#($0)"}}"# }
+                // How many may go at once is for the catalog to say.
+                + #",{"Delete":{"IndexName":"ind0"}}]}"#
         ),
         (
             .transactGetItems,
@@ -77,5 +80,48 @@ import Testing
     @Test(arguments: requests.indices) func areRefused(index: Int) {
         let (operation, body) = Self.requests[index]
         #expect(fault(operation, body) != nil, "\(operation.name) takes \(Self.count) members")
+    }
+}
+
+/// The figures of docs/FIDELITY.md.
+@Suite("How many members the older parameters may have") struct LegacyBoundsTests {
+    /// Takes `count` members between the two texts, and not one more.
+    private func expectBound(
+        _ count: Int,
+        _ operation: ServiceOperation,
+        between start: String,
+        and end: String,
+        _ member: (Int) -> String
+    ) {
+        func refusal(_ count: Int) -> ServiceError? {
+            let members = (0..<count).map(member).joined(separator: ",")
+            return fault(operation, #"{"TableName":"tab",\#(start)\#(members)\#(end)}"#)
+        }
+        #expect(refusal(count) == nil)
+        #expect(refusal(count + 1)?.message.contains("Too many") == true)
+    }
+
+    @Test func conditions() {
+        self.expectBound(1_000, .scan, between: #""ScanFilter":{"#, and: "}") {
+            #""a\#($0)":{"ComparisonOperator":"EQ","AttributeValueList":[{"N":"1"}]}"#
+        }
+    }
+
+    @Test func values() {
+        let start = #""ScanFilter":{"a":{"ComparisonOperator":"IN","AttributeValueList":["#
+        self.expectBound(10_000, .scan, between: start, and: "]}}") { #"{"N":"\#($0)"}"# }
+    }
+
+    @Test func updates() {
+        let start = #""Key":{"k":{"S":"a"}},"AttributeUpdates":{"#
+        self.expectBound(10_000, .updateItem, between: start, and: "}") {
+            #""a\#($0)":{"Action":"DELETE"}"#
+        }
+    }
+
+    @Test func attributes() {
+        self.expectBound(10_000, .scan, between: #""AttributesToGet":["#, and: "]") {
+            #""a\#($0)""#
+        }
     }
 }

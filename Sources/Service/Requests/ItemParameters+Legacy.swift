@@ -85,7 +85,7 @@ extension ItemParameters {
     private func joined(_ conditions: [LegacyCondition]) throws(ServiceError) -> LegacyConditions {
         let isDisjunction = self.legacy?.conditionalOperator == "OR"
         let legacy = LegacyConditions(conditions, isDisjunction: isDisjunction)
-        guard legacy.weight <= LegacyConditions.weightMax else { throw self.tooMany }
+        guard legacy.isWithinBounds else { throw self.tooMany }
         return legacy
     }
 

@@ -228,6 +228,8 @@ LEGACY = [
     legacy("legacy CONTAINS takes a boolean", {"c": condition("CONTAINS", True)}),
     legacy("legacy CONTAINS takes a null", {"c": condition("CONTAINS", NULL)}),
     legacy("legacy IN takes more than 100 values", {"s": condition("IN", "A", *"x" * 200)}, "1"),
+    legacy("legacy IN takes thousands of values", {"n": condition("IN", *range(3_000, 9, -1))},
+           "3", "4", "5"),
     legacy("legacy conditions are all to hold",
            {"s": equal("A"), "n": condition("GT", 5)}),
     legacy("legacy conditions of which one is to hold",
