@@ -99,8 +99,8 @@ public enum ByteOrder {
         return count
     }
 
-    /// Looks at each byte of `whole` about twice, however often `part` nearly occurs (Knuth, Morris,
-    /// Pratt 1977).
+    /// Looks at each byte of `whole` about twice, however often `part` nearly occurs (Knuth,
+    /// Morris, Pratt 1977).
     private static func containsRepetitive(
         _ whole: UnsafeRawBufferPointer,
         _ part: UnsafeRawBufferPointer
