@@ -68,6 +68,40 @@ struct UpdateSizeTests {
         #expect(try self.ceiling("SET b = :pad", over: ["u": "yyyyyyyyyy"]) == one + 11)
     }
 
+    private func apply(_ text: String, to old: AttributeMap) throws(ExpressionError) -> Item {
+        // Only statements may append to what is appended.
+        var substitutions = try Substitutions(names: nil, values: nil, isOfStatement: true)
+        let update = try UpdateExpression(parsing: bytes(text), &substitutions)
+        return try update.apply(to: Item(old), key: Item(["k": "K"]))
+    }
+
+    /// A short text can ask for a hundred megabytes: that the attribute at its end is not missed
+    /// shows that they were not made.
+    @Test(
+        "an update that copies much ends on the way",
+        arguments: [
+            "SET a = l, b = l, c = l, d = l, e = l, f = gone",
+            "SET m.a = l, m.b = l, m.c = l, m.d = l, m.e = l, f = gone",
+            "SET a = list_append(list_append(l, list_append(l, l)), list_append(l, l)), f = gone",
+            "SET a = list_append(list_append(list_append(l, list_append(l, l)), "
+                + "list_append(l, l)), gone)",
+        ]
+    )
+    func copies(text: String) {
+        let large = AttributeValue.string(Array(repeating: 0x78, count: 400_000))
+        #expect(throws: UpdateExpression.tooLarge) {
+            try self.apply(text, to: ["k": "K", "l": .list([large]), "m": .map([:])])
+        }
+    }
+
+    /// Such sets take four times the bytes that they count for; nothing takes more.
+    @Test("an item that just fits is made, however long its packed form is")
+    func densest() throws {
+        let sets = [AttributeValue](repeating: .stringSet([[]]), count: (Self.limit - 6) / 2)
+        let item = try self.apply("SET l = list_append(l, l)", to: ["k": "K", "l": .list(sets)])
+        #expect(item.size == Self.limit)
+    }
+
     @Test("without the prices the item alone counts")
     func flat() throws {
         #expect(try self.ceiling("SET b = :pad", countsActions: false) == Self.limit)
