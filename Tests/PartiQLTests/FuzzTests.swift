@@ -76,8 +76,11 @@ import Testing
         case .select(let selection), .exists(let selection):
             _ = try? ReadPlan(selection, keys: self.schema, isIndex: false)
         case .insert(let insertion):
-            // Other nodes check what is sent to them, and could never take it.
-            #expect(throws: Never.self) { try Item(validating: insertion.item.bytes) }
+            // Other nodes check what is sent to them, and could never take it. What is no UTF-8
+            // does not get past the reader of JSON.
+            if String(decoding: text, as: UTF8.self).utf8.elementsEqual(text) {
+                #expect(throws: Never.self) { try Item(validating: insertion.item.bytes) }
+            }
             try? insertion.check(self.schema)
         case .update(let change), .delete(let change): _ = try? change.key(self.schema)
         }

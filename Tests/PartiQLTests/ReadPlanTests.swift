@@ -36,8 +36,8 @@ import Testing
         case 8: return "sk IN [\(number), 5]"
         // What a call holds is not what it gives.
         case 9:
-            return
-                "\(["pk", "sk"][Int(random.below(2))]) = size('\(["a", "bb"][Int(random.below(2))])')"
+            let key = ["pk", "sk"][Int(random.below(2))]
+            return "\(key) = size('\(["a", "bb"][Int(random.below(2))])')"
         case 10:
             return "sk \(["IN [1, size('abc')]", "BETWEEN 1 AND size('ab')"][Int(random.below(2))])"
         case 11: return "NOT (\(self.condition(&random, depth: depth - 1)))"
