@@ -166,7 +166,8 @@ def test_the_tour_is_of_one_run():
 # The clients
 
 def test_each_client_has_a_program():
-    assert list(PROGRAMS) == list(TOOLS) == re.findall(r"^## (.+)", CLIENTS, re.MULTILINE)
+    assert list(PROGRAMS) == list(TOOLS)
+    assert re.findall(r"^## (.+)", CLIENTS, re.MULTILINE) == [*TOOLS, "Other programs"]
     for name in TOOLS:
         assert f"\n| {name} | " in CLIENTS
 
