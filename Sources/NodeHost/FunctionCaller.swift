@@ -16,6 +16,8 @@ final class FunctionCaller {
     private let files: FunctionFiles?
     private let commands: FunctionCommands?
     private let answered: (UInt64, FunctionAnswer) -> Void
+    /// Calls of addresses that are under way.
+    private var questions: [UInt64: OpenQuestion] = [:]
 
     init(
         _ loop: EventLoop,
@@ -71,8 +73,11 @@ final class FunctionCaller {
         }
     }
 
-    /// Nobody waits for the answer: a command ends, an address may go on.
-    func end(_ call: UInt64) { self.commands?.end(call) }
+    /// Nobody waits for the answer: a command ends, an address loses its connection.
+    func end(_ call: UInt64) {
+        self.commands?.end(call)
+        self.questions.removeValue(forKey: call)?.abandon()
+    }
 
     /// With the node its commands end.
     func close() { self.commands?.close() }
@@ -118,7 +123,7 @@ final class FunctionCaller {
     ) {
         var parser = ResponseParser()
         var answer: FunctionAnswer?
-        self.loop.ask(
+        let question = self.loop.ask(
             port: port,
             request,
             patience: Self.patience,
@@ -133,12 +138,16 @@ final class FunctionCaller {
                 return true
             },
             done: { [unowned self] failure in
+                // One that was ended here has nobody to tell, and may be cut short.
+                if case .closed = failure, self.questions[id] == nil { return }
+                self.questions[id] = nil
                 if case .closed = failure, let response = parser.last() {
                     answer = read(response, parser.bytes)
                 }
                 self.answered(id, answer ?? .failed(Self.text(of: failure, port)))
             }
         )
+        if question.isOpen { self.questions[id] = question }
     }
 
     private static func text(of failure: QuestionFailure?, _ port: UInt16) -> String {

@@ -1,11 +1,14 @@
 """Functions that streams call, as AWS Lambda's event source mappings do it."""
+import contextlib
 import json
 import pathlib
 import re
+import socket
 import subprocess
 import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from types import SimpleNamespace
 
 import pytest
 from aws_lambda_powertools.utilities.batch import (
@@ -404,3 +407,37 @@ def test_each_region_calls(cluster, function):
     source.put("a", 1)
     wait_until(lambda: len(function.records) == 2, 15, "two calls")
     assert {record["awsRegion"] for record in function.records} == {US, EU}
+
+
+def test_a_connection_ends_with_whoever_waits_for_it(cluster):
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        server.settimeout(30)
+        source = Source(cluster, SimpleNamespace(address=address_of(server)))
+        source.put("a", 1)
+        connection, _ = server.accept()
+        with connection:
+            source.functions.delete_event_source_mapping(UUID=source.mapping)
+            read_to_end(connection)
+
+
+def test_a_trigger_is_removed_while_another_region_is_down(cluster, function):
+    source = Source(cluster, function)
+    source.items.delete_table(TableName=source.table)
+    cluster.fault("region-down", EU, "--shape", "errors")
+    try:
+        cluster.atoll("trigger", "remove", source.mapping[:8])
+    finally:
+        cluster.heal()
+    assert not source.functions.list_event_source_mappings(
+        EventSourceArn=source.arn)["EventSourceMappings"]
+
+
+def address_of(server):
+    return f"http://localhost:{server.getsockname()[1]}"
+
+
+def read_to_end(connection):
+    connection.settimeout(20)
+    with contextlib.suppress(ConnectionResetError):
+        while connection.recv(65_536):
+            pass

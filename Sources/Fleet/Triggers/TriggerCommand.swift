@@ -175,9 +175,20 @@ struct TriggerCommand {
 
     private func remove() throws(ClusterError) {
         let wish = self.command.positionals[0]
-        let found = try self.known().filter { trigger in
-            !wish.isEmpty && trigger.id.hasPrefix(wish) || trigger.function == wish
-                || trigger.function == "http://" + wish
+        var known: [Known] = []
+        var silence: ClusterError?
+        for region in self.cluster.regions {
+            do throws(ClusterError) {
+                known += try self.known(in: region)
+            } catch {
+                silence = silence ?? error
+            }
+        }
+        let isNamed = { (trigger: Known) in !wish.isEmpty && trigger.id.hasPrefix(wish) }
+        // A region that is down may call the same function; an id names one trigger.
+        if let silence, !known.contains(where: isNamed) { throw silence }
+        let found = known.filter {
+            isNamed($0) || $0.function == wish || $0.function == "http://" + wish
         }
         guard let one = found.first else {
             throw ClusterError(
@@ -201,26 +212,20 @@ struct TriggerCommand {
         )
     }
 
-    private func known() throws(ClusterError) -> [Known] {
-        var known: [Known] = []
-        for region in self.cluster.regions {
-            let answer = try self.lambda("GET", "?MaxItems=10000", nil, in: region)
-            for entry in try Self.result(of: answer, region).list("EventSourceMappings") {
-                let source = entry["EventSourceArn"]?.string?.split(separator: "/") ?? []
-                let function = entry["FunctionArn"]?.string ?? ""
-                known.append(
-                    Known(
-                        id: entry["UUID"]?.string ?? "",
-                        region: region,
-                        table: source.count > 1 ? String(source[1]) : "?",
-                        // Of an ARN the name, of an address all.
-                        function: function.hasPrefix("arn:")
-                            ? String(function.split(separator: ":").last ?? "") : function
-                    )
-                )
-            }
+    private func known(in region: ClusterState.Region) throws(ClusterError) -> [Known] {
+        let answer = try self.lambda("GET", "?MaxItems=10000", nil, in: region)
+        return try Self.result(of: answer, region).list("EventSourceMappings").map { entry in
+            let source = entry["EventSourceArn"]?.string?.split(separator: "/") ?? []
+            let function = entry["FunctionArn"]?.string ?? ""
+            return Known(
+                id: entry["UUID"]?.string ?? "",
+                region: region,
+                table: source.count > 1 ? String(source[1]) : "?",
+                // Of an ARN the name, of an address all.
+                function: function.hasPrefix("arn:")
+                    ? String(function.split(separator: ":").last ?? "") : function
+            )
         }
-        return known
     }
 
     // MARK: Asking
