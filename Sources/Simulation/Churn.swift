@@ -11,6 +11,7 @@ import Tables
 ///
 /// - Two regions that have seen the same changes of it have the same table.
 /// - No item is in a table that was made after the item was written.
+/// - No replica that has served is made once more, unless it was added once more.
 /// - Every write that was acknowledged is in a stream of its region, also once its table is gone.
 /// - Once operators rest and everything is healed, the table is active or gone in every region, the
 ///   regions that share it agree on everything, and none that was gone everywhere is back.
@@ -29,6 +30,12 @@ final class Churn {
         var version: VersionVector
     }
 
+    private struct Membership: Hashable {
+        var life: GlobalTableID
+        var region: RegionID
+        var joined: Stamp
+    }
+
     private let world: World
     private let clients: Clients
     private var operators: [Operator] = []
@@ -41,6 +48,8 @@ final class Churn {
     /// Lives that had ended in every region.
     private var buried: Set<GlobalTableID> = []
     private var digests: [Version: UInt64] = [:]
+    /// The tables with which regions have served as members.
+    private var served: [Membership: TableID] = [:]
     /// By machine: the table's record that was looked at last.
     private var seen: [UInt64]
     private var turns: UInt64 = 0
@@ -163,6 +172,15 @@ final class Churn {
             return nil
         }
         if self.births[table.life] == nil { self.births[table.life] = self.world.now }
+        if let joined = table.joined {
+            let member = Membership(life: table.life, region: machine.region, joined: joined)
+            if let former = self.served[member], former < table.id {
+                return "\(self.world.name(machine.index)) makes a replica again that was deleted"
+            }
+            if table.status == .active || table.status == .updating {
+                self.served[member] = table.id
+            }
+        }
         guard let version = table.version else { return nil }
         let key = Version(life: table.life, version: version)
         guard let known = self.digests[key] else {

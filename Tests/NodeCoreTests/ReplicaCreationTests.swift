@@ -53,4 +53,30 @@ import Testing
             #expect(cluster.violations == [])
         }
     }
+
+    @Test(
+        "word of it that comes after its end does not make it again",
+        arguments: [nil, .replicaUnasked] as [Primitives.Bug?]
+    )
+    func lateWord(bug: Primitives.Bug?) throws {
+        var plan = Cluster.Plan(seed: 1)
+        plan.regions = 2
+        plan.partitionsPerTable = 1
+        plan.tune = { $0.bug = bug }
+        let cluster = Cluster.withTable("music", plan)
+        var first: Event?
+        cluster.filter = { message, from, _ in
+            if first == nil, case .globalTable(.state) = message {
+                first = .message(message, from: NodeID(UInt16(from)))
+            }
+            return true
+        }
+        cluster.spread("music", to: 1..<2)
+        cluster.insist(Requests.removeReplica("music", 1), of: 0)
+        let leader = try #require(cluster.catalogLeader(knownTo: 3))
+        let isThere = { cluster.machines[leader].process?.loop.node.tableVersion("music") != 0 }
+        #expect(cluster.run(within: .seconds(10)) { !isThere() } != nil)
+        cluster.put(try #require(first), to: leader)
+        #expect((cluster.run(within: .seconds(1), until: isThere) != nil) == (bug != nil))
+    }
 }

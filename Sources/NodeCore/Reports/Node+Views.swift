@@ -16,6 +16,10 @@ public struct SharedTable: Equatable, Sendable {
     public var status: TableStatus
     public var regions: [RegionID]
     public var digest: UInt64
+    /// What the region's catalog calls it.
+    public var id: TableID
+    /// The change that added the region; nil as is `version`.
+    public var joined: Stamp?
 }
 
 /// All that a replica's shards tell.
@@ -105,7 +109,9 @@ extension Node {
             version: table.global?.version,
             status: self.description(of: table).status,
             regions: table.global?.replicas.map(\.region) ?? [own],
-            digest: table.sharedDigest
+            digest: table.sharedDigest,
+            id: table.id,
+            joined: table.global?[own]?.joined
         )
     }
 
