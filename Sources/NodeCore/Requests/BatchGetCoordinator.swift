@@ -28,12 +28,16 @@ struct BatchGetCoordinator {
     var found: [[[UInt8]?]]
     /// Of the items that were found, as DynamoDB counts them.
     var bytes = 0
+    /// One of its tables was deleted since it began.
+    var hasLostTable = false
 
     mutating func next(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
         var work: [Coordinator.Work] = []
         for index in self.parts.indices where self.parts[index].state == .stalled {
             let part = self.parts[index]
-            guard let partition = catalog.map.partition(part.partition), self.deadline > now else {
+            let partition = catalog.map.partition(part.partition)
+            if partition == nil { self.hasLostTable = true }
+            guard let partition, self.deadline > now else {
                 self.parts[index].state = .done
                 continue
             }
@@ -84,7 +88,7 @@ struct BatchGetCoordinator {
     var answer: Answer? {
         guard self.parts.allSatisfy({ $0.state == .done }) else { return nil }
         guard self.parts.contains(where: { $0.readCount > 0 }) else {
-            return .failure(.internalServer)
+            return .failure(self.hasLostTable ? .requestedResourceNotFound : .internalServer)
         }
         return .success(.batchGetItem(self.response()), nil)
     }

@@ -52,6 +52,8 @@ struct BatchWriteCoordinator {
     private var isHeard = false
     /// The part to begin with: one that finds no leader must not hold the others back for ever.
     private var first = 0
+    /// One of its tables has ceased to serve since it began.
+    private var hasLostTable = false
 
     init(
         origin: Origin,
@@ -89,7 +91,9 @@ struct BatchWriteCoordinator {
             let index = (self.first + offset) % self.parts.count
             let part = self.parts[index]
             guard part.progress == .unsent else { continue }
-            guard self.deadline > now, catalog.serves(part.tableID, in: self.region),
+            let serves = catalog.serves(part.tableID, in: self.region)
+            if !serves { self.hasLostTable = true }
+            guard self.deadline > now, serves,
                 let partition = catalog.map.partition(part.partition)
             else {
                 self.parts[index].progress = .refused(after: 0)
@@ -147,7 +151,7 @@ struct BatchWriteCoordinator {
         }
         if let refusal = self.refusal { return .failure(refusal) }
         if !self.isHeard {
-            return .failure(.internalServer)
+            return .failure(self.hasLostTable ? .requestedResourceNotFound : .internalServer)
         }
         return .success(.batchWriteItem(self.response), nil)
     }

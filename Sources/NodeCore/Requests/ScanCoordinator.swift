@@ -121,18 +121,22 @@ struct ScanCoordinator {
             self.failure = .internalServer
             return false
         }
+        // Without the map nobody can tell whether this was the last partition.
+        guard let partition = catalog.map.partition(of: self.view.home, for: self.token) else {
+            self.failure = .requestedResourceNotFound
+            return false
+        }
         self.add(images)
         self.bytes += bytes
         if let last = images.last, let key = self.view.key(of: Item(trusted: last)) {
             self.after = key.bytes
         }
-        let partitionLast = catalog.map.partition(of: self.view.home, for: self.token)?.range.last
         if let next {
             self.after = next
             self.token = self.view.token(next)
             self.isFull = true
-        } else if let partitionLast, partitionLast < self.last {
-            self.token = partitionLast + 1
+        } else if partition.range.last < self.last {
+            self.token = partition.range.last + 1
         } else {
             self.isDone = true
         }

@@ -32,6 +32,7 @@ extension Node {
                 actions,
                 plan,
                 origin,
+                in: self.settings.region,
                 token: token,
                 tokenPartition: tokenPartition,
                 time: self.turn.clocks.issue().time,

@@ -60,6 +60,7 @@ struct TransactWriteCoordinator {
     let origin: Origin
     let request: TransactWriteItemsRequest
     private let actions: [ActionPlan]
+    private let region: RegionID
     let token: TokenUse?
     /// Where uses of the token are found.
     let tokenPartition: PartitionID?
@@ -82,6 +83,8 @@ struct TransactWriteCoordinator {
     private var refusal: Refusal?
     /// It began anew behind a request with the same token.
     private var followsAnother = false
+    /// The decision was sent and not answered: it may stand.
+    private var mayBeDecided = false
     /// What the request repeats.
     private(set) var repeated: TokenRecord?
     private(set) var answer: Answer?
@@ -91,6 +94,7 @@ struct TransactWriteCoordinator {
         _ actions: [ActionPlan],
         _ plan: TransactionPlan,
         _ origin: Origin,
+        in region: RegionID,
         token: TokenUse?,
         tokenPartition: PartitionID?,
         time: UInt64,
@@ -99,6 +103,7 @@ struct TransactWriteCoordinator {
         deadline: Instant
     ) {
         self.origin = origin
+        self.region = region
         self.begin = now
         self.request = request
         self.actions = actions
@@ -164,7 +169,12 @@ struct TransactWriteCoordinator {
         var work: [Coordinator.Work] = []
         for place in self.parts.indices where self.parts[place].progress == .unsent {
             let isLate = self.phase == .preparing && self.isLate(place, now)
-            guard !isLate, let partition = catalog.map.partition(self.parts[place].partition) else {
+            // What is marked has to be written or lifted, also in a table that is going.
+            let isWanted =
+                self.phase != .preparing || catalog.serves(self.parts[place].table, in: self.region)
+            guard !isLate, isWanted,
+                let partition = catalog.map.partition(self.parts[place].partition)
+            else {
                 self.close(place, isLate: isLate)
                 continue
             }
@@ -272,6 +282,8 @@ struct TransactWriteCoordinator {
         // What was decided has nothing to change in a table that is gone.
         let isGone = self.phase == .committing || self.phase == .cancelling
         self.parts[place].progress = isGone ? .done : .refused
+        // Others may have heard of the decision before the home partition's table went.
+        if !isGone, self.mayBeDecided { self.refusal = .error(.internalServer) }
         // What another partition said of the request as a whole tells more.
         if !isGone, self.refusal == nil {
             self.refusal = (isLate ? self.lateness(of: place) : .requestedResourceNotFound)
@@ -382,7 +394,10 @@ struct TransactWriteCoordinator {
         case .transaction(.cancelled):
             self.parts[part].progress = .refused
             self.refusal = .error(.internalServer)
-        default: self.parts[part].progress = .unsent
+        case .notLeader: self.parts[part].progress = .unsent
+        default:
+            self.mayBeDecided = true
+            self.parts[part].progress = .unsent
         }
     }
 
