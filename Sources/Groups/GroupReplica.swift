@@ -49,10 +49,12 @@ public final class GroupReplica {
     /// Through what is on record of transactions.
     @exclusivity(unchecked) var records: (after: [UInt8]?, nextAt: Instant) = (nil, .zero)
 
+    /// A follower has told that the table is gone, before this node's copy of the catalog has.
+    @exclusivity(unchecked) public internal(set) var hasEnded = false
     /// It has led in some term since the node started.
     @exclusivity(unchecked) var hasLed = false
     /// The leader of `followedTerm`, for telling it when this replica turns to a later term.
-    @exclusivity(unchecked) var followed: ReplicaID?
+    @exclusivity(unchecked) public internal(set) var followed: ReplicaID?
     @exclusivity(unchecked) var followedTerm: Term = .zero
     /// Since when this replica has known of no leader; nil while it knows one.
     @exclusivity(unchecked) public internal(set) var leaderlessSince: Instant?

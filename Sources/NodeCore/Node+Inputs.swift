@@ -75,10 +75,9 @@ extension Node {
         case .partitionLost(let table, let partition):
             guard self.catalog.table(table) != nil else { return }
             self.rounds.heardLost(partition, of: table, by: sender)
-        case .replicate(let batch):
-            self.receive(batch)
-        case .replicated(let answer):
-            self.receive(answer)
+        case .partitionEnded(let partition): self.partitionEnded(partition)
+        case .replicate(let batch): self.receive(batch)
+        case .replicated(let answer): self.receive(answer)
         case .globalTable(let notice):
             self.receive(notice)
         case .globalTableAnswer(let answer):

@@ -143,6 +143,7 @@ extension NodeCore.Message {
         case .probeLoad(let id, _, _): return 22 &+ id << 8
         case .partitionLost(_, let partition): return 23 &+ partition.number << 8
         case .ask(let call, _): return 24 &+ call << 8
+        case .partitionEnded(let partition): return 25 &+ partition.number << 8
         }
     }
 
@@ -169,6 +170,7 @@ extension NodeCore.Message {
         case .catalogFenced(_, let index): return "catalog fenced at \(index ?? 0)"
         case .partitionReady(_, let partition): return "group \(partition.number) ready"
         case .partitionLost(_, let partition): return "group \(partition.number) lost"
+        case .partitionEnded(let partition): return "group \(partition.number) ended"
         case .partitionReport(_, let report):
             return "group \(report.partition.number) \(report.progress) to region "
                 + "\(report.destination.rank)"

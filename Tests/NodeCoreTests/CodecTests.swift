@@ -18,7 +18,7 @@ import Testing
     }
 
     @Test("every kind of message has a sample") func samplesAreComplete() {
-        #expect(Set(MessageSamples.all.map { Self.encoded($0)[0] }) == Set(1...23))
+        #expect(Set(MessageSamples.all.map { Self.encoded($0)[0] }) == Set(1...25))
     }
 
     @Test(arguments: MessageSamples.all.indices) func messagesRoundTrip(_ index: Int) throws {

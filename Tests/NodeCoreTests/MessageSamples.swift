@@ -128,6 +128,8 @@ enum MessageSamples {
     static let replication: [NodeCore.Message] = [
         .partitionReady(TableID(4), Self.group),
         .partitionLost(TableID(4), Self.group),
+        .partitionEnded(Self.group),
+        .ask(call: 7, request: [1, 2]),
         .partitionReport(
             TableID(4),
             PartitionReport(.passedOn, Self.group, to: RegionID(2), since: Self.version.stamp)

@@ -71,6 +71,18 @@ extension GroupReplica {
         return self.readers.isSealed || ask(&self.partition)
     }
 
+    /// The catalog here knows that the table was deleted, and the log does not: nor may its leader.
+    public var awaitsSeal: Bool {
+        self.readers.isSealed && self.partition?.streams.isSealed != true
+    }
+
+    /// Takes in a follower's word that the table is gone: what waits here may be meant for another
+    /// table of its name, and must not hear of success.
+    public func end(_ turn: inout Turn) {
+        self.hasEnded = true
+        self.loseWaiters(&turn)
+    }
+
     // MARK: Readers with a place on record
 
     /// How far a reader has come under all leaders; nil for one that is new.

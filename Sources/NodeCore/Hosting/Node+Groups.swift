@@ -26,6 +26,10 @@ extension Node {
             }
             return
         }
+        // Before the answer, by which the leader would count on this replica.
+        if group.awaitsSeal, case .append = message {
+            self.outbox.send(.partitionEnded(id), to: from.node)
+        }
         // A replica that was given up is empty until it begins anew: it must not acknowledge.
         if group.receive(message, from: from, &self.turn) { self.settle(group) }
     }

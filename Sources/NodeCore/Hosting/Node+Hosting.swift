@@ -143,7 +143,24 @@ extension Node {
         self.cancelSnapshots(of: id)
         StoredGroup(id, self.turn.storage).erase()
         guard let group = self.groups.remove(id) else { return }
+        self.tellEnd(of: group)
         group.loseWaiters(&self.turn)
+        self.carryOut(group)
+    }
+
+    /// Tells the leader that a group's table is gone.
+    ///
+    /// It may be cut off from the catalog's leader for long. The lease between the two nodes goes
+    /// on, and by that it would answer for whatever table has the name by now.
+    private mutating func tellEnd(of group: GroupReplica) {
+        guard let leader = group.followed?.node, leader != self.settings.id else { return }
+        self.outbox.send(.partitionEnded(group.id), to: leader)
+    }
+
+    /// A follower knows that a partition's table is gone, which this node may not.
+    mutating func partitionEnded(_ id: PartitionID) {
+        guard let group = self.groups[id], self.catalog.map.partition(id) != nil else { return }
+        group.end(&self.turn)
         self.carryOut(group)
     }
 
@@ -304,7 +321,9 @@ extension Node {
         guard self.catalog.streamedTable(id) != nil else { return }
         let readers = self.readership(of: id)
         for partition in self.catalog.partitions(of: id) {
-            self.groups[partition.id]?.follow(readers, &self.turn)
+            guard let group = self.groups[partition.id] else { continue }
+            group.follow(readers, &self.turn)
+            if group.awaitsSeal { self.tellEnd(of: group) }
         }
     }
 }

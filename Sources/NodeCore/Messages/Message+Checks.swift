@@ -119,7 +119,7 @@ private struct MessageCheck {
         case .globalTableAnswer(let answer): try self.answer(answer)
         case .greeting, .greetingAcknowledged, .join, .welcome, .operation, .operationAnswer,
             .ask, .workDone, .catalogFence, .catalogFenced, .partitionReady, .partitionLost,
-            .probe, .probeAnswer, .probeLoad:
+            .partitionEnded, .probe, .probeAnswer, .probeLoad:
             break
         }
     }

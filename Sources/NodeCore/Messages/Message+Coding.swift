@@ -39,8 +39,8 @@ extension Message {
             writer.varint(sequence)
         case .operation, .operationAnswer, .work, .workDone, .catalogFence, .catalogFenced, .ask:
             self.encodeWork(into: &writer)
-        case .partitionReady, .partitionReport, .partitionLost, .replicate, .replicated,
-            .globalTable, .globalTableAnswer, .probe, .probeAnswer, .probeLoad:
+        case .partitionReady, .partitionReport, .partitionLost, .partitionEnded, .replicate,
+            .replicated, .globalTable, .globalTableAnswer, .probe, .probeAnswer, .probeLoad:
             self.encodeReplication(into: &writer)
         }
     }
@@ -93,6 +93,9 @@ extension Message {
         case .partitionLost(let table, let partition):
             writer.u8(23)
             writer.varint(table.number)
+            writer.partition(partition)
+        case .partitionEnded(let partition):
+            writer.u8(25)
             writer.partition(partition)
         case .replicate(let batch):
             writer.u8(16)
@@ -150,7 +153,7 @@ extension Message {
                 sequence: try reader.varint()
             )
         case 8...13, 24: try self.init(decodingWork: kind, &reader)
-        case 14...23: try self.init(decodingReplication: kind, &reader)
+        case 14...23, 25: try self.init(decodingReplication: kind, &reader)
         default: throw DecodingError(offset: range.lowerBound)
         }
         guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
@@ -186,6 +189,7 @@ extension Message {
         case 18: self = .globalTable(try GlobalTableNotice(decoding: &reader))
         case 19: self = .globalTableAnswer(try GlobalTableAnswer(decoding: &reader))
         case 23: self = .partitionLost(TableID(try reader.varint()), try reader.partition())
+        case 25: self = .partitionEnded(try reader.partition())
         case 20:
             self = .probe(id: try reader.u64(), sentAt: Instant(nanoseconds: try reader.u64()))
         case 21:

@@ -48,6 +48,8 @@ public enum Message: Sendable {
     case partitionReport(TableID, PartitionReport)
     /// As far as the sender knows a partition can never have a leader again.
     case partitionLost(TableID, PartitionID)
+    /// To a partition's leader: the sender's catalog says that its table or index is gone.
+    case partitionEnded(PartitionID)
 
     case replicate(ReplicationBatch)
     case replicated(ReplicationAnswer)

@@ -182,7 +182,7 @@ extension Node {
     /// The replica here that may answer a read of a partition's items, or nil.
     func readable(_ partition: PartitionID, _ isConsistent: Bool) -> GroupReplica? {
         guard let group = self.groups[partition], group.partition != nil, !group.isInstalling,
-            !group.isSealed
+            !group.isSealed, !group.hasEnded
         else { return nil }
         if isConsistent || self.settings.leadersAnswerReads { return self.answering(partition) }
         // A replica that never heard of its group's members holds nothing yet.
@@ -193,7 +193,7 @@ extension Node {
     /// The replica here that leads a partition, or nil.
     func writable(_ partition: PartitionID) -> GroupReplica? {
         guard let group = self.groups[partition], group.partition != nil, group.serves,
-            !group.isSealed
+            !group.isSealed, !group.hasEnded
         else { return nil }
         return group
     }
@@ -263,6 +263,11 @@ extension Node {
         if !self.knowsAllTables, statement.tables.contains(where: { find($0) == nil }) {
             return self.confirmMissing(operation, origin, retryUntil)
         }
+        if case .one(let request) = statement, case .select(let selection) = request.statement,
+            let table = find(selection.source.table), self.doubts(selection.source.index, of: table)
+        {
+            return self.confirmMissing(operation, origin, retryUntil)
+        }
         do throws(ServiceError) {
             var run = try StatementRun(statement, origin, deadline: retryUntil, find)
             if let bug = self.settings.bug { run.forget(bug) }
@@ -296,6 +301,13 @@ extension Node {
     var knowsAllTables: Bool {
         self.requests.fencedVersion != nil || self.leadsCatalog(now: self.turn.now)
             || self.settings.bug == .staleMapAccepted
+    }
+
+    /// Whether an index cannot be read by this copy of the catalog, which may be behind.
+    func doubts(_ index: String?, of table: TableRecord) -> Bool {
+        guard let index, table.options.local(named: index) == nil else { return false }
+        let status = table.options.global(named: index)?.status ?? .creating
+        return status == .creating && !self.knowsAllTables
     }
 
     /// The table is unknown here, or not serving: this copy of the catalog may be behind, so the

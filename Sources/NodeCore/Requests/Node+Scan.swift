@@ -16,7 +16,7 @@ extension Node {
         do throws(ServiceError) {
             let plan = try ScanPlan(request)
             guard let table = self.catalog.table(named: request.table),
-                table.serves(in: self.settings.region)
+                table.serves(in: self.settings.region), !self.doubts(request.index, of: table)
             else {
                 return self.confirmMissing(operation, origin, retryUntil)
             }

@@ -148,7 +148,7 @@ struct MessageLog {
         case .work: described.kind = .work
         case .workDone: described.kind = .workDone
         case .snapshotReceived, .join, .welcome, .catalogFence, .catalogFenced, .partitionReady,
-            .partitionReport, .partitionLost, .globalTable, .globalTableAnswer:
+            .partitionReport, .partitionLost, .partitionEnded, .globalTable, .globalTableAnswer:
             described.kind = .catalog
         }
         return true
