@@ -81,6 +81,8 @@ public struct GatewayLimits: Sendable {
     public var shortRequestBytes = 32 << 10
     /// Many: a node lets short work pass long work, and the queue here does not.
     public var connectionsPerNodeMax = 1024
+    /// One that has not been used for so long, or twice that, is closed.
+    public var idleConnectionAge: UInt64 = 15_000_000_000
     /// Requests of a region that wait for a connection.
     public var waitingRequestsMax = 4096
     public var healthInterval: UInt64 = 200_000_000

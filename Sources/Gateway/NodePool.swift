@@ -29,6 +29,7 @@ final class NodePool {
     private var all: [ObjectIdentifier: NodeConnection] = [:]
     private var connecting = 0
     private var check: HealthCheck?
+    private var thinning: LoopTimer?
 
     var connectionCount: Int { self.all.count }
 
@@ -49,10 +50,15 @@ final class NodePool {
         let check = HealthCheck(self.port, self.loop, self.limits) { self.become($0) }
         self.check = check
         check.start()
+        let interval = self.limits.idleConnectionAge
+        self.thinning = self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
+            self.closeUnused()
+        }
     }
 
     func stop() {
         self.check?.stop()
+        self.thinning?.cancel()
         for connection in self.all.values { connection.tcp.abort() }
     }
 
@@ -120,6 +126,14 @@ final class NodePool {
         if let next = self.region.nextWaiting() { self.region.dispatch(next) }
     }
 
+    /// A burst leaves connections behind, each with buffers and a descriptor at both ends.
+    private func closeUnused() {
+        let unused = self.idle.filter { !$0.wasUsed }
+        self.idle.removeAll { !$0.wasUsed }
+        for connection in self.idle { connection.wasUsed = false }
+        for connection in unused { connection.tcp.close() }
+    }
+
     // MARK: Health
 
     private func become(_ health: Health) {
@@ -142,6 +156,8 @@ final class NodeConnection {
     let tcp: TCPConnection
     private var parser = ResponseParser(limits: .ofAnswers)
     private var client: ClientConnection?
+    /// Since its pool last looked.
+    var wasUsed = true
 
     init(_ pool: NodePool, _ tcp: TCPConnection) {
         self.pool = pool
@@ -158,6 +174,7 @@ final class NodeConnection {
             return
         }
         self.client = client
+        self.wasUsed = true
         client.appendRequest(to: self.tcp)
     }
 

@@ -46,7 +46,7 @@ final class FakeNode {
     private(set) var requests = 0
     private let loop: EventLoop
     private var listener: TCPListener?
-    private var connections: [ObjectIdentifier: TCPConnection] = [:]
+    private(set) var connections: [ObjectIdentifier: TCPConnection] = [:]
     private var writer = ResponseWriter(seed: 1)
 
     init(_ name: String, on loop: EventLoop) throws {

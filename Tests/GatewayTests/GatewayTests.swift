@@ -63,6 +63,18 @@ import Testing
         #expect(world.east.map(\.requests) == [2, 2])
     }
 
+    @Test("connections to a node that a burst has left are closed, and made again when needed")
+    func idleConnections() throws {
+        let world = try World { $0.idleConnectionAge = 20_000_000 }
+        for _ in 0..<2 {
+            let clients = (0..<10).map { _ in world.client() }
+            for client in clients { client.send(region: "eu-west-1") }
+            #expect(world.wait { clients.allSatisfy { $0.answers.count == 1 } })
+            // That of the health check stays.
+            #expect(world.wait { world.west[0].connections.count == 1 })
+        }
+    }
+
     @Test("pipelined requests are answered in their order")
     func pipelining() throws {
         let world = try World()
