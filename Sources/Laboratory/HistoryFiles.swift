@@ -24,21 +24,23 @@ struct HistoryFiles<Sink: EventSink> {
 
     /// Adds a file to the history; the first one tells its host.
     ///
-    /// Where somebody writes on, what follows the last whole line is left.
-    mutating func read(_ path: String, isGrowing: Bool = false) throws(ClusterError) {
+    /// Where somebody writes on, all files are cut off at one time that has passed. Read one after
+    /// the other to their ends, a later one would tell of writes that an earlier one lacks.
+    mutating func read(_ path: String, until cut: HistoryTime? = nil) throws(ClusterError) {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw Self.unreadable(path, String(cString: strerror(errno))) }
         defer { close(file) }
         var reader = self.former.map { HistoryReader(continuing: $0) } ?? HistoryReader()
         let isFirst = self.former == nil
         self.former = nil
-        var parts = Parts(sink: self.sink, isFirst: isFirst)
+        var parts = Parts(sink: self.sink, isFirst: isFirst, cut: cut ?? .max)
         self.sink = Sink(host: .simulation)
         do throws(HistoryError) {
             while let chunk = try Self.chunk(of: file, path) {
                 try parts.feed(chunk, to: &reader)
             }
-            if !isGrowing { try parts.finish(&reader) }
+            // The last line of a file that grows may be half a one.
+            if cut == nil { try parts.finish(&reader) }
         } catch {
             guard error.line > 0 else { throw Self.unreadable(path, error.message) }
             throw ClusterError(
@@ -81,6 +83,7 @@ struct HistoryFiles<Sink: EventSink> {
 private struct Parts<Sink: EventSink> {
     var sink: Sink
     var isFirst: Bool
+    var cut: HistoryTime
     var pending: [(HistoryEvent, Int)] = []
 
     mutating func feed(_ chunk: [UInt8], to reader: inout HistoryReader) throws(HistoryError) {
@@ -109,7 +112,7 @@ private struct Parts<Sink: EventSink> {
             self.sink = Sink(host: reader.header.host)
             self.isFirst = false
         }
-        for (event, line) in self.pending {
+        for (event, line) in self.pending where !event.isAfter(self.cut) {
             do throws(EvidenceError) {
                 try self.sink.add(event, reader.names)
             } catch {

@@ -40,6 +40,26 @@ def recorded():
     cluster.close()
 
 
+def test_a_report_reads_all_parts_of_a_growing_record_up_to_one_moment():
+    """A part that is read last has lines of writes of which those read before it know nothing."""
+    cluster = RecordedCluster("two-small")
+    try:
+        table = cluster.create_table(unique("grows"), regions=[EU])
+        cluster.put(table, US, "k", w="first")
+        part = cluster.recording / f"{EU}-a.jsonl"
+        arrived = wait_until(
+            lambda: [event for event in cluster.events(part) if event.get("write") == "first"])[0]
+        later = arrived | {
+            "write": "second", "sequence": arrived["sequence"] + 100, "against": arrived["stamp"],
+            "stamp": [arrived["stamp"][0] + 1, 0], "monotonic": time.monotonic_ns() + 10**12}
+        with open(part, "a") as file:
+            file.write(json.dumps(later) + "\n")
+        writes = cluster.json("report", "--since", "1m")["writes"]
+        assert (writes["overwritten"], writes["vanished"]) == (0, 0)
+    finally:
+        cluster.close()
+
+
 @pytest.fixture(scope="module")
 def chaos():
     """A cluster that was broken in many ways under load, and has ended well."""

@@ -111,9 +111,7 @@ struct RealRun {
         }
     }
 
-    /// Measures the parts of a record, which goes on: the last line may be half a one.
-    ///
-    /// `now` is the clock before the record is read.
+    /// Measures the parts of a record that goes on, up to `now`: the clock before it is read.
     static func measures(
         _ records: [String],
         _ events: RunEvents,
@@ -123,7 +121,7 @@ struct RealRun {
         var files = HistoryFiles<RunLog>()
         // A node that applied nothing has no part.
         for record in records where Files.exists(record) {
-            try files.read(record, isGrowing: true)
+            try files.read(record, until: now)
         }
         let stoppedAt = events.programStoppedAt ?? .max
         let attempts = (events.attempts ?? files.sink.attempts).filter {
