@@ -1,4 +1,5 @@
 import EventLoop
+import Glibc
 import HTTP
 import Topology
 import Views
@@ -254,8 +255,20 @@ extension Supervisor {
         let sample = self.sample(of: links)
         for measurement in await self.verify(sample)
         where !measurement.isAsExpected {
-            left.append("\(measurement.what): \(measurement.after), not \(measurement.expected)")
+            left.append(
+                "\(measurement.what): \(measurement.after), not \(measurement.expected)"
+                    + Self.busyNote
+            )
         }
         return left
+    }
+
+    /// Where processes wait for a processor, a link that is well measures as a slow one.
+    private static var busyNote: String {
+        var load = 0.0
+        let processors = sysconf(Int32(_SC_NPROCESSORS_ONLN))
+        guard getloadavg(&load, 1) == 1, Int(load) > 2 * processors else { return "" }
+        return
+            "; the machine is busy: load \(Int(load)) on \(Figures.count(processors, "processor"))"
     }
 }
