@@ -42,7 +42,7 @@ public struct Film: Sendable {
     private let limits: FilmLimits
 
     private var moments: [(at: UInt64, bytes: [UInt8])] = []
-    private var momentBytes = 0
+    public private(set) var momentBytes = 0
     public private(set) var faults: [FaultBand] = []
     public private(set) var events: [FilmEvent] = []
     /// What an experiment expects, and how that stands.

@@ -72,6 +72,7 @@ def test_a_minute_finds_nothing(tmp_path):
     assert all(report["outcomes"][region]["acknowledged"] > 250 for region in REGIONS)
     judged = {check["check"]: check["judged"] for check in report["history"]["checks"]}
     assert judged["nothing-lost"] > 250 and judged["linearizability"] > 0
+    assert report["latencies"] and judged["transactions"] > 0
     assert len(report["samples"]) == 11  # Processes.
 
 
@@ -174,6 +175,16 @@ def life(minutes, memory, start=0):
 ])
 def test_growth_is_told_from_noise(name, memory, excess):
     assert trends.judged(name, [life(12, memory)])[1] == excess
+
+
+@pytest.mark.parametrize("latency, slows", [
+    (lambda minute: 2, False), (lambda minute: 2 + minute / 10, True),
+    # Other work now and then.
+    (lambda minute: 2 + minute % 3 * minute, False),
+])
+def test_a_slowdown_is_told_from_noise(latency, slows):
+    thirds = trends.thirds([(minute, latency(minute)) for minute in range(60)])
+    assert trends.slows_down(thirds) == slows
 
 
 def test_restarts_hide_no_growth():

@@ -8,8 +8,10 @@ import collections
 import itertools
 import random
 import threading
+import time
 
 from client import Connection, ServiceError, item_of_size
+from figures import median
 
 SHARED = "soak-shared"
 STANDING = "soak-standing"
@@ -42,6 +44,22 @@ def stand(cluster):
             while requests:
                 requests = connection.call(
                     "BatchWriteItem", {"RequestItems": requests}, home)["UnprocessedItems"]
+
+
+def latency(cluster, count=15):
+    """Seconds that a write and a strong read of it take together: the median over all regions."""
+    spans = []
+    with Connection(cluster.gateway_port, timeout=12) as connection:
+        for region in cluster.regions:
+            key = {"pk": {"S": f"{region}-timed"}}
+            for _ in range(count):
+                item = key | {"w": {"S": f"timed.{time.monotonic_ns()}"}}
+                start = time.monotonic()
+                connection.call("PutItem", {"TableName": SHARED, "Item": item}, region)
+                connection.call(
+                    "GetItem", {"TableName": SHARED, "Key": key, "ConsistentRead": True}, region)
+                spans.append(time.monotonic() - start)
+    return median(spans)
 
 
 class Client(threading.Thread):

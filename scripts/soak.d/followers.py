@@ -1,4 +1,5 @@
 """Those who are told by the cluster itself: functions that triggers call, and watchers of its film."""
+import contextlib
 import http.server
 import json
 import threading
@@ -47,6 +48,11 @@ def handler(ledger):
             self.send_header("Content-Length", "2")
             self.end_headers()
             self.wfile.write(b"{}")
+
+        def handle(self):
+            # The node that calls may be killed at any moment.
+            with contextlib.suppress(ConnectionError):
+                super().handle()
 
         def log_message(self, *_):
             """The soak's own output is enough."""

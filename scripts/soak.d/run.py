@@ -11,7 +11,8 @@ import time
 import accounts
 import clients
 import trends
-from cluster import BenchError, Cluster
+from client import ServiceError
+from cluster import HOME, BenchError, Cluster
 from diary import Diary, an_hour, process_table
 from faults import Nemesis
 from samples import Sampler
@@ -30,6 +31,9 @@ EXPERIMENTS = (
     "cut-and-heal", "region-errors", "one-way-cut", "clock-skew", "region-refuses", "gray-link",
     "region-slow")
 EXPERIMENT_REGIONS = {"us-east-1", "eu-west-1"}
+# Streams are kept for a day, and would only grow for as long as a run lasts. With these, shards
+# close and are dropped all the time, and a disk that grows is a finding.
+STREAM_SETTINGS = {"shard-age": "45s", "stream-retention": "300s"}
 # Samples of each process, however long the run is.
 SAMPLES = 600
 # The load of a long run is thinned, so that its history is no larger than this.
@@ -44,7 +48,14 @@ class SoakCluster(Cluster):
 
     def __init__(self, settings):
         path = pathlib.Path(settings.topology)
-        super().__init__(settings, str(path.resolve()) if path.is_file() else settings.topology)
+        if not path.is_file():
+            path = HOME / "topologies" / f"{settings.topology}.yaml"
+        text = path.read_text()
+        super().__init__(settings, path.name)
+        missing = [
+            f"{key}: {value}\n" for key, value in STREAM_SETTINGS.items()
+            if not re.search(f"^{key}:", text, re.MULTILINE)]
+        (self.directory / path.name).write_text(text + "\n" + "".join(missing))
         self.recording = self.directory / "recording"
         self.options = ["--record", str(self.recording)]
 
@@ -76,7 +87,8 @@ class Run:
         self.diary = Diary()
         self.findings = []
         self.results = {
-            "seed": settings.seed, "topology": settings.topology, "findings": self.findings}
+            "seed": settings.seed, "topology": settings.topology, "findings": self.findings,
+            "latencies": []}
         self.is_ended = False
 
     def end_early(self):
@@ -191,7 +203,15 @@ class Run:
                 return self.found(
                     "the regions do not become equal", f"{error}\n{self.unfinished(cluster)}")
             took = time.monotonic() - start
+            self.time_requests(cluster)
         self.diary.tell(f"all healed; the regions are equal after {took:.1f} s; {self.state()}")
+
+    def time_requests(self, cluster):
+        """Notes how long a write and a read take while nothing is broken and nobody else asks."""
+        try:
+            self.results["latencies"].append((time.monotonic(), clients.latency(cluster)))
+        except (ServiceError, OSError) as error:
+            self.diary.tell(f"no latency this time: {error}")
 
     def unfinished(self, cluster):
         """Every way on which something is still to arrive; all ways are kept for the report."""
@@ -231,6 +251,12 @@ class Run:
                 self.found(f"{name} uses more and more: {measure} grows by {more} an hour")
         self.results["growth"], self.results["samples"] = growth, lives
         print(process_table(lives, growth))
+        thirds = trends.thirds(self.results["latencies"])
+        if thirds:
+            told = ", ".join(f"{seconds * 1000:.1f} ms" for seconds in thirds)
+            print(f"a write and a read at rest, in each third of the run: {told}")
+        if is_long and trends.slows_down(thirds):
+            self.found(f"requests take longer and longer: {told}")
 
 
 def is_deadly(elapsed, seconds):

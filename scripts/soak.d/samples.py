@@ -8,11 +8,12 @@ import traceback
 
 from client import Connection, ServiceError
 
-# A process to look at: its files below `path`, and the port at which a node tells about itself.
+# A process to look at: its files below `path`, and the port at which it tells about itself.
 Process = collections.namedtuple("Process", ["name", "pid", "path", "port"], defaults=[None, None])
 
 # `memory` is what the process has for itself, `kept` is that without the caches of its database:
-# they fill up to their limits for a quarter of an hour, and would hide what only grows.
+# they fill up to their limits for a quarter of an hour, and would hide what only grows. So would
+# the supervisor's film, which fills up for an hour.
 Sample = collections.namedtuple(
     "Sample", ["at", "memory", "kept", "descriptors", "threads", "disk"])
 
@@ -21,7 +22,7 @@ def processes(cluster):
     """Every process of a cluster at this moment."""
     cluster.read_state()
     state = cluster.state
-    yield Process("supervisor", state["pid"])
+    yield Process("supervisor", state["pid"], port=state["controlPort"])
     yield Process("gateway", state["gatewayPid"])
     for node in state["nodes"]:
         path = cluster.directory / cluster.name / "nodes" / node["name"]
@@ -44,6 +45,11 @@ def cache_bytes(port):
     return store["memtables"] + store["blockCache"] if store else 0
 
 
+def film_bytes(port):
+    with Connection(port, timeout=1) as connection:
+        return connection.get("/v1/film/size")["bytes"]
+
+
 def directory_bytes(path):
     """What the files below a directory take; those that vanish meanwhile take nothing."""
     total = 0
@@ -56,7 +62,8 @@ def directory_bytes(path):
 
 def sample(process):
     """One look at a process; OSError or ServiceError when it is gone or does not answer."""
-    caches = cache_bytes(process.port) if process.port else 0
+    bounded = film_bytes if process.name == "supervisor" else cache_bytes
+    caches = bounded(process.port) if process.port else 0
     memory = anonymous_bytes(process.pid)
     return Sample(
         at=time.monotonic(), memory=memory, kept=memory - caches,

@@ -16,6 +16,7 @@ LIFE_SECONDS_MIN = 200
 LIFE_SAMPLES_MIN = 20
 # More points are merged: all pairs of them are looked at.
 POINTS_MAX = 150
+SLOWDOWN_MAX = 1.5
 
 # Growth is a finding when it is more than `hourly`, which would matter to a cluster that is left
 # alone for a day, and has come to more than `noise`, which goes up and down by itself.
@@ -75,6 +76,19 @@ def judged(name, lives):
         bound.measure for bound in bounds(name)
         if growth[bound.measure] > bound.hourly * bound.unit
         and growth[bound.measure] * hours > bound.noise * bound.unit]
+
+
+def thirds(latencies):
+    """Of (time, latency): the least in each third, since other work only ever adds; none of few."""
+    size = len(latencies) // 3
+    if not size:
+        return []
+    return [min(took for _, took in latencies[start:start + size]) for start in (0, size, 2 * size)]
+
+
+def slows_down(thirds):
+    """Whether latency rises from third to third, to more than `SLOWDOWN_MAX` times the first."""
+    return bool(thirds) and thirds == sorted(thirds) and thirds[-1] > SLOWDOWN_MAX * thirds[0]
 
 
 def told():

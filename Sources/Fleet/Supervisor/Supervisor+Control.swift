@@ -1,6 +1,7 @@
 import EventLoop
 import HTTP
 import Topology
+import Views
 
 /// The control API: what the commands, the dashboard and scripts ask.
 extension Supervisor {
@@ -8,6 +9,8 @@ extension Supervisor {
         switch (request.method, request.path) {
         case (.get, "/v1"): return ControlAnswer(200, self.index)
         case (.get, "/v1/status"): return ControlAnswer(200, await self.status())
+        case (.get, "/v1/film/size"):
+            return ControlAnswer(200, ["bytes": .integer(self.camera.film.momentBytes)])
         case (.get, "/v1/lag"): return ControlAnswer(200, await self.lag())
         case (.get, "/v1/lag/indexes"): return ControlAnswer(200, await self.indexLag())
         case (.get, "/v1/conflicts"):
@@ -35,7 +38,7 @@ extension Supervisor {
                 "/v1/conflicts/ID", "/v1/transactions", "/v1/streams?table=T", "/v1/triggers",
                 "/v1/faults", "/v1/copies",
                 "/v1/diff?table=T&waitMs=N&among=A,B", "/v1/film?last=SECONDS",
-                "/v1/film/live?last=SECONDS&every=MS", "/v1/moment?last=SECONDS",
+                "/v1/film/live?last=SECONDS&every=MS", "/v1/film/size", "/v1/moment?last=SECONDS",
             ],
             "POST": [
                 "/v1/faults", "/v1/heal", "/v1/streams/roll", "/v1/sample", "/v1/shutdown",
