@@ -32,6 +32,23 @@ import Testing
         return cluster.run(within: .seconds(8)) { clients.acknowledged > count + 3 }
     }
 
+    @Test("a read whose answer is lost with the stream back is asked again at once")
+    func answerLost() throws {
+        let cluster = self.cluster(1)
+        cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 0)
+        let leader = try #require(cluster.leader(of: "music", partition: 0))
+        var lost = 0
+        cluster.filter = { message, _, _ in
+            guard case .operationAnswer = message, lost == 0 else { return true }
+            lost += 1
+            return false
+        }
+        let get = Requests.get("music", Requests.key("a"))
+        let read = cluster.ask(get, of: (leader + 1) % 3, patience: .milliseconds(500))
+        #expect(lost == 1)
+        #expect(read.item?.value == 1, "\(read)")
+    }
+
     @Test("the leader crashes: writes go on within 1.2 s, and none is lost")
     func leaderCrash() throws {
         for seed in Seeds.first(5) {

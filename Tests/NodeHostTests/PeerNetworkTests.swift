@@ -54,8 +54,8 @@ private final class World {
                 seen.events.append("\(sender.index) says \(id)")
             },
             changed: { event in
-                guard case .connected(let node) = event else { return }
-                seen.events.append("\(node.index) connected")
+                if case .connected(let node) = event { seen.events.append("\(node.index) dialled") }
+                if case .heard(let node) = event { seen.events.append("\(node.index) connected") }
             },
             report: { seen.reports.append($0) }
         )
