@@ -14,6 +14,8 @@ public enum Event: Sendable {
     case disconnected(NodeID)
     /// At least every ``NodeTiming/tick``.
     case tick
+    /// The machine slept, or its clock was set: ``NodeSettings/exactClockZero`` is this now.
+    case exactClock(zero: UInt64)
     /// An operator asks to measure the way to a node.
     case probe(NodeID, id: UInt64)
     case pauseReplication(to: [RegionID])

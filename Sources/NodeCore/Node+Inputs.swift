@@ -3,6 +3,7 @@ import Consensus
 import Groups
 import Placement
 import Primitives
+import Replication
 
 /// What a node takes in: events of its host, messages of other nodes, and the passing of time.
 extension Node {
@@ -18,6 +19,7 @@ extension Node {
             self.streamOpened(node)
         case .disconnected(let node): self.streamClosed(node)
         case .tick: self.tick()
+        case .exactClock(let zero): self.turn.clocks.hybrid.setExact(zero: zero, now: self.turn.now)
         case .probe(let node, let id):
             self.outbox.send(.probe(id: id, sentAt: self.turn.now), to: node)
         case .pauseReplication(let regions): self.pauseReplication(to: regions)

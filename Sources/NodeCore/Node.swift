@@ -81,6 +81,9 @@ public struct Node: ~Copyable {
     /// A store that can no longer be read; the host stops the node.
     public var storeFailure: StoreError? { self.turn.failure }
 
+    /// What an exact clock shows when the monotonic one stands at zero, as the host last told it.
+    public var exactClockZero: UInt64? { self.turn.clocks.hybrid.exactZero }
+
     /// Takes in one event; see ``Effect`` for what the host does with the effects.
     public mutating func step(
         _ event: Event,

@@ -25,8 +25,8 @@ public struct NodeLoop: ~Copyable {
     public mutating func take(_ event: Event, now: Instant, wall: WallTime) -> Bool {
         if self.isStalled {
             switch event {
-            // An operator's order takes nothing from the disk, and does not come again.
-            case .pauseReplication: break
+            // These take nothing from the disk, and do not come again.
+            case .pauseReplication, .exactClock: break
             case .connected(let node), .disconnected(let node):
                 self.missed.removeAll { $0.streamEnd == node }
                 self.missed.append(event)

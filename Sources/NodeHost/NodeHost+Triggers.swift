@@ -35,7 +35,7 @@ extension NodeHost {
     }
 
     /// The same for each look, so that a call has one time.
-    private var exactZero: UInt64 { self.turns.node.settings.exactClockZero ?? 0 }
+    private var exactZero: UInt64 { self.turns.node.exactClockZero ?? 0 }
 
     private func json(_ call: TriggerJournal.Entry) -> JSONValue {
         [

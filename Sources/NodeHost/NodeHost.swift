@@ -261,7 +261,7 @@ public final class NodeHost {
             self.loop.timer(
                 afterNanoseconds: NodeTiming.tick,
                 everyNanoseconds: NodeTiming.tick
-            ) { [unowned self] in self.take(.tick) }
+            ) { [unowned self] in self.tick() }
             self.loop.timer(
                 afterNanoseconds: Self.trimInterval,
                 everyNanoseconds: Self.trimInterval
@@ -354,6 +354,13 @@ public final class NodeHost {
         let isTaken = self.turns.take(event, now: now, wall: self.wallClock.now(now.nanoseconds))
         guard !isTaken, case .operation(_, .client(let id)) = event else { return }
         self.front.answer(id, .failure(.internalServer))
+    }
+
+    private func tick() {
+        if let zero = SkewedClock.exactZero(movedFrom: self.turns.node.exactClockZero ?? 0) {
+            self.take(.exactClock(zero: zero))
+        }
+        self.take(.tick)
     }
 
     private func receive(_ message: Message, from sender: NodeID, now: Instant) {

@@ -18,8 +18,21 @@ public struct SkewedClock: Sendable {
 
     /// What the machine's clock shows when its monotonic one stands at zero.
     static var exactZero: UInt64 {
-        let real = readClock(CLOCK_REALTIME)
-        return real &- readClock(CLOCK_MONOTONIC)
+        // A process may be put aside between two readings, and then tries again.
+        for _ in 0..<10 {
+            let before = readClock(CLOCK_MONOTONIC)
+            let real = readClock(CLOCK_REALTIME)
+            if readClock(CLOCK_MONOTONIC) - before < self.precision / 2 { return real &- before }
+        }
+        return readClock(CLOCK_REALTIME) &- readClock(CLOCK_MONOTONIC)
+    }
+
+    private static let precision: Nanoseconds = .milliseconds(1)
+
+    /// The same, if it is no longer what it was: the machine has slept, or its clock was set.
+    static func exactZero(movedFrom former: UInt64) -> UInt64? {
+        let zero = self.exactZero
+        return Int64(bitPattern: zero &- former).magnitude > self.precision ? zero : nil
     }
 
     /// Stays between 1970 and 2262, whatever the settings are.

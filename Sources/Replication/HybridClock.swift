@@ -26,8 +26,10 @@ public struct HybridClock: Equatable, Sendable {
     public let region: RegionID
     /// What an exact wall clock shows when the reference clock stands at zero, if the host knows.
     ///
-    /// It decides nothing: conflicts are explained by it.
-    public let exactZero: UInt64?
+    /// It orders no writes: conflicts are explained by it, and records age by it.
+    private(set) public var exactZero: UInt64?
+    /// From when on that holds.
+    private var exactSince = Instant.zero
     /// The greatest time issued or observed, in wall mode since the wall clock was last set back;
     /// every later stamp exceeds it.
     private(set) public var last: UInt64 = 0
@@ -47,9 +49,17 @@ public struct HybridClock: Equatable, Sendable {
         self.exactZero.map { WallTime(nanoseconds: $0 &+ instant.nanoseconds) }
     }
 
-    /// By how much a stamp that was issued at an instant runs ahead of an exact clock.
+    /// The machine slept, which the reference clock does not count, or its own clock was set.
+    public mutating func setExact(zero: UInt64, now: Instant) {
+        self.exactZero = zero
+        self.exactSince = now
+    }
+
+    /// By how much a stamp that was issued at an instant runs ahead of an exact clock; nil where
+    /// it is not known what that showed.
     public func lead(of stamp: Stamp, at instant: Instant) -> Int64? {
-        self.exact(at: instant).map { Int64(bitPattern: stamp.time &- $0.nanoseconds) }
+        guard instant >= self.exactSince else { return nil }
+        return self.exact(at: instant).map { Int64(bitPattern: stamp.time &- $0.nanoseconds) }
     }
 
     /// The stamp of a new event.
