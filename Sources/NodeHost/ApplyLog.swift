@@ -11,9 +11,10 @@ import Topology
 /// The lines in which a node tells of every version that its replicas applied or refused, and of
 /// every change that functions took, for the checkers of histories.
 ///
-/// A turn's lines are handed to the kernel before the turn is committed: a node that is killed in
-/// between applies the same entries again and repeats the lines, and none is missing. The file
-/// grows over restarts, behind one header.
+/// What a turn applied is handed to the kernel after its commit and before anything of it leaves. A
+/// node that is killed in between applies the entries again from its journal, and none is missing.
+/// Before the commit would be too early: a partition's only replica applies an entry in the turn
+/// that makes it, and may still lose it. The file grows over restarts, behind one header.
 final class ApplyLog {
     private let file: AppendFile
     private let header: HistoryHeader

@@ -414,8 +414,6 @@ public final class NodeHost {
     private func finishTurn() {
         if let applyLog = self.applyLog {
             applyLog.append(self.turns.node.takeSwept(), now: self.loop.now, self.turns.node)
-            let records = self.turns.node.takeApplied()
-            if !records.isEmpty { applyLog.append(records, now: self.loop.now, self.turns.node) }
             let deliveries = self.turns.node.takeDeliveries()
             if !deliveries.isEmpty {
                 applyLog.append(deliveries, now: self.loop.now, self.turns.node)
@@ -431,6 +429,10 @@ public final class NodeHost {
             }
         } catch {
             return self.stalled(error)
+        }
+        if let applyLog = self.applyLog {
+            let records = self.turns.node.takeApplied()
+            if !records.isEmpty { applyLog.append(records, now: self.loop.now, self.turns.node) }
         }
         var effects: [Effect] = []
         swap(&effects, &self.effects)
