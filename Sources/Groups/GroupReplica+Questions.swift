@@ -19,6 +19,15 @@ extension GroupReplica {
     /// Its contents are on their way in a snapshot.
     public var isInstalling: Bool { self.incoming != nil }
 
+    /// Whether eventually consistent reads may be answered from what it holds.
+    ///
+    /// One that replaces a lost disk goes through all that its partition ever was, and has a vote
+    /// only when it has arrived.
+    public var answersReads: Bool {
+        let isEarly = self.raft.bug == .readWhileFilled && !self.members.voters.isEmpty
+        return (self.raft.isVoter || isEarly) && !self.isInstalling
+    }
+
     /// It leads and has applied all that its predecessors did.
     public var serves: Bool {
         guard let readyAt = self.raft.readyAt else { return false }
@@ -116,6 +125,7 @@ public struct GroupView: Sendable {
     public var isInstalling: Bool
     /// How often it was made anew of a snapshot, or of one that was given up.
     public var installs: UInt32
+    public var answersReads: Bool
 
     public init(_ group: GroupReplica) {
         let ends = group.logEnds
@@ -132,5 +142,6 @@ public struct GroupView: Sendable {
         self.last = ends.last
         self.isInstalling = group.incoming != nil
         self.installs = group.installs
+        self.answersReads = group.answersReads
     }
 }

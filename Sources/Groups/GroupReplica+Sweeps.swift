@@ -24,36 +24,6 @@ public struct SweepRecord: Equatable, Sendable {
 
 /// A leader goes through its partition in slices, for what nobody asks for.
 extension GroupReplica {
-    /// Drops tombstones that no late write can contradict any more: old ones, once every region of
-    /// the table has all that was committed here when they were found old.
-    ///
-    /// To have all that is committed now would be asked too much while clients write.
-    public func sweepTombstones(before: UInt64, _ turn: inout Turn) {
-        guard (self.partition?.tombstoneCount ?? 0) > 0, self.serves,
-            self.tombstones.nextAt <= turn.now, let partition = self.partition
-        else { return }
-        let bound = self.tombstoneBound ?? (before, partition.totals)
-        self.tombstoneBound = bound
-        guard self.hasPassedOn(bound.totals) else { return }
-        do throws(StoreError) {
-            let found = try partition.tombstonesToCollect(
-                before: bound.before,
-                after: self.tombstones.after,
-                turn.store
-            )
-            if let proposal = found.proposal {
-                guard (try? self.propose(proposal, &turn)) != nil else { return }
-            }
-            self.tombstones.after = found.next
-            self.tombstoneBound = found.next == nil ? nil : (before, partition.totals)
-            if found.next == nil {
-                self.tombstones.nextAt = turn.now + GroupTiming.tombstoneSweep
-            }
-        } catch {
-            turn.failure = error
-        }
-    }
-
     /// Time to live: deletes what has expired by an attribute, once a period.
     ///
     /// - Returns: whether it was time to look.

@@ -43,8 +43,8 @@ public final class GroupReplica {
     @exclusivity(unchecked) public internal(set) var holdsBackfill = false
 
     @exclusivity(unchecked) var tombstones = SweepPosition()
-    /// Tombstones before a time may go once other regions have so many changes.
-    @exclusivity(unchecked) var tombstoneBound: (before: UInt64, totals: ChangeTotals)?
+    /// Present from when a search has found old tombstones until it ends.
+    @exclusivity(unchecked) var horizon: TombstoneHorizon?
     @exclusivity(unchecked) var expiry = SweepPosition()
     /// Through what is on record of transactions.
     @exclusivity(unchecked) var records: (after: [UInt8]?, nextAt: Instant) = (nil, .zero)

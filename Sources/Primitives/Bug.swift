@@ -7,7 +7,7 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     // Last-writer-wins.
     case tieByArrival
     case tombstoneDropped
-    case tombstoneAgedByFault
+    case tombstoneDroppedByAge
     case stampFromWallClock
     case clockKeepsAhead
     case backfillOverwrites
@@ -24,6 +24,7 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case readWithoutLease
     case leaseFromArrival
     case readAfterDemotion
+    case readWhileFilled
     case retryAppliedTwice
     case acknowledgedBeforeCommit
     case staleMapAccepted
@@ -125,9 +126,9 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "no resurrection, convergence; deletes, slow links between regions"
         ),
         Entry(
-            "tombstone-aged-by-fault",
-            "A clock that is set a day ahead makes all tombstones old at once.",
-            "convergence; clocks of a region, restarts, replication that pauses"
+            "tombstone-dropped-by-age",
+            "A tombstone is dropped after a day, while older writes of another region still wait.",
+            "convergence; reboots after days, replication that pauses"
         ),
         Entry(
             "stamp-from-wall-clock",
@@ -188,6 +189,11 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "read-after-demotion",
             "A replica that has led once goes on answering strong reads.",
             "linearizability; leaders that change, strong reads"
+        ),
+        Entry(
+            "read-while-filled",
+            "A replica that replaces a lost disk answers reads from the part that it has so far.",
+            "cross-node invariant; lost disks, long logs"
         ),
         Entry(
             "retry-applied-twice",

@@ -86,6 +86,8 @@ public struct ChangeBatch: Equatable, Sendable {
         case backfill
         /// The last part of the source's items: with it the receiver has all changes `... upTo`.
         case backfilled(upTo: UInt64)
+        /// No part of it: asks how many changes the receiver has made itself.
+        case question
     }
 
     public var source: RegionID
@@ -112,6 +114,7 @@ public struct ChangeBatch: Equatable, Sendable {
             writer.varint(previous)
             writer.varint(upTo)
         case .backfill: writer.u8(1)
+        case .question: writer.u8(3)
         case .backfilled(let upTo):
             writer.u8(2)
             writer.varint(upTo)
@@ -132,6 +135,7 @@ public struct ChangeBatch: Equatable, Sendable {
             self.extent = .following(previous: previous, upTo: upTo)
         case 1: self.extent = .backfill
         case 2: self.extent = .backfilled(upTo: try reader.varint())
+        case 3: self.extent = .question
         default: throw DecodingError(offset: reader.offset - 1)
         }
         self.sentAt = Instant(nanoseconds: try reader.u64())

@@ -96,8 +96,13 @@ extension Swarm.Given {
             faults = .kinds([.silence])
             rate = 5
         case .copyCountedEarly: faults = .kinds([.wipe])
-        case .tombstoneAgedByFault:
-            faults = .kinds([.regionClock, .crash, .replication])
+        case .readWhileFilled:
+            faults = .kinds([.wipe])
+            rate = 1_000
+        case .tombstoneDroppedByAge:
+            tables = .plain
+            requests = .single
+            faults = .kinds([.reboot, .replication])
         case .streamMissesRemote, .streamForgottenByLeader, .streamMissesExpiry,
             .shardBeginsLate, .logDroppedBeforeShard, .placeBeforeFunction:
             tables = .full

@@ -61,6 +61,7 @@ extension Partition {
             }
         case .backfill: break
         case .backfilled(let upTo): ordinal = upTo
+        case .question: preconditionFailure("a question is answered, not taken in")
         }
         var decision = RemoteDecision(
             command: RemoteCommand(
@@ -206,7 +207,7 @@ extension Partition {
 extension ChangeBatch.Extent {
     fileprivate var isBackfill: Bool {
         switch self {
-        case .following: false
+        case .following, .question: false
         case .backfill, .backfilled: true
         }
     }

@@ -234,10 +234,8 @@ extension Partition {
     /// Looks for tombstones that nobody needs and makes the command that drops them.
     ///
     /// A tombstone is needed while an older version of its item may still arrive: from a region
-    /// whose changes up to the tombstone's time are not all in. The caller knows how far that is,
-    /// as the least of the times that all other regions are in up to, minus a horizon for what
-    /// cannot be known (a region that is cut off). Dropped too early, a late write would bring the
-    /// item back.
+    /// whose changes up to the tombstone's time are not all in. The caller knows how far that is.
+    /// Dropped too early, a late write would bring the item back, in this region alone.
     ///
     /// One call touches `recordsMax` records from behind `after`, and takes tombstones with a stamp
     /// time below `before`.

@@ -81,7 +81,7 @@ public struct Partition: Sendable {
     // A leader's view of what is not applied, or not visible in the store yet.
     public internal(set) var isLeading = false
     var overlay = Overlay<ItemKey, ItemRecord>()
-    var proposedTotals = ChangeTotals()
+    public internal(set) var proposedTotals = ChangeTotals()
     var proposesTombstones = false
     var proposedInbound = InboundCursors()
     var proposedIndexes: [MaintainedIndex] = []

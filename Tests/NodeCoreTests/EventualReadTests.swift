@@ -66,6 +66,29 @@ import Testing
         #expect(self.staleReads(way, leadersAnswer: false) > 0)
     }
 
+    @Test("a replica that is being filled shows nobody what it has so far")
+    func refill() throws {
+        var plan = Cluster.Plan(seed: 7)
+        plan.partitionsPerTable = 1
+        plan.near = .milliseconds(2)
+        let cluster = Cluster.withTable("music", plan)
+        for value in 1...60 {
+            let item = Requests.item("song", value: value, padding: 100_000)
+            cluster.insist(Requests.put("music", item), of: 0)
+        }
+        let node = (try #require(cluster.leader(of: "music", partition: 0)) + 1) % 3
+        cluster.loseDisk(node)
+        cluster.start(node)
+        var seen: Set<Int?> = []
+        let took = cluster.run(within: .seconds(10)) {
+            let get = Requests.get("music", Requests.key("song"), isConsistent: false)
+            cluster.ask(get, of: node) { if $0.isSuccess { seen.insert($0.item?.value) } }
+            return cluster.isWhole(0)
+        }
+        #expect(took != nil && seen == [60])
+        #expect(cluster.violations == [])
+    }
+
     @Test("leaders answer where the topology says so: nothing is stale", arguments: Way.allCases)
     func leaders(way: Way) {
         #expect(self.staleReads(way, leadersAnswer: true) == 0)

@@ -150,6 +150,7 @@ enum MessageSamples {
         .replicated(Self.answer(.appliedChunk(3))),
         .replicated(Self.answer(.gap(have: 0))),
         .replicated(Self.answer(.untaken)),
+        .replicated(Self.answer(.made(question: 7, by: Self.group, changes: 300))),
         .globalTable(.inquiry(call: 1, from: NodeID(2), table: "music")),
         .globalTable(.state(from: NodeID(2), record: Self.bytes)),
         .globalTable(.question(call: 1, from: NodeID(2), table: "music", Self.table)),

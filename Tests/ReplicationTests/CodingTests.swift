@@ -77,7 +77,7 @@ struct CodingTests {
 
     @Test(
         "a batch survives, cut anywhere it is refused",
-        arguments: [.following(previous: 3, upTo: 5), .backfill, .backfilled(upTo: 12)]
+        arguments: [.following(previous: 3, upTo: 5), .backfill, .backfilled(upTo: 12), .question]
             as [ChangeBatch.Extent]
     )
     func batches(extent: ChangeBatch.Extent) throws {

@@ -218,7 +218,7 @@ extension GroupReplica {
         return true
     }
 
-    private func ship(
+    func ship(
         _ batch: ChangeBatch,
         _ place: Int,
         to node: NodeID,
@@ -299,6 +299,8 @@ extension GroupReplica {
                 self.restart(place, &turn)
             }
         case .appliedChunk(let chunk): self.chunkApplied(chunk, place, &turn)
+        case .made(let question, let partition, let changes):
+            self.horizon?.heard(question, from: self.feed.regions[place], partition, changes)
         }
         turn.schedule.markDirty(self)
     }
@@ -455,13 +457,5 @@ extension GroupReplica {
             $0.isOf(region, joined) && $0.backfill == nil
                 && $0.stream.acknowledged.totals == partition.totals
         }
-    }
-
-    /// Every region has so much of what was committed here, and none is about to leave with less.
-    func hasPassedOn(_ totals: ChangeTotals) -> Bool {
-        !self.readers.isBeingLeft
-            && self.feed.regions.allSatisfy {
-                $0.backfill == nil && $0.backlog.acknowledged >= totals
-            }
     }
 }

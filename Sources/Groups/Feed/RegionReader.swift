@@ -83,7 +83,7 @@ public struct Shipment {
     public var joined: Stamp
     /// Who probably leads the partition there.
     public var node: NodeID
-    /// Of a part of a backfill.
+    /// Of a part of a backfill, or of a question.
     public var chunk: UInt64
     /// An encoded ``ChangeBatch``.
     public var batch: [UInt8]
@@ -98,6 +98,8 @@ public enum ShipmentOutcome: Equatable, Sendable {
     case gap(have: UInt64)
     /// They arrived, and nobody was there to take them in.
     case untaken
+    /// Answers the question of that number: the partition there has made so many changes.
+    case made(question: UInt64, by: PartitionID, changes: UInt64)
 }
 
 /// What is committed here and not acknowledged by another region.

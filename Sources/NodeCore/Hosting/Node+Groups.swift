@@ -159,12 +159,12 @@ extension Node {
     ///
     /// By a clock that is set a day ahead all of them would be old at once.
     mutating func sweepTombstones() {
-        let isSkewed = self.settings.bug == .tombstoneAgedByFault
-        let now = (isSkewed ? self.turn.wall : self.turn.clocks.exact).nanoseconds
+        let now = self.turn.clocks.exact.nanoseconds
         guard now > GroupTiming.tombstoneAge else { return }
         let before = now - GroupTiming.tombstoneAge
         for case let group? in self.groups.slots {
             group.sweepTombstones(before: before, &self.turn)
+            self.carryOut(group)
         }
     }
 

@@ -40,7 +40,7 @@ extension Node {
     /// The sender is told, or it would take the link for slow and wait longer and longer.
     private mutating func giveUp(_ message: ReplicationBatch) {
         var reader = ByteReader(message.batch)
-        guard let batch = try? ChangeBatch(from: &reader) else { return }
+        guard let batch = try? ChangeBatch(from: &reader), batch.extent != .question else { return }
         self.outbox.send(.replicated(self.answer(.untaken, batch, message)), to: message.sourceNode)
     }
 
@@ -87,6 +87,11 @@ extension Node {
         _ until: Instant?
     ) {
         var answer = self.answer(.appliedChunk(message.chunk), batch, message)
+        if batch.extent == .question {
+            guard let changes = group.changesMade(for: batch.source, self.turn) else { return }
+            answer.outcome = .made(question: message.chunk, by: group.id, changes: changes)
+            return self.outbox.send(.replicated(answer), to: message.sourceNode)
+        }
         if case .following(_, let ordinal) = batch.extent {
             answer.outcome = .applied(upTo: ordinal)
         }

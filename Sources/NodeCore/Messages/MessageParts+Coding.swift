@@ -306,6 +306,11 @@ extension ReplicationAnswer {
             writer.u8(3)
             writer.varint(have)
         case .untaken: writer.u8(4)
+        case .made(let question, let partition, let changes):
+            writer.u8(5)
+            writer.varint(question)
+            writer.partition(partition)
+            writer.varint(changes)
         }
     }
 
@@ -320,6 +325,12 @@ extension ReplicationAnswer {
         case 2: outcome = .appliedChunk(try reader.varint())
         case 3: outcome = .gap(have: try reader.varint())
         case 4: outcome = .untaken
+        case 5:
+            outcome = .made(
+                question: try reader.varint(),
+                by: try reader.partition(),
+                changes: try reader.varint()
+            )
         default: throw DecodingError(offset: reader.offset)
         }
         self.init(

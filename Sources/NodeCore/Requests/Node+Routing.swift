@@ -185,9 +185,7 @@ extension Node {
             !group.isSealed, !group.hasEnded
         else { return nil }
         if isConsistent || self.settings.leadersAnswerReads { return self.answering(partition) }
-        // A replica that never heard of its group's members holds nothing yet.
-        guard !group.members.voters.isEmpty else { return nil }
-        return self.holdsBackfill(group) ? group : nil
+        return group.answersReads && self.holdsBackfill(group) ? group : nil
     }
 
     /// The replica here that leads a partition, or nil.
