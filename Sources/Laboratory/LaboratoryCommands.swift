@@ -77,6 +77,7 @@ public enum LaboratoryCommands {
             --faults LIST: swarm (default), none, or kinds: crash,freeze,…
             --tables WHAT: beside items: swarm (default), plain, full, churn, again
             --requests WHAT: several items: swarm (default), single, wide, transactions, statements
+            --wild: also up to ten regions, any number of copies, large items, ambushes, reboots
             --keep-going: do not stop at a seed that is wrong
             --check WHAT: all (default), history (no invariants), none
             --json: print an object for every seed, for programs
@@ -109,6 +110,7 @@ public enum LaboratoryCommands {
             --faults LIST: swarm (default), none, or kinds: crash,freeze,…
             --tables WHAT: beside items: swarm (default), plain, full, churn, again
             --requests WHAT: several items: swarm (default), single, wide, transactions, statements
+            --wild: also up to ten regions, any number of copies, large items, ambushes, reboots
             --check WHAT: all (default), history: go on when an invariant is broken
             --bug NAME: with one of the zoo's bugs in the core
             --save FILE: write the page with the film, as one HTML file

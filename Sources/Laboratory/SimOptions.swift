@@ -92,6 +92,8 @@ struct SimOptions: Sendable {
 
     /// What some seeds have and others have not.
     private mutating func readSwarm(_ command: ParsedCommand) throws(UsageError) {
+        self.given.isWild = command.has("--wild")
+        if self.given.isWild { self.words.append("--wild") }
         if let text = self.repeated("--tables", command) {
             guard let tables = Swarm.Tables(rawValue: text) else {
                 throw UsageError(

@@ -32,6 +32,7 @@ enum SimZoo {
     /// What a seed needs beside what was asked for, to be run again by itself.
     private static func flags(_ given: Swarm.Given, _ asked: Swarm.Given) -> String {
         var words: [String] = []
+        if given.isWild != asked.isWild { words.append("--wild") }
         if given.tables != asked.tables { words.append("--tables \(given.tables.rawValue)") }
         if given.requests != asked.requests {
             words.append("--requests \(given.requests.rawValue)")

@@ -222,7 +222,7 @@ final class Clients {
             self.plan.table,
             write: id,
             isUpdate: isUpdate,
-            second: Int((WallClock.epoch + self.world.now.nanoseconds) / 1_000_000_000)
+            second: Int(self.world.exactTime / 1_000_000_000)
         )
         if let expiry = attributes.expiry { self.expiries[id] = expiry }
         return attributes

@@ -48,6 +48,8 @@ public struct ClusterPlan: Equatable, Sendable {
     public var syncTime: Nanoseconds = 0
     /// How long changes wait before they are sent to other regions.
     public var replicationDelay = ReplicationDelay.none
+    /// How long the machine had been running when the cluster was made.
+    public var uptime: Nanoseconds = 0
 
     /// How a wall clock differs from true time.
     public struct ClockSetting: Equatable, Sendable {

@@ -26,6 +26,8 @@ struct CrossChecks {
         var commits: [(term: Term, index: LogIndex)] = []
         /// Machines whose replica leads now, in some term.
         var leading: [Int] = []
+        /// By machine: how far it had applied when it was last seen, and on disks that it has lost.
+        var applied: [Int: (incarnation: UInt32, latest: LogIndex, lost: LogIndex)] = [:]
     }
 
     private struct Position: Hashable {
@@ -134,7 +136,28 @@ struct CrossChecks {
         if view.commit > (old?.commit ?? view.base.index) {
             self.committed(view, from: old?.commit ?? view.base.index, key, process, place)
         }
+        if view.id != .catalog { self.checkRefill(view, key, machine, place) }
         self.seen[machine.index][view.slot] = Seen(view: view, compared: compared)
+    }
+
+    /// Reads may be stale, but a new disk does not show a partition's past to them.
+    private mutating func checkRefill(
+        _ view: GroupView,
+        _ key: GroupKey,
+        _ machine: Machine,
+        _ place: () -> String
+    ) {
+        let incarnation = view.replica.incarnation
+        let former = self.records[key]?.applied[machine.index] ?? (incarnation, .zero, .zero)
+        let lost = former.incarnation == incarnation ? former.lost : max(former.lost, former.latest)
+        self.records[key, default: Record()].applied[machine.index] = (
+            incarnation, view.applied, lost
+        )
+        guard view.answersReads, view.last.index < lost else { return }
+        self.complain(
+            "\(place()): answers reads with a log up to \(view.last.index.value), "
+                + "and had applied \(lost.value) on its former disk"
+        )
     }
 
     /// Log matching: entries of one index and term are the same, and so is what is before them.
@@ -242,7 +265,7 @@ struct CrossChecks {
 
     private mutating func checkLeases(_ key: GroupKey, _ world: World) {
         let holders = self.records[key]!.leading.filter { index in
-            world.machines[index].process?.loop.node.answersAlone(for: key.group, now: world.now)
+            world.machines[index].process?.loop.node.answersAlone(for: key.group, now: world.uptime)
                 ?? false
         }
         if holders.count > 1 {

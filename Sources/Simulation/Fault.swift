@@ -50,6 +50,13 @@ public enum Fault: Equatable, Sendable {
     case rejoin(region: Int)
     /// A region's endpoint fails its clients; its nodes are well.
     case endpoint(region: Int, EndpointTrouble)
+    /// Nodes of a region die or fall silent at the very moments that matter: see ``Ambush``.
+    case ambush(region: Int)
+    /// The machine sleeps so long: wall clocks go on meanwhile, and the monotonic one does not.
+    case sleep(Nanoseconds)
+    /// All processes end. When they start again wall clocks are later by `away`, and the monotonic
+    /// one shows `uptime`.
+    case reboot(away: Nanoseconds, uptime: Nanoseconds)
 
     /// The name by which `--faults` selects it.
     public var kind: FaultKind {
@@ -74,6 +81,9 @@ public enum Fault: Equatable, Sendable {
         case .pauseReplication: .replication
         case .rejoin: .rejoin
         case .endpoint: .endpoint
+        case .ambush: .ambush
+        case .sleep: .sleep
+        case .reboot: .reboot
         }
     }
 }
@@ -129,6 +139,12 @@ public enum FaultKind: String, CaseIterable, Sendable {
     case silence
     case regionClock = "region-clock"
     case endpoint
+    case ambush
+    case sleep
+    case reboot
+
+    /// Those that only wild seeds draw.
+    public static let wild: [FaultKind] = [.ambush, .sleep, .reboot]
 
     /// Those that are drawn only when they are asked for: they concern clients, not the cluster.
     public static let asked: [FaultKind] = [.endpoint]
@@ -161,6 +177,9 @@ public enum FaultKind: String, CaseIterable, Sendable {
         case .silence: "nodes fall silent for long while their streams stand, one way or both"
         case .regionClock: "all clocks of a region are off, and are set right again"
         case .endpoint: "a region's endpoint fails its clients; drawn only when asked for"
+        case .ambush: "nodes die or fall silent just as they vote, copy, decide or confirm"
+        case .sleep: "the machine sleeps: wall clocks go on, and the monotonic one does not"
+        case .reboot: "all processes end, and start hours later with another monotonic clock"
         }
     }
 }

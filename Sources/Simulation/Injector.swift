@@ -9,7 +9,9 @@ import Tables
 /// would take them.
 final class Injector {
     let world: World
-    let plan: [PlannedFault]
+    /// The scenario's faults, and behind them those by which an ambush has struck.
+    private(set) var plan: [PlannedFault]
+    private let plannedCount: Int
     private var isActive: [Bool]
     /// How often each was not allowed.
     private var refusals: [Int]
@@ -33,6 +35,7 @@ final class Injector {
     init(_ world: World, _ plan: [PlannedFault]) {
         self.world = world
         self.plan = plan
+        self.plannedCount = plan.count
         self.isActive = plan.map { _ in false }
         self.refusals = plan.map { _ in 0 }
         self.brokenDisks = world.machines.map { _ in 0 }
@@ -51,7 +54,8 @@ final class Injector {
 
     func begin(_ index: Int) {
         let planned = self.plan[index]
-        guard self.isAllowed(planned.fault) else {
+        // A blow that has been struck lands, whatever has happened since.
+        guard index >= self.plannedCount || !self.isFrozen && self.isAllowed(planned.fault) else {
             self.refusals[index] += 1
             if planned.fault.kind == .wipe, !self.isFrozen,
                 self.refusals[index] < Self.insistence.most
@@ -131,6 +135,13 @@ final class Injector {
         case .pauseReplication(let from, _): self.repause(from)
         case .rejoin(let region): self.operate?(.leave(region: region))
         case .endpoint(let region, _): self.trouble(region)
+        case .ambush(let region): self.ambush().watches[region] += 1
+        case .sleep(let span): self.world.sleep(span)
+        case .reboot(let away, let uptime):
+            for machine in machines {
+                self.down(machine, self.world.losesPower ? .power : .process)
+            }
+            self.world.reboot(away: away, uptime: uptime)
         }
     }
 
@@ -145,7 +156,7 @@ final class Injector {
         case .cut, .isolate, .regionCut, .regionIsolate:
             for place in self.places(of: fault) { self.world.heal(place) }
         case .silence: for place in self.places(of: fault) { self.world.letGo(place) }
-        case .stall, .reset, .regionReset, .bitRot: break
+        case .stall, .reset, .regionReset, .bitRot, .sleep: break
         case .link(let from, let to, _): self.relink(from, to)
         case .clock, .clockStep, .regionClock: self.reclock(fault)
         case .slowDisk(let node, _): self.reslow(machines[node])
@@ -153,7 +164,20 @@ final class Injector {
         case .pauseReplication(let from, _): self.repause(from)
         case .rejoin(let region): self.operate?(.join(region: region))
         case .endpoint(let region, _): self.trouble(region)
+        case .ambush(let region): self.ambush().watches[region] -= 1
+        case .reboot: for machine in machines { self.up(machine) }
         }
+    }
+
+    private func ambush() -> Ambush {
+        if let ambush = self.world.ambush { return ambush }
+        let ambush = Ambush(self.world) { [unowned self] fault, lasts in
+            self.world.agenda.plan(.faultBegins, self.plan.count, at: self.world.now)
+            self.plan.append(PlannedFault(at: 0, lasts: lasts, fault: fault))
+            self.isActive.append(false)
+        }
+        self.world.ambush = ambush
+        return ambush
     }
 
     // MARK: Processes
@@ -161,6 +185,7 @@ final class Injector {
     private func down(_ machine: Machine, _ death: World.Death) {
         machine.downReasons += 1
         self.world.kill(machine, death)
+        self.world.ambush?.died(machine.index)
     }
 
     private func up(_ machine: Machine) {
@@ -194,11 +219,11 @@ final class Injector {
     }
 
     private func isAllowed(_ fault: Fault) -> Bool {
-        guard !self.isFrozen else { return false }
         switch fault {
         case .diskLoss(let node), .bitRot(let node, _, _):
-            return self.world.machines(in: self.world.regionOfNode[node]).count > 1
-                && self.mayLoseDisk(of: node)
+            // The other copies have to be a majority.
+            let nodes = self.world.machines(in: self.world.regionOfNode[node]).count
+            return min(nodes, self.world.plan.replicationFactor) > 2 && self.mayLoseDisk(of: node)
         case .wipe(let node):
             // A rotten disk is as good as lost.
             let region = self.world.regionOfNode[node]
@@ -206,7 +231,8 @@ final class Injector {
             return self.world.survives(losing: node, and: lost)
         case .crash, .powerLoss, .freeze, .regionCrash, .cut, .isolate, .regionCut,
             .regionIsolate, .stall, .silence, .reset, .regionReset, .link, .clock, .clockStep,
-            .regionClock, .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .rejoin, .endpoint:
+            .regionClock, .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .rejoin, .endpoint,
+            .ambush, .sleep, .reboot:
             return true
         }
     }
@@ -368,6 +394,10 @@ extension Fault {
         case .pauseReplication(let from, let to):
             return "pause replication \(regions[from]) > \(regions[to])"
         case .rejoin(let region): return "rejoin \(regions[region])"
+        case .ambush(let region): return "ambush \(regions[region])"
+        case .sleep(let span): return "sleep \(span.seconds)"
+        case .reboot(let away, let uptime):
+            return "reboot after \(away.seconds), up for \(uptime.seconds)"
         case .endpoint(let region, let trouble):
             return "endpoint \(regions[region]) \(trouble.name)"
         }
@@ -375,6 +405,7 @@ extension Fault {
 
     /// The regions that it touches.
     func regions(_ world: World) -> [Int] {
+        if self.kind == .reboot { return Array(world.plan.regions.indices) }
         var touched: [Int] = []
         _ = self.mapped(
             node: { node in

@@ -13,6 +13,18 @@ enum FrameContent {
     case answer(NodeCore.Answer, call: UInt64)
     /// A frame that was read off a byte stream.
     case bytes([UInt8])
+
+    /// What is sent, for those who look at it on its way; operations and answers are left out of
+    /// it.
+    var message: Message? {
+        switch self {
+        case .message(let message): message
+        case .operation(_, let call): .operation(call: call, request: [])
+        case .answer(_, let call):
+            .operationAnswer(call: call, .answered(status: 200, fields: [], body: []))
+        case .hello, .bytes: nil
+        }
+    }
 }
 
 struct Frame {

@@ -245,7 +245,7 @@ final class Run: WorldObserver {
         let machine = others[Int(self.random.below(UInt64(others.count)))]
         // A copy of the catalog may be old: only what all of them show has happened.
         let isDone = others.allSatisfy { machine in
-            let tables = machine.process!.loop.node.status(now: self.world.now).tables
+            let tables = machine.process!.loop.node.status(now: self.world.uptime).tables
             let record = tables.first { $0.name == table }
             let isMember = record?.replicas.contains(RegionID(UInt8(region))) ?? false
             return isMember == isWanted && record?.status == "ACTIVE"
@@ -471,19 +471,22 @@ final class Run: WorldObserver {
         }
     }
 
-    /// Before anything of a turn leaves or lasts, as the real host does: a process that dies while
-    /// it commits may say something twice and leaves nothing out.
+    /// Before anything of a turn leaves or lasts, as the real host does.
     func decided(_ machine: Machine) {
         if self.options.checksInvariants, let text = self.clocks.decided(machine, self.world) {
             self.fail(.invariant, text)
         }
         guard let process = machine.process, self.options.keepsHistory else { return }
-        self.recordApplied(machine)
         self.recordDeliveries(machine)
         for record in process.loop.node.takeSwept() {
             let number = self.clients.beginSweep(record, in: machine.region)
             self.sweeps.decided(record, operation: number)
         }
+    }
+
+    /// What is applied is told once it lasts, as the real host does.
+    func committed(_ machine: Machine) {
+        if self.options.keepsHistory { self.recordApplied(machine) }
     }
 
     func died(_ machine: Machine) {

@@ -77,6 +77,8 @@ extension Fault {
         case .regionCrash(let one): return region(one).map { .regionCrash(region: $0) }
         case .regionIsolate(let one): return region(one).map { .regionIsolate(region: $0) }
         case .rejoin(let one): return region(one).map { .rejoin(region: $0) }
+        case .ambush(let one): return region(one).map { .ambush(region: $0) }
+        case .sleep, .reboot: return self
         case .endpoint(let one, let trouble):
             return region(one).map { .endpoint(region: $0, trouble) }
         case .regionClock(let one, let by):

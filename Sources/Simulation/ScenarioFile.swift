@@ -135,7 +135,7 @@ extension ClusterPlan {
             "links": .array(self.links.map { row in .array(row.map(\.json)) }),
             "clocks": .array(self.clocks.map(\.json)),
             "clockGrain": .integer(self.clockGrain), "turnMax": .integer(self.turnMax),
-            "syncTime": .integer(self.syncTime),
+            "syncTime": .integer(self.syncTime), "uptime": .integer(self.uptime),
             "replicationDelay": .integer(self.replicationDelay.delay),
             "replicationJitter": .integer(self.replicationDelay.jitter),
         ]
@@ -166,6 +166,7 @@ extension ClusterPlan {
         self.clockGrain = json["clockGrain"]?.uint64 ?? 1
         self.turnMax = json["turnMax"]?.uint64 ?? 0
         self.syncTime = json["syncTime"]?.uint64 ?? 0
+        self.uptime = json["uptime"]?.uint64 ?? 0
         self.replicationDelay.delay = json["replicationDelay"]?.uint64 ?? 0
         self.replicationDelay.jitter = json["replicationJitter"]?.uint64 ?? 0
         guard self.links.count == regions.count,
@@ -291,6 +292,10 @@ extension PlannedFault {
         case "broken-disk": return .brokenDisk(node: try node())
         case "region-crash": return .regionCrash(region: try region())
         case "region-isolate": return .regionIsolate(region: try region())
+        case "ambush": return .ambush(region: try region())
+        case "sleep": return .sleep(try json.number("time"))
+        case "reboot":
+            return .reboot(away: try json.number("away"), uptime: try json.number("uptime"))
         case "rejoin": return .rejoin(region: try region())
         case "isolate": return .isolate(node: try node(), inbound: true, outbound: true)
         case "isolate-inbound": return .isolate(node: try node(), inbound: true, outbound: false)
@@ -350,6 +355,10 @@ extension Fault {
         case .regionCrash(let region): return ("region-crash", within(region))
         case .regionIsolate(let region): return ("region-isolate", within(region))
         case .rejoin(let region): return ("rejoin", within(region))
+        case .ambush(let region): return ("ambush", within(region))
+        case .sleep(let time): return ("sleep", ["time": .integer(time)])
+        case .reboot(let away, let uptime):
+            return ("reboot", ["away": .integer(away), "uptime": .integer(uptime)])
         case .endpoint(let region, let trouble):
             var details = within(region)
             details["shape"] = .string(trouble.name)

@@ -1,6 +1,7 @@
 public import NodeCore
 public import Primitives
 public import Service
+import Tables
 
 /// A simulated cluster that somebody steers: asks, breaks and heals, and lets time pass.
 ///
@@ -223,6 +224,13 @@ public final class SteeredCluster: WorldObserver {
         self.world.agrees(on: table, in: regions)
     }
 
+    /// How many deleted items of a table a node's disk has a record of.
+    public func tombstones(of table: String, on node: Int) -> Int {
+        self.world.versions(on: self.world.machines[node], of: table).count(
+            where: \.record.isTombstone
+        )
+    }
+
     /// Whether an operator may take a node's disk: see `atoll fault restart NODE --wipe`.
     public func survives(losing node: Int) -> Bool { self.world.survives(losing: node, and: []) }
 
@@ -246,6 +254,8 @@ public final class SteeredCluster: WorldObserver {
     }
 
     func decided(_ machine: Machine) {}
+
+    func committed(_ machine: Machine) {}
 
     func turned(_ machine: Machine) { self.checks.turned(machine, self.world) }
 

@@ -16,6 +16,8 @@ public struct Swarm: Sendable {
         public var faults = Faults.swarm
         public var tables = Tables.swarm
         public var requests = Requests.swarm
+        /// Sizes and faults are drawn from wider ranges.
+        public var isWild = false
 
         public init() {}
     }
@@ -69,7 +71,7 @@ public struct Swarm: Sendable {
         var plans = Swarm(random: SplitMix64(seed: self.random.next()))
         var loads = Swarm(random: SplitMix64(seed: self.random.next()))
         var faults = Swarm(random: SplitMix64(seed: self.random.next()))
-        let plan = given.plan ?? plans.plan(isCalm: given.faults == .none)
+        let plan = given.plan ?? (given.isWild ? plans.wildPlan() : plans.plan())
         var scenario = Scenario(
             seed: seed,
             plan: plan,
@@ -100,6 +102,9 @@ public struct Swarm: Sendable {
         scenario.workload.wide.transactPercent = bank.transactPercent(given.requests)
         var texts = Swarm(random: SplitMix64(seed: self.random.next()))
         scenario.workload.statementPercent = texts.statementPercent(given.requests)
+        var wild = Swarm(random: SplitMix64(seed: self.random.next()))
+        if given.isWild { wild.widen(&scenario, given) }
+        scenario.fitTimesAway()
         return scenario
     }
 
@@ -127,9 +132,12 @@ public struct Swarm: Sendable {
 
     // MARK: Cluster
 
-    private mutating func plan(isCalm: Bool) -> ClusterPlan {
+    private mutating func plan() -> ClusterPlan {
         let regions = self.one(of: [1, 2, 2, 2, 3, 3, 3, 4])
-        let nodes = self.one(of: [3, 3, 3, 3, 4, 5])
+        return self.plan(regions: regions, nodes: self.one(of: [3, 3, 3, 3, 4, 5]))
+    }
+
+    mutating func plan(regions: Int, nodes: Int) -> ClusterPlan {
         var plan = ClusterPlan(
             name: "drawn",
             regions: Array(ClusterPlan.regionNames.prefix(regions)),
@@ -227,7 +235,7 @@ public struct Swarm: Sendable {
         case .swarm:
             let isCalm = self.random.chance(1, outOf: 16)
             let known = FaultKind.allCases.filter {
-                !FaultKind.late.contains($0) && !FaultKind.asked.contains($0)
+                !(FaultKind.late + FaultKind.asked + FaultKind.wild).contains($0)
             }
             return known.filter { kind in
                 let isDrawn = self.random.chance(2, outOf: 5)
@@ -236,7 +244,7 @@ public struct Swarm: Sendable {
         }
     }
 
-    private mutating func faults(_ kinds: [FaultKind], _ scenario: Scenario) -> [PlannedFault] {
+    mutating func faults(_ kinds: [FaultKind], _ scenario: Scenario) -> [PlannedFault] {
         guard !kinds.isEmpty else { return [] }
         let gap = self.spread(300_000_000, 15_000_000_000)
         let longest = self.spread(1_000_000_000, 20_000_000_000)
@@ -317,6 +325,9 @@ public struct Swarm: Sendable {
         case .slow, .clock, .slowDisk, .fullDisk, .bitRot, .replication, .rejoin:
             return self.otherFault(kind, scenario)
         case .wipe: return .wipe(node: self.node(plan))
+        case .ambush: return .ambush(region: Int(self.random.below(UInt64(plan.regions.count))))
+        case .sleep: return .sleep(self.timeAway())
+        case .reboot: return .reboot(away: self.timeAway(), uptime: self.uptime())
         case .silence:
             let node = self.node(plan)
             let way = self.random.below(3)
@@ -362,7 +373,7 @@ public struct Swarm: Sendable {
             let idle = plan.regions.indices.filter { !scenario.workload.regions.contains($0) }
             return idle.isEmpty ? nil : .rejoin(region: self.one(of: idle))
         case .crash, .power, .freeze, .diskLoss, .region, .partition, .regionCut, .stall, .reset,
-            .wipe, .silence, .regionClock, .endpoint:
+            .wipe, .silence, .regionClock, .endpoint, .ambush, .sleep, .reboot:
             return nil
         }
     }
@@ -387,10 +398,11 @@ extension Fault {
     /// Over as soon as it has begun.
     var isInstant: Bool {
         switch self {
-        case .reset, .regionReset, .bitRot: true
+        case .reset, .regionReset, .bitRot, .sleep: true
         case .crash, .powerLoss, .freeze, .diskLoss, .wipe, .regionCrash, .cut, .isolate,
             .regionCut, .regionIsolate, .stall, .silence, .link, .clock, .clockStep, .regionClock,
-            .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .rejoin, .endpoint:
+            .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .rejoin, .endpoint, .ambush,
+            .reboot:
             false
         }
     }

@@ -11,6 +11,8 @@ public struct WallClock {
     private var since: Instant
     /// What readings are rounded down to.
     private let grain: UInt64
+    /// See ``World/timeAway``.
+    var timeAway: Nanoseconds = 0
 
     init(_ setting: ClusterPlan.ClockSetting, since: Instant, grain: Nanoseconds) {
         self.grain = grain
@@ -21,14 +23,14 @@ public struct WallClock {
 
     /// Sets the clock off against true time from now on, as `atoll fault clock` does.
     mutating func set(_ setting: ClusterPlan.ClockSetting, now: Instant) {
-        self = WallClock(setting, since: now, grain: self.grain)
+        (self.offset, self.drift, self.since) = (setting.offset, setting.drift, now)
     }
 
     /// Steps the clock, which keeps its rate and what it has gained by it.
     mutating func step(to offset: Int64) { self.offset = offset }
 
     public func now(_ instant: Instant) -> WallTime {
-        var time = Int64(Self.epoch + instant.nanoseconds) + self.offset
+        var time = Int64(Self.epoch + self.timeAway + instant.nanoseconds) + self.offset
         if self.drift != 0 {
             time += Int64(instant.since(self.since)) / 1_000_000 * Int64(self.drift)
         }

@@ -17,7 +17,7 @@ extension World {
             seed: self.nodeRandom.next()
         )
         settings.replicationDelay = self.plan.replicationDelay
-        settings.exactClockZero = WallClock.epoch
+        settings.exactClockZero = self.exactTime - self.uptime.nanoseconds
         self.adjust(&settings)
         return settings
     }
@@ -29,7 +29,7 @@ extension World {
         do throws(StoreError) {
             let settings = self.settings(of: machine)
             let storage = try self.storage(of: machine, settings)
-            machine.process = try Machine.Process(settings, storage, now: self.now)
+            machine.process = try Machine.Process(settings, storage, now: self.uptime)
         } catch {
             // A record that rotted: an operator replaces the disk.
             machine.failure = error
@@ -119,7 +119,7 @@ extension World {
         do throws(StoreError) {
             let settings = self.settings(of: machine)
             let storage = try self.storage(of: machine, settings)
-            try process.replace(settings, storage, now: self.now)
+            try process.replace(settings, storage, now: self.uptime)
         } catch {
             return self.storeFailed(machine, error)
         }
@@ -133,6 +133,27 @@ extension World {
     func storeFailed(_ machine: Machine, _ failure: StoreError) {
         machine.failure = failure
         self.kill(machine)
+    }
+
+    /// Wall clocks go on by so much, and nothing else does.
+    func sleep(_ span: Nanoseconds) {
+        self.timeAway += span
+        for machine in self.machines { machine.clock.timeAway = self.timeAway }
+        for machine in self.machines where machine.isAlive {
+            machine.inbox.append(.exactClock(zero: self.exactTime - self.uptime.nanoseconds))
+        }
+    }
+
+    /// The machine, on which no process is left, begins anew.
+    func reboot(away: Nanoseconds, uptime: Nanoseconds) {
+        precondition(!self.machines.contains(where: \.isAlive))
+        self.uptimeLead = uptime &- self.now.nanoseconds
+        self.sleep(away)
+        for place in self.paths.indices {
+            self.paths[place].floor = self.paths[place].epoch + 1
+            self.paths[place].wire?.chunks = []
+            self.paths[place].wire?.head = 0
+        }
     }
 
     func pause(_ machine: Machine) {

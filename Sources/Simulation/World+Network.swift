@@ -20,10 +20,10 @@ extension World {
             self.paths[place].hasDropped = true
             return
         }
-        if let passes = self.filter, case .message(let message) = copy content,
-            !passes(message, from, to)
-        {
-            return
+        if self.filter != nil || self.ambush != nil, let message = content.message {
+            guard self.filter?(message, from, to) ?? true,
+                self.ambush?.passes(message, from: from) ?? true
+            else { return }
         }
         if self.paths[place].wire != nil { return self.write(content, place) }
         self.arrived(content, place, sentAt: self.now, size: 0)

@@ -15,7 +15,7 @@ extension World {
             if machine.isSyncing { words.append("syncing") }
             if machine.isSuspended { words.append("suspended") }
             if let node = machine.process {
-                if node.loop.node.hearing(now: self.now) == .byFew { words.append("isolated") }
+                if node.loop.node.hearing(now: self.uptime) == .byFew { words.append("isolated") }
             }
             let unheard = self.machines.indices.filter { other in
                 other != machine.index && !self.paths[self.place(machine.index, other)].isOpen
@@ -25,7 +25,7 @@ extension World {
                     "no stream to " + unheard.map { self.name($0) }.joined(separator: ", ")
                 )
             }
-            for lag in machine.process?.loop.node.outboundLag(now: self.now) ?? []
+            for lag in machine.process?.loop.node.outboundLag(now: self.uptime) ?? []
             where lag.backlogChanges > 0 {
                 words.append(
                     "\(lag.backlogChanges) changes for "

@@ -36,7 +36,7 @@ extension World {
             if let since = machine.pausedSince {
                 if self.now.since(since) > .milliseconds(600) { hearing = .byFew }
             } else if let process = machine.process, !machine.isSyncing {
-                hearing = process.loop.node.hearing(now: self.now)
+                hearing = process.loop.node.hearing(now: self.uptime)
             }
             machine.hearing = hearing
         }
@@ -55,8 +55,8 @@ extension World {
         guard isUp else { return false }
         let copies = min(self.plan.replicationFactor, machines.count)
         for group in self.groups(in: region) {
-            // The catalog is learned by every node and led by up to three.
-            let replicas = group == .catalog ? min(3, machines.count) : copies
+            // The catalog is learned by every node and led by three, or by one.
+            let replicas = group != .catalog ? copies : machines.count < 3 ? 1 : 3
             let isWhole = machines.contains { machine in
                 guard let process = machine.process,
                     let view = process.loop.node.groupViews.first(where: { $0.id == group })
@@ -80,7 +80,7 @@ extension World {
         }
         guard answering.contains(where: { $0.index == node }) else { return false }
         let lives = answering.map { ReplicaID(node: $0.id, incarnation: $0.incarnation) }
-        let led = answering.flatMap { $0.process!.loop.node.groupCopies(now: self.now) }
+        let led = answering.flatMap { $0.process!.loop.node.groupCopies(now: self.uptime) }
         let lost = ([node] + others).map { self.machines[$0].id }
         return led.allSatisfy { $0.corrected(by: lives).survives(losing: lost) }
             && self.groups(in: region).allSatisfy { id in led.contains { $0.id == id } }
@@ -108,7 +108,7 @@ extension World {
     func backlog(among regions: [Int], of table: String = RequestForms.table) -> UInt64 {
         var sum: UInt64 = 0
         for machine in self.machines where regions.contains(Int(machine.region.rank)) {
-            for lag in machine.process?.loop.node.outboundLag(now: self.now) ?? []
+            for lag in machine.process?.loop.node.outboundLag(now: self.uptime) ?? []
             where regions.contains(Int(lag.destination.rank)) && lag.table == table {
                 sum += lag.backlogChanges
             }

@@ -45,6 +45,8 @@ final class World {
     var filter: ((_ message: Message, _ from: Int, _ to: Int) -> Bool)?
     /// Is given the calls of functions, in the place of those that the simulation plays.
     var caller: ((_ call: FunctionCall, _ machine: Int) -> Void)?
+    /// Lies in wait in some regions.
+    @exclusivity(unchecked) var ambush: Ambush?
     /// By region, whose turn it was last to get a request from the gateway.
     @exclusivity(unchecked) var turnOfRegion: [Int]
     /// Watches, when the run is filmed.
@@ -53,6 +55,10 @@ final class World {
     @exclusivity(unchecked) var nextMoment = Instant(nanoseconds: .max)
     /// What triggers call.
     @exclusivity(unchecked) var functions: FunctionStage
+    /// Wall-clock time that has passed beside virtual time, while the machine slept or was off.
+    @exclusivity(unchecked) var timeAway: Nanoseconds = 0
+    /// What the machine's monotonic clock is ahead of virtual time; it wraps around.
+    @exclusivity(unchecked) var uptimeLead: UInt64
     /// Set to leave the loop after the current entry.
     @exclusivity(unchecked) var isStopped = false
 
@@ -76,6 +82,7 @@ final class World {
         self.adjust = adjust
         self.losesPower = losesPower
         self.plan = plan
+        self.uptimeLead = plan.uptime
         self.layout = plan.layout
         self.regionOfNode = plan.regionOfNode
         self.trace = Trace()
@@ -125,6 +132,12 @@ final class World {
     func name(_ node: Int) -> String { self.layout.members[node].name }
 
     // MARK: Time
+
+    /// What the monotonic clock of all nodes shows.
+    var uptime: Instant { Instant(nanoseconds: self.now.nanoseconds &+ self.uptimeLead) }
+
+    /// What a wall clock shows that is right.
+    var exactTime: UInt64 { WallClock.epoch + self.timeAway + self.now.nanoseconds }
 
     /// Lets happen what is due by an instant; the clock then shows it, unless stopped earlier.
     func run(until end: Instant) {
@@ -206,7 +219,7 @@ final class World {
             // Moved out, not copied.
             var event = Event.tick
             swap(&event, &events[place])
-            let isTaken = process.loop.take(event, now: self.now, wall: wall)
+            let isTaken = process.loop.take(event, now: self.uptime, wall: wall)
             if !isTaken, case .operation(_, .client(let id)) = event {
                 self.answered(machine, id, .failure(.internalServer))
             }
@@ -217,7 +230,7 @@ final class World {
             machine.busyUntil = self.now + self.turnRandom.below(self.plan.turnMax)
         }
         guard !process.loop.isStalled else { return }
-        process.loop.endTurn(now: self.now, wall: wall)
+        process.loop.endTurn(now: self.uptime, wall: wall)
         self.observer?.decided(machine)
         self.commit(machine, process)
     }
@@ -272,6 +285,7 @@ final class World {
         var effects: [Effect] = []
         swap(&effects, &self.effectScratch)
         process.loop.committed(into: &effects)
+        self.observer?.committed(machine)
         self.trace.note(self.now, machine.index, .turn, UInt64(effects.count))
         for place in effects.indices {
             var effect = Effect.adoptIncarnation(0)
@@ -376,6 +390,8 @@ protocol WorldObserver: AnyObject {
     func answered(_ id: RequestID, by machine: Machine, _ answer: Answer)
     /// A machine ends a turn, of which nothing is on its disk or has left yet.
     func decided(_ machine: Machine)
+    /// The turn is on its disk, and nothing of it has left yet.
+    func committed(_ machine: Machine)
     /// A machine finished a turn.
     func turned(_ machine: Machine)
     /// The process of a machine died, or its store failed.

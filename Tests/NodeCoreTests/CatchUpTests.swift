@@ -154,23 +154,16 @@ import Testing
             // Whatever is deleted was deleted long ago.
             $0.exactClockZero? += 2 * GroupTiming.tombstoneAge
         }
-        func tombstones() -> Int {
-            (0..<64).reduce(0) { count, bucket in
-                let found = try? cluster.machines[0].process?.loop.node
-                    .digestKeys(of: "music", position: 0, bucket: bucket, after: nil)
-                return count + (found?.keys.count { $0.isDeleted } ?? 0)
-            }
-        }
         var isLoaded = true
         Self.load(cluster, at: 0) { isLoaded }
         cluster.insist(Self.put("song"), of: 0)
         cluster.cut([0], from: [1])
         cluster.insist(Requests.delete("music", Requests.key("song")), of: 0)
         cluster.run(for: .milliseconds(1_200))
-        #expect(tombstones() == 1)
+        #expect(cluster.tombstones(of: "music", on: 0) == 1)
         cluster.healAll()
-        cluster.run(for: .seconds(2))
-        #expect(tombstones() == 0)
+        cluster.run(for: .seconds(4))
+        #expect(cluster.tombstones(of: "music", on: 0) == 0)
         isLoaded = false
         #expect(cluster.violations == [])
     }

@@ -296,7 +296,7 @@ import Testing
             #expect(left != nil, "SEED=\(seed)")
             cluster.insist(Requests.delete("music", Requests.key("a")), of: 0)
             // A day and more later nothing is left of it.
-            _ = cluster.begin(.regionClock(region: 0, by: 100_000_000_000_000))
+            _ = cluster.begin(.sleep(.seconds(100_000)))
             cluster.run(for: .seconds(1))
             cluster.spread("music", to: 1..<2)
             // As if the stream had been that slow.

@@ -45,7 +45,7 @@ import Testing
             for kind in kinds where !seen.contains(kind) { seen.append(kind) }
             if !shapes.contains(scenario.plan.nodeCount) { shapes.append(scenario.plan.nodeCount) }
         }
-        #expect(seen.count == FaultKind.allCases.count - FaultKind.asked.count)
+        #expect(seen.count == FaultKind.allCases.count - (FaultKind.asked + FaultKind.wild).count)
         #expect(shapes.count > 5)
     }
 

@@ -32,7 +32,8 @@ enum SeedRuns {
             report.failures.isEmpty,
             """
             atoll sim --seed \(seed) --for \(given.duration / 1_000_000_000)s \
-            --tables \(given.tables.rawValue) --requests \(given.requests.rawValue): \
+            --tables \(given.tables.rawValue) --requests \(given.requests.rawValue)\
+            \(given.isWild ? " --wild" : ""): \
             \(report.failures)
             """,
             sourceLocation: place

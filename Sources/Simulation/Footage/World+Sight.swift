@@ -46,7 +46,7 @@ extension World {
         var way = Sight.Way(from: from, to: to, link: .open, isPartial: false)
         let asked = self.machines(in: from).filter { $0.isAlive && !$0.isPaused }
         for machine in asked {
-            for lag in machine.process!.loop.node.outboundLag(now: self.now)
+            for lag in machine.process!.loop.node.outboundLag(now: self.uptime)
             where Int(lag.destination.rank) == to {
                 way.behind = (way.behind ?? 0) + lag.backlogChanges
                 way.oldest = max(way.oldest ?? 0, lag.watermarkAge)

@@ -1,0 +1,50 @@
+import Primitives
+import Simulation
+import Testing
+
+/// Seeds that draw every size, and faults that the others lack.
+@Suite("Wild seeds") struct WildTests {
+    static var given: Swarm.Given {
+        var given = SeedRuns.given(5)
+        given.isWild = true
+        return given
+    }
+
+    @Test("nothing is wrong", arguments: 1...8 as ClosedRange<UInt64>)
+    func nothingWrong(seed: UInt64) { SeedRuns.expectNothingWrong(seed, Self.given) }
+
+    @Test(
+        "nothing is wrong under each fault alone",
+        arguments: FaultKind.wild,
+        1...2 as ClosedRange<UInt64>
+    )
+    func eachAlone(kind: FaultKind, seed: UInt64) {
+        SeedRuns.expectNothingWrong(seed, LateFaultTests.given([kind]))
+    }
+
+    @Test("what only they show is found") func mistakeIsFound() {
+        #expect(Zoo.find(.tombstoneDroppedByAge, seeds: 1...200, SeedRuns.given(10)).seed != nil)
+    }
+
+    @Test("an ambush strikes") func strikes() {
+        var scenario = Swarm.scenario(seed: 1, SeedRuns.given(5, requests: .transactions))
+        scenario.faults = scenario.plan.regions.indices.map {
+            PlannedFault(at: 0, lasts: .seconds(5), fault: .ambush(region: $0))
+        }
+        let report = Simulator.run(scenario, SimulationOptions())
+        #expect(report.failures.isEmpty, "\(report.failures)")
+        #expect(report.faults > scenario.faults.count)
+    }
+
+    @Test("they reach the ends of what topologies and clients may have") func ranges() throws {
+        let drawn = (1...300).map { Swarm.scenario(seed: $0, Self.given) }
+        #expect(drawn.contains { $0.plan.regions.count == 10 })
+        #expect(Set(drawn.map(\.plan.replicationFactor)).isSuperset(of: [1, 2, 3, 4, 5, 7]))
+        #expect(drawn.contains { $0.workload.padding > 300_000 })
+        #expect(drawn.contains { $0.workload.rate > 900 })
+        #expect(Set(drawn.flatMap(\.faults).map(\.fault.kind)).isSuperset(of: FaultKind.wild))
+        for seed in 1...20 as ClosedRange<UInt64> {
+            try SeedRuns.expectSurvivesFile(seed, Self.given)
+        }
+    }
+}
