@@ -63,8 +63,11 @@ extension Swarm.Given {
         var rate: UInt64?
         switch bug {
         case .indexEntryLeft, .indexBackfillSkips, .indexRecordedEarly, .localEntryLeft,
-            .snapshotWithoutEntries, .expiryOfRenewed:
+            .expiryOfRenewed:
             tables = .full
+        case .snapshotWithoutEntries:
+            tables = .full
+            faults = .kinds([.wipe])
         case .namesakeFed, .changeHalfMade, .openShardLost:
             tables = .churn
             rate = 5
