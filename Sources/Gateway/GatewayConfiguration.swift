@@ -83,6 +83,9 @@ public struct GatewayLimits: Sendable {
     public var connectionsPerNodeMax = 1024
     /// One that has not been used for so long, or twice that, is closed.
     public var idleConnectionAge: UInt64 = 15_000_000_000
+    /// Of a node's answers that are longer than this, so many are read at a time.
+    public var shortAnswerBytes = 60 << 10
+    public var longAnswersMax = 4
     /// Requests of a region that wait for a connection.
     public var waitingRequestsMax = 4096
     public var healthInterval: UInt64 = 200_000_000

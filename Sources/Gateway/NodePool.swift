@@ -30,6 +30,8 @@ final class NodePool {
     private var connecting = 0
     private var check: HealthCheck?
     private var thinning: LoopTimer?
+    /// Those in the middle of a long answer, the oldest first; only the first few are read.
+    private var long: [NodeConnection] = []
 
     var connectionCount: Int { self.all.count }
 
@@ -113,9 +115,29 @@ final class NodePool {
         }
     }
 
+    /// So many bytes of an answer are here, and not all.
+    ///
+    /// Were all long answers read side by side, a turn would copy hundreds of megabytes while
+    /// everybody waits.
+    func isReceiving(_ connection: NodeConnection, bytes: Int) {
+        guard bytes > self.limits.shortAnswerBytes, !connection.isLong else { return }
+        connection.isLong = true
+        self.long.append(connection)
+        if self.long.count > self.limits.longAnswersMax { connection.tcp.pauseReading() }
+    }
+
+    /// Its answer is whole, or never will be.
+    func hasReceived(_ connection: NodeConnection) {
+        guard connection.isLong else { return }
+        connection.isLong = false
+        self.long.removeAll { $0 === connection }
+        for next in self.long.prefix(self.limits.longAnswersMax) { next.tcp.resumeReading() }
+    }
+
     func closed(_ connection: NodeConnection, lost client: ClientConnection?) {
         self.all[ObjectIdentifier(connection)] = nil
         self.idle.removeAll { $0 === connection }
+        self.hasReceived(connection)
         if let client {
             self.region.failures += 1
             client.lost(self.name)
@@ -158,6 +180,8 @@ final class NodeConnection {
     private var client: ClientConnection?
     /// Since its pool last looked.
     var wasUsed = true
+    /// It is among its pool's long answers.
+    fileprivate var isLong = false
 
     init(_ pool: NodePool, _ tcp: TCPConnection) {
         self.pool = pool
@@ -188,7 +212,10 @@ final class NodeConnection {
         }
         do throws(HTTPError) {
             let isHead = client.method == .head
-            guard let response = try self.parser.next(answersHead: isHead) else { return }
+            guard let response = try self.parser.next(answersHead: isHead) else {
+                return self.pool.isReceiving(self, bytes: self.parser.bytes.count)
+            }
+            self.pool.hasReceived(self)
             self.client = nil
             let keepsAlive = response.keepsAlive && self.parser.isIdle
             // Released first, so that the client's next request can take this connection.

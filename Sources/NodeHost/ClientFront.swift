@@ -119,7 +119,7 @@ public final class ClientFront {
         TCPConnection.shed(
             self.connections.map(\.connection),
             beyond: self.limits.unreadBytesMax,
-            patience: self.limits.patience.idle
+            patience: self.limits.unreadPatience
         )
     }
 

@@ -10,8 +10,11 @@ public struct FrontLimits: Sendable {
     public var pipelinedBytesMax = 1 << 20
     /// Bytes of answers that may wait for a slow client before its next request is taken.
     public var backlogBytesMax = 1 << 20
-    /// Bytes of answers that may wait for all clients together, beyond their patience when idle.
+    /// Bytes of answers that may wait for all clients together, once they have for so long.
+    ///
+    /// Long, since the client is mostly the gateway, which reads long answers in turn.
     public var unreadBytesMax = 128 << 20
+    public var unreadPatience: UInt64 = 30_000_000_000
     /// One answer: it has to fit into a connection's output, behind the backlog and with its head.
     public var answerBytesMax = TCPConnection.outboundBytesMaxDefault - (2 << 20)
     /// A longer body makes a request a large one.

@@ -89,6 +89,36 @@ import Testing
         #expect(client.answers.allSatisfy { $0.body.utf8.count == long.utf8.count })
     }
 
+    @Test("long answers of a node are read in turn, and short ones pass them")
+    func longAnswersInTurn() throws {
+        let world = try World { limits in
+            limits.longAnswersMax = 1
+            limits.downAfter = 60_000_000_000
+        }
+        let node = world.west[0]
+        let long = String(repeating: "x", count: 200_000)
+        node.responder = { _, body in FakeNode.Response(200, body.count > 2 ? long : "") }
+        func ask(_ count: Int, _ body: String) -> [FakeClient] {
+            let before = node.requests
+            let clients = (0..<count).map { _ in world.client() }
+            for client in clients { client.send(region: "eu-west-1", body: body) }
+            #expect(world.wait { node.requests == before + count })
+            return clients
+        }
+        let crowd = ask(5, "long")
+        #expect(world.wait { crowd.allSatisfy { $0.answers.map(\.body) == [long] } })
+        node.withheld = 1
+        let stuck = ask(1, "long")[0]
+        _ = try world.status()
+        node.withheld = 0
+        let (behind, short) = (ask(1, "long")[0], ask(1, "{}")[0])
+        #expect(world.wait { short.answers.count == 1 })
+        _ = try world.status()
+        #expect(behind.answers.isEmpty)
+        node.stop()
+        #expect(world.wait { stuck.answers.count == 1 && behind.answers.count == 1 })
+    }
+
     @Test("answers that nobody reads are not kept beyond a bound")
     func unread() throws {
         let world = try World { limits in

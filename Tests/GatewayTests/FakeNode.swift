@@ -38,6 +38,8 @@ final class FakeNode {
     var greeting = "healthy: "
     /// What to answer to an operation instead of an echo.
     var responder: ((_ operation: String, _ body: [UInt8]) -> Response)?
+    /// So many bytes at the end of what `responder` makes are not sent.
+    var withheld = 0
     /// Of each request, whether it asked for versions.
     private(set) var historyHeaders: [Bool] = []
     /// Of each request, what it accepts, as nodes read it.
@@ -81,7 +83,7 @@ final class FakeNode {
                 case .hang: break
                 case .die where !isHealthCheck: tcp.abort()
                 case .echo where !isHealthCheck && self.responder != nil:
-                    tcp.write(self.made(request, parser))
+                    tcp.write(Array(self.made(request, parser).dropLast(self.withheld)))
                 case .echo, .die:
                     let name = isHealthCheck ? self.greeting : "\(self.name):"
                     let body = Array(name.utf8) + parser.bytes[request.body]

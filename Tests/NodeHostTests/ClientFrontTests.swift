@@ -125,7 +125,7 @@ private final class World {
     func unread() throws {
         var limits = FrontLimits()
         limits.unreadBytesMax = 17 << 20
-        limits.patience.idle = 0
+        limits.unreadPatience = 0
         limits.patience.sweepInterval = 1_000_000
         let world = try World(limits)
         let clients = (0..<2).map { _ in world.crowd(1, World.getItem)[0] }
