@@ -71,13 +71,9 @@ extension Swarm.Given {
         case .namesakeFed, .changeHalfMade, .openShardLost:
             tables = .churn
             rate = 5
-        case .namesakeConfirmed:
+        case .namesakeConfirmed, .replicaUnasked:
             tables = .again
             faults = .kinds([.silence, .stall])
-            rate = 5
-        case .replicaUnasked:
-            tables = .again
-            faults = .kinds([.silence, .crash])
             rate = 5
         case .unprocessedThoughSent, .batchPartRepeated, .scanSkipsPartition, .emptyPageEndsQuery,
             .backwardPageLosesItem:
