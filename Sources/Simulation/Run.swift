@@ -354,7 +354,12 @@ final class Run: WorldObserver {
 
     private func waitForAgreement(_ all: [Int]) -> Bool {
         let agrees = self.wait(self.scenario.patience, every: .milliseconds(200)) {
-            !self.isChanging.contains(true)
+            // An order to leave that seemed lost with its node may come to light when that is back.
+            for case .rejoin(let region) in self.scenario.faults.map(\.fault)
+            where !self.world.serves(RequestForms.table, region) {
+                self.changeMembership(region)
+            }
+            return !self.isChanging.contains(true)
                 && all.allSatisfy {
                     self.world.serves(RequestForms.table, $0) && self.world.isWhole($0)
                 }

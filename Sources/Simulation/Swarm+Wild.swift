@@ -46,6 +46,23 @@ extension Swarm {
         }
     }
 
+    /// Before half of the reboots changes pile up, and are still waiting for a while after it.
+    mutating func holdChangesOverReboots(_ scenario: inout Scenario, _ faults: Faults) {
+        if case .kinds(let kinds) = faults, !kinds.contains(.replication) { return }
+        for reboot in scenario.faults where reboot.fault.kind == .reboot {
+            guard let (from, to) = self.regionPair(scenario.plan), self.random.chance(1, outOf: 2)
+            else { continue }
+            let before = min(reboot.at, self.spread(.milliseconds(500), .seconds(5)))
+            scenario.faults.append(
+                PlannedFault(
+                    at: reboot.at - before,
+                    lasts: before + reboot.lasts + self.spread(.seconds(1), .seconds(3)),
+                    fault: .pauseReplication(from: from, to: to)
+                )
+            )
+        }
+    }
+
     /// From a second to a day, or in one case of three a weekend: much is kept for a day.
     mutating func timeAway() -> Nanoseconds {
         let day = Nanoseconds.seconds(24 * 3_600)

@@ -104,6 +104,7 @@ public struct Swarm: Sendable {
         scenario.workload.statementPercent = texts.statementPercent(given.requests)
         var wild = Swarm(random: SplitMix64(seed: self.random.next()))
         if given.isWild { wild.widen(&scenario, given) }
+        wild.holdChangesOverReboots(&scenario, given.faults)
         scenario.fitTimesAway()
         return scenario
     }
@@ -283,7 +284,7 @@ public struct Swarm: Sendable {
         return (from, to == from ? (from + 1) % plan.nodeCount : to)
     }
 
-    private mutating func regionPair(_ plan: ClusterPlan) -> (Int, Int)? {
+    mutating func regionPair(_ plan: ClusterPlan) -> (Int, Int)? {
         guard plan.regions.count > 1 else { return nil }
         let from = Int(self.random.below(UInt64(plan.regions.count)))
         let step = 1 + Int(self.random.below(UInt64(plan.regions.count - 1)))

@@ -22,8 +22,12 @@ import Testing
         SeedRuns.expectNothingWrong(seed, LateFaultTests.given([kind]))
     }
 
-    @Test("what only they show is found") func mistakeIsFound() {
-        #expect(Zoo.find(.tombstoneDroppedByAge, seeds: 1...200, SeedRuns.given(10)).seed != nil)
+    @Test(
+        "what hard use once found is found",
+        arguments: [.tombstoneDroppedByAge, .readWhileFilled] as [Primitives.Bug]
+    )
+    func mistakeIsFound(bug: Primitives.Bug) {
+        #expect(Zoo.find(bug, seeds: 1...200, SeedRuns.given(10)).seed != nil, "\(bug.name)")
     }
 
     @Test("an ambush strikes") func strikes() {
