@@ -221,7 +221,9 @@ extension GroupReplica {
         let applied = self.raft.appliedIndex.value
         guard applied > retained else { return 0 }
         var through = applied - retained
-        for refill in self.refills { through = min(through, refill.applied.value) }
+        for refill in self.refills where settings.bug != .logCutUnderSnapshot {
+            through = min(through, refill.applied.value)
+        }
         if let partition = self.partition, settings.bug != .logDroppedBeforeCursor,
             let needed = self.feed.retainedFrom(partition, self.readers)
         {

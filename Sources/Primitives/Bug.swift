@@ -33,6 +33,7 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case voteNotPersisted
     case shorterLogElected
     case logCutPastMatch
+    case logCutUnderSnapshot
     case copyCountedEarly
     case batchHalfApplied
     case acknowledgedBeforeSync
@@ -53,6 +54,8 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case namesakeConfirmed
     case namesakeFed
     case replicaUnasked
+    case endUnheard
+    case scanEndsWithTable
     case changeHalfMade
 
     // Batches and pages.
@@ -226,6 +229,11 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "acknowledged entries are in the log; streams that break while writes go on"
         ),
         Entry(
+            "log-cut-under-snapshot",
+            "What is written while a snapshot is on its way is not kept for its receiver.",
+            "liveness; lost disks, short logs, many writes"
+        ),
+        Entry(
             "copy-counted-early",
             "A copy that is still being refilled counts when the next disk may be lost.",
             "requests succeed once all is healed; disks that are lost one after the other"
@@ -304,6 +312,16 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "replica-unasked",
             "A region makes a replica for whoever tells it of one, however late.",
             "no table that was gone is back; global tables that are deleted, slow links"
+        ),
+        Entry(
+            "end-unheard",
+            "A leader whose copy of the catalog is late goes on writing to a deleted table.",
+            "tables; one that is made again in haste, single links that are cut"
+        ),
+        Entry(
+            "scan-ends-with-table",
+            "A scan whose table is deleted half way calls what it has read complete.",
+            "tables; one that is deleted again and again, links that stall"
         ),
         Entry(
             "change-half-made",

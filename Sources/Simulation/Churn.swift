@@ -12,6 +12,7 @@ import Tables
 /// - Two regions that have seen the same changes of it have the same table.
 /// - No item is in a table that was made after the item was written.
 /// - No replica that has served is made once more, unless it was added once more.
+/// - Requests meet the table that has the name, and all of it: see ``NameWatch``.
 /// - Every write that was acknowledged is in a stream of its region, also once its table is gone.
 /// - Once operators rest and everything is healed, the table is active or gone in every region, the
 ///   regions that share it agree on everything, and none that was gone everywhere is back.
@@ -50,6 +51,13 @@ final class Churn {
     private var digests: [Version: UInt64] = [:]
     /// The tables with which regions have served as members.
     private var served: [Membership: TableID] = [:]
+    /// By region.
+    ///
+    /// Nil where some nodes have no copy of a partition: a majority of its copies may
+    /// then be late together, and go on with a deleted table.
+    private var names: [NameWatch?]
+    /// What an answer has shown to be wrong.
+    private(set) var wrongAnswer: String?
     /// By machine: the table's record that was looked at last.
     private var seen: [UInt64]
     private var turns: UInt64 = 0
@@ -60,6 +68,9 @@ final class Churn {
         self.world = world
         self.clients = clients
         self.seen = world.machines.map { _ in 0 }
+        self.names = world.plan.regions.map {
+            $0.nodes <= min(3, world.plan.replicationFactor) ? NameWatch() : nil
+        }
         for region in world.plan.regions.indices {
             for _ in 0..<plan.operatorsPerRegion {
                 let source = ChurnSource(plan, number: self.operators.count)
@@ -99,12 +110,43 @@ final class Churn {
             write = self.writes
         }
         let operation = self.operation(step, choice, write: self.writes)
+        let beginning = self.names[region]?.beginning
+        if case .delete = step { self.scan(at: machines[choice % machines.count]) }
         self.clients.administer(operation, at: machine) { [unowned self] answer in
-            if case .success = answer {
-                self.succeeded += 1
-                if let write { self.acknowledged[write] = (self.world.now, region) }
+            defer { self.plan(number) }
+            guard case .success = answer else { return }
+            self.succeeded += 1
+            guard let write, case .write(let key) = step else { return }
+            self.acknowledged[write] = (self.world.now, region)
+            guard let beginning else { return }
+            let fault = self.names[region]?.wrote(
+                Array("u\(write)".utf8),
+                key: Array("k\(key)".utf8),
+                since: beginning,
+                machines,
+                self.world
+            )
+            self.wrongAnswer = self.wrongAnswer ?? fault
+        }
+    }
+
+    /// Somebody reads the table just as it is deleted.
+    private func scan(at machine: Machine) {
+        let region = Int(machine.region.rank)
+        guard let beginning = self.names[region]?.beginning else { return }
+        var request = ScanRequest(table: Self.table)
+        request.consistentRead = true
+        self.clients.administer(.scan(request), at: machine) { [unowned self] answer in
+            guard case .success(.page(let page), _) = answer, page.lastEvaluatedKey == nil else {
+                return
             }
-            self.plan(number)
+            let keys = (page.items ?? []).compactMap { item -> [UInt8]? in
+                guard case .string(let key)? = item[TablePlan.Names.partition]?.unpacked()
+                else { return nil }
+                return key
+            }
+            let fault = self.names[region]?.scanned(Set(keys), since: beginning)
+            self.wrongAnswer = self.wrongAnswer ?? fault
         }
     }
 
@@ -171,6 +213,7 @@ final class Churn {
             self.bury()
             return nil
         }
+        self.names[Int(machine.region.rank)]?.saw(table.id, isActive: table.status == .active)
         if self.births[table.life] == nil { self.births[table.life] = self.world.now }
         if let joined = table.joined {
             let member = Membership(life: table.life, region: machine.region, joined: joined)

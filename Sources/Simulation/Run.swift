@@ -299,6 +299,17 @@ final class Run: WorldObserver {
                     + "after the faults were healed there"
             )
         }
+        // While clients go on: whoever waits for a quiet moment to catch up never gets one.
+        let isFilled = self.wait(self.scenario.patience, every: .milliseconds(100)) {
+            core.allSatisfy(self.world.isFilled)
+        }
+        guard isFilled else {
+            return self.fail(
+                .liveness,
+                "\(names): copies are not filled within \(self.scenario.patience.seconds) "
+                    + "while clients write"
+            )
+        }
         self.clients.stop()
         _ = self.wait(.seconds(20), every: .milliseconds(100)) { self.clients.waitingCount == 0 }
         self.clients.abandonAll()
@@ -450,6 +461,9 @@ final class Run: WorldObserver {
         self.clients.answered(id, by: machine, answer)
         if let text = self.clients.outrages.first { self.fail(.availability, text) }
         if let text = self.bank?.fault { self.fail(.money, text) }
+        if self.options.checksInvariants, let text = self.churn?.wrongAnswer {
+            self.fail(.tables, text)
+        }
     }
 
     func turned(_ machine: Machine) {

@@ -69,6 +69,17 @@ extension World {
         return true
     }
 
+    /// Every partition of a region has all its copies, and none of them is still being filled.
+    func isFilled(_ region: Int) -> Bool {
+        let machines = self.machines(in: region)
+        let views = machines.flatMap { $0.process?.loop.node.groupViews ?? [] }
+        return self.groups(in: region).allSatisfy { group in
+            group == .catalog
+                || views.count { $0.id == group && $0.answersReads }
+                    >= min(self.plan.replicationFactor, machines.count)
+        }
+    }
+
     /// Whether an operator may take a node's disk when others of its region are as good as lost.
     ///
     /// The rule is that of `atoll fault restart NODE --wipe`: every group has a leader, and a

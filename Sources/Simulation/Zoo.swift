@@ -56,69 +56,65 @@ public enum Zoo {
 extension Swarm.Given {
     /// The same, with what a mistake needs to show where that was left open.
     func leading(to bug: Bug) -> Self {
-        var tables = Swarm.Tables.swarm
-        var requests = Swarm.Requests.swarm
-        var faults = Swarm.Faults.swarm
-        // What clients do elsewhere only takes time where it shows nothing.
-        var rate: UInt64?
+        let needs = Self.needs(of: bug)
+        var given = self
+        if given.tables == .swarm { given.tables = needs.tables }
+        if given.requests == .swarm { given.requests = needs.requests }
+        if given.faults == .swarm { given.faults = needs.faults }
+        if given.rate == nil { given.rate = needs.rate }
+        return given
+    }
+
+    /// A low rate saves time where what clients do to the first table shows nothing.
+    private static func needs(of bug: Bug) -> Self {
         switch bug {
         case .indexEntryLeft, .indexBackfillSkips, .indexRecordedEarly, .localEntryLeft,
-            .expiryOfRenewed:
-            tables = .full
-        case .snapshotWithoutEntries:
-            tables = .full
-            faults = .kinds([.wipe])
-        case .namesakeFed, .changeHalfMade, .openShardLost:
-            tables = .churn
-            rate = 5
+            .expiryOfRenewed, .streamMissesRemote, .streamForgottenByLeader, .streamMissesExpiry,
+            .shardBeginsLate, .logDroppedBeforeShard, .placeBeforeFunction:
+            Self(tables: .full)
+        case .snapshotWithoutEntries: Self(tables: .full, faults: [.wipe])
+        case .namesakeFed, .changeHalfMade, .openShardLost: Self(tables: .churn, rate: 5)
         case .namesakeConfirmed, .replicaUnasked:
-            tables = .again
-            faults = .kinds([.silence, .stall])
-            rate = 5
+            Self(tables: .again, faults: [.silence, .stall], rate: 5)
+        case .endUnheard: Self(tables: .again, faults: [.partition], rate: 5)
+        case .scanEndsWithTable: Self(tables: .again, faults: [.stall], rate: 5)
         case .unprocessedThoughSent, .batchPartRepeated, .scanSkipsPartition, .emptyPageEndsQuery,
             .backwardPageLosesItem:
-            requests = .wide
-        case .insertReplaces, .updateCreates: requests = .statements
+            Self(requests: .wide)
+        case .insertReplaces, .updateCreates: Self(requests: .statements)
         case .writeIgnoresMark, .commitOfAnother, .successBeforeCommits, .absentKeyUnprotected,
             .tokenForgotten, .readMixesMoments:
-            requests = .transactions
+            Self(requests: .transactions)
         case .decisionUnsaved, .recoveryDecides:
-            requests = .transactions
-            faults = .kinds([.stall, .silence])
-        case .decidedTwice:
-            requests = .transactions
-            faults = .kinds([.stall])
-        case .snapshotWithoutMarks:
-            requests = .transactions
-            faults = .kinds([.wipe])
-        case .leaseFromArrival:
-            faults = .kinds([.silence])
-            rate = 5
-        case .copyCountedEarly: faults = .kinds([.wipe])
-        case .readWhileFilled:
-            faults = .kinds([.wipe])
-            rate = 1_000
+            Self(requests: .transactions, faults: [.stall, .silence])
+        case .decidedTwice: Self(requests: .transactions, faults: [.stall])
+        case .snapshotWithoutMarks: Self(requests: .transactions, faults: [.wipe])
+        case .leaseFromArrival: Self(faults: [.silence], rate: 5)
+        case .copyCountedEarly: Self(faults: [.wipe])
+        case .readWhileFilled, .logCutUnderSnapshot: Self(faults: [.wipe], rate: 1_000)
         case .tombstoneDroppedByAge:
-            tables = .plain
-            requests = .single
-            faults = .kinds([.reboot, .replication])
-        case .streamMissesRemote, .streamForgottenByLeader, .streamMissesExpiry,
-            .shardBeginsLate, .logDroppedBeforeShard, .placeBeforeFunction:
-            tables = .full
+            Self(tables: .plain, requests: .single, faults: [.reboot, .replication])
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
             .readAfterDemotion, .retryAppliedTwice, .acknowledgedBeforeCommit, .staleMapAccepted,
             .voteNotPersisted, .shorterLogElected, .logCutPastMatch, .batchHalfApplied,
-            .segmentDroppedUnflushed, .factsLeftBehind, .movedEntriesLost:
-            break
-        case .acknowledgedBeforeSync, .newSegmentUnsynced: break
+            .segmentDroppedUnflushed, .factsLeftBehind, .movedEntriesLost, .acknowledgedBeforeSync,
+            .newSegmentUnsynced:
+            Self(tables: .swarm)
         }
-        var given = self
-        if given.tables == .swarm { given.tables = tables }
-        if given.requests == .swarm { given.requests = requests }
-        if given.faults == .swarm { given.faults = faults }
-        if given.rate == nil { given.rate = rate }
-        return given
+    }
+
+    private init(
+        tables: Swarm.Tables = .swarm,
+        requests: Swarm.Requests = .swarm,
+        faults: [FaultKind]? = nil,
+        rate: UInt64? = nil
+    ) {
+        self.init()
+        self.tables = tables
+        self.requests = requests
+        self.faults = faults.map { .kinds($0) } ?? .swarm
+        self.rate = rate
     }
 }

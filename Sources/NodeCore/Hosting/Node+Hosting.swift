@@ -159,7 +159,9 @@ extension Node {
 
     /// A follower knows that a partition's table is gone, which this node may not.
     mutating func partitionEnded(_ id: PartitionID) {
-        guard let group = self.groups[id], self.catalog.map.partition(id) != nil else { return }
+        guard let group = self.groups[id], self.catalog.map.partition(id) != nil,
+            self.settings.bug != .endUnheard
+        else { return }
         group.end(&self.turn)
         self.carryOut(group)
     }

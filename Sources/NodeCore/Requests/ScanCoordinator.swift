@@ -123,7 +123,11 @@ struct ScanCoordinator {
         }
         // Without the map nobody can tell whether this was the last partition.
         guard let partition = catalog.map.partition(of: self.view.home, for: self.token) else {
-            self.failure = .requestedResourceNotFound
+            if bug == .scanEndsWithTable {
+                self.isDone = true
+            } else {
+                self.failure = .requestedResourceNotFound
+            }
             return false
         }
         self.add(images)
