@@ -293,9 +293,10 @@ final class Churn {
 
     /// A write that no stream of its region tells.
     private func untold(in region: Int) -> String? {
-        // By wall clocks a write can lose to an older one, and change nothing; after a day streams
-        // have forgotten it.
-        guard self.world.plan.isHybrid, self.world.timeAway < .seconds(23 * 3_600),
+        // By wall clocks a write can lose to an older one, and change nothing; streams have
+        // forgotten it when their clocks have seen a day go by.
+        let leap = self.world.timeAway + 2 * self.world.greatestSkew
+        guard self.world.plan.isHybrid, leap < .seconds(23 * 3_600),
             let told = self.world.writesTold(ofAll: Self.table, in: region)
         else { return nil }
         let missing = self.acknowledged.filter { write, end in

@@ -275,7 +275,9 @@ final class Injector {
     private func reclock(_ fault: Fault) {
         let faults = self.inForce
         func setting(_ machine: Machine) -> ClusterPlan.ClockSetting {
-            self.world.plan.clock(of: machine.index, under: faults)
+            let setting = self.world.plan.clock(of: machine.index, under: faults)
+            self.world.greatestSkew = max(self.world.greatestSkew, setting.offset.magnitude)
+            return setting
         }
         switch fault {
         case .clock(let node, _):

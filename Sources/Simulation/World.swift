@@ -57,6 +57,8 @@ final class World {
     @exclusivity(unchecked) var functions: FunctionStage
     /// Wall-clock time that has passed beside virtual time, while the machine slept or was off.
     @exclusivity(unchecked) var timeAway: Nanoseconds = 0
+    /// The most that a fault has set a wall clock off.
+    @exclusivity(unchecked) var greatestSkew: Nanoseconds = 0
     /// What the machine's monotonic clock is ahead of virtual time; it wraps around.
     @exclusivity(unchecked) var uptimeLead: UInt64
     /// Set to leave the loop after the current entry.
