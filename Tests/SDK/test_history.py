@@ -44,7 +44,8 @@ def test_a_report_reads_all_parts_of_a_growing_record_up_to_one_moment():
     """A part that is read last has lines of writes of which those read before it know nothing."""
     cluster = RecordedCluster("two-small")
     try:
-        table = cluster.create_table(unique("grows"), regions=[EU])
+        table = unique("grows")
+        cluster.create_table(table, regions=[EU])
         cluster.put(table, US, "k", w="first")
         part = cluster.recording / f"{EU}-a.jsonl"
         arrived = wait_until(
@@ -54,7 +55,7 @@ def test_a_report_reads_all_parts_of_a_growing_record_up_to_one_moment():
             "stamp": [arrived["stamp"][0] + 1, 0], "monotonic": time.monotonic_ns() + 10**12}
         with open(part, "a") as file:
             file.write(json.dumps(later) + "\n")
-        writes = cluster.json("report", "--since", "1m")["writes"]
+        writes = cluster.json("report", "--since", "1m", "--expect", "lost = 0")["writes"]
         assert (writes["overwritten"], writes["vanished"]) == (0, 0)
     finally:
         cluster.close()

@@ -68,8 +68,8 @@ def test_a_pipe_is_read_to_its_end_and_every_page_comes(cluster):
 def test_what_cannot_be_read_yet_is_not_the_end(cluster):
     """A pipe that does not wait, in the middle of a statement that is one without its rest."""
     reader, writer = os.pipe2(os.O_NONBLOCK)
-    os.write(writer, f"{song('cut', 1)}; SELECT sk FROM music WHERE pk = 'cut';"
-             "DELETE FROM music WHERE pk = 'cut' AND sk = '001'".encode())
+    os.write(writer, f"{song('piped', 1)}; SELECT sk FROM music WHERE pk = 'piped';"
+             "DELETE FROM music WHERE pk = 'piped' AND sk = '001'".encode())
     with subprocess.Popen([BINARY, "sql", "--json"], stdin=reader, stdout=subprocess.PIPE,
                           cwd=cluster.directory, env=cluster.environment) as shell:
         shell.stdout.readline()
