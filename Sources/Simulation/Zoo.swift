@@ -90,8 +90,8 @@ extension Swarm.Given {
         case .decidedTwice: Self(requests: .transactions, faults: [.stall])
         case .snapshotWithoutMarks: Self(requests: .transactions, faults: [.wipe])
         case .leaseFromArrival: Self(faults: [.silence], rate: 5)
-        case .copyCountedEarly: Self(faults: [.wipe])
-        case .readWhileFilled, .logCutUnderSnapshot: Self(faults: [.wipe], rate: 1_000)
+        case .copyCountedEarly, .logCutUnderSnapshot: Self(faults: [.wipe])
+        case .readWhileFilled: Self(faults: [.wipe], rate: 1_000)
         case .tombstoneDroppedByAge:
             Self(tables: .plain, requests: .single, faults: [.reboot, .replication])
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,

@@ -35,7 +35,7 @@ import Testing
 
     @Test(
         "a mistake with tables that regions share is found by the check meant for it",
-        arguments: [.namesakeFed, .changeHalfMade] as [Primitives.Bug]
+        arguments: [.namesakeFed, .changeHalfMade, .scanEndsWithTable] as [Primitives.Bug]
     )
     func mistakesAreFound(bug: Primitives.Bug) {
         let finding = Zoo.find(bug, seeds: 1...100, SeedRuns.given(10))

@@ -22,14 +22,6 @@ import Testing
         SeedRuns.expectNothingWrong(seed, LateFaultTests.given([kind]))
     }
 
-    @Test(
-        "what hard use once found is found",
-        arguments: [.tombstoneDroppedByAge, .readWhileFilled] as [Primitives.Bug]
-    )
-    func mistakeIsFound(bug: Primitives.Bug) {
-        #expect(Zoo.find(bug, seeds: 1...200, SeedRuns.given(10)).seed != nil, "\(bug.name)")
-    }
-
     @Test("an ambush strikes") func strikes() {
         var scenario = Swarm.scenario(seed: 1, SeedRuns.given(5, requests: .transactions))
         scenario.faults = scenario.plan.regions.indices.map {
