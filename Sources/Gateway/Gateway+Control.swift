@@ -67,7 +67,7 @@ extension Gateway {
         let nodes = region.nodes.map { node -> JSONValue in
             [
                 "node": .string(node.name), "health": .string(node.health.rawValue),
-                "connections": .integer(node.connectionCount),
+                "connections": .integer(node.connectionCount), "asked": .integer(node.askedCount),
             ]
         }
         return [

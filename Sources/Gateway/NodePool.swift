@@ -34,6 +34,8 @@ final class NodePool {
     private var long: [NodeConnection] = []
 
     var connectionCount: Int { self.all.count }
+    /// Requests that it has not answered, whether or not their clients still wait.
+    var askedCount: Int { self.all.count + self.connecting - self.idle.count }
 
     init(
         _ node: GatewayConfiguration.Node,

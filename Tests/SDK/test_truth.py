@@ -250,7 +250,7 @@ def test_who_writes_until_he_is_ended_has_lost_nothing(tmp_path):
     """The run ends the program while it waits for answers, and while its writes travel."""
     (tmp_path / "writer.py").write_text(WRITER)
     (tmp_path / "cluster.yaml").write_text(regions_text(
-        US, EU, nodes=2, network="{zones: 30ms}", replication="{delay: 700ms}"))
+        US, EU, nodes=2, network="{zones: 100ms}", replication="{delay: 700ms}"))
     (tmp_path / "things.json").write_text(json.dumps({
         "TableName": "things", "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
         "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}]}))

@@ -333,6 +333,12 @@ import Topology
     /// Whether writes are lost is not known while they are on their way.
     private func awaitLastWrites() async {
         guard self.events.difference == nil, !self.cluster.isGone else { return }
+        // What was asked for last is written although its client is gone, and a comparison waits
+        // only for what was written before it. On a shared cluster others go on asking.
+        let deadline = self.loop.now + 5_000_000_000
+        while self.cluster.isOwn, self.loop.now < deadline, await self.cluster.isAsked() {
+            await self.loop.sleep(milliseconds: 20)
+        }
         // What has not arrived by then, the figures tell.
         _ = try? await self.cluster.ask("GET", "/v1/diff?waitMs=\(Self.convergenceMilliseconds)")
     }

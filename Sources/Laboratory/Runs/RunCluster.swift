@@ -178,6 +178,15 @@ import Topology
         return try? await self.http.send(request).get().status
     }
 
+    /// Whether a node is at work on a request; false when the gateway does not tell.
+    func isAsked() async -> Bool {
+        let page = HTTPClient.Request("GET", "/_atoll/status", port: self.state.gatewayPort)
+        guard let status = try? await self.http.send(page).get().json else { return false }
+        return status.list("regions").flatMap { $0.list("nodes") }.contains {
+            ($0["asked"]?.int ?? 0) > 0
+        }
+    }
+
     /// What it showed in the last seconds, as JSON; nil when it does not tell.
     func film(lastSeconds seconds: UInt64) async -> [UInt8]? {
         let page = HTTPClient.Request(
