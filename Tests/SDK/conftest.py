@@ -335,6 +335,9 @@ class Cluster:
         wait_until(lambda: self.status(name, region) == "ACTIVE", 20, f"{name} being active")
         for other in regions:
             self.add_replica(name, region, other)
+        # Those that joined earlier hear of the last one a little later than the region that asked.
+        for other in regions:
+            wait_until(lambda: self.status(name, other) == "ACTIVE", 20, f"{name} in {other}")
         return client
 
     def describe(self, name, region):
