@@ -38,8 +38,8 @@ private func conflict(
         index.take([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
         index.take([conflict(1, key: "x", at: 20), conflict(2, key: "z", at: 10)], of: self.eu)
         #expect(index.settle { _, _ in true })
-        #expect(index.latest().count == 3)
-        let latest = index.latest().prefix(2)
+        #expect(index.latest().total == 3)
+        let latest = index.latest(max: 2).entries
         #expect(latest.map(\.number) == [3, 2] && latest.map(\.decidedAt) == [90, 20])
         #expect(index.entry(2)?.places == [self.us: 1, self.eu: 1])
         #expect(index.read(self.us) == 2 && index.read(self.eu) == 2)
@@ -55,17 +55,19 @@ private func conflict(
         index.take([conflict(2, key: "y", at: 40)], of: self.us)
         index.take([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
         _ = index.settle { _, _ in true }
-        #expect(index.latest().map(\.number) == [1, 2])
+        #expect(index.latest().entries.map(\.number) == [1, 2])
         let entry = try #require(index.entry(1))
         #expect(entry.places == [self.eu: 1] && entry.regions == ["eu", "us"])
         // What cannot be asked now does not hide what others tell.
-        #expect(index.latest { $0 == self.us }.map(\.places) == [[self.us: 2], [self.us: 1]])
+        #expect(
+            index.latest { $0 == self.us }.entries.map(\.places) == [[self.us: 2], [self.us: 1]]
+        )
         let text = index.text
         #expect(text.split(separator: "\n").count == 3, "the next number and two writes")
         var again = ConflictIndex(text: text)
         again.take([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
         _ = again.settle { _, _ in true }
-        #expect(again.latest().map(\.number) == [1])
+        #expect(again.latest().entries.map(\.number) == [1])
     }
 
     @Test("what only a region has that cannot be asked is not listed, and keeps its number")
@@ -74,7 +76,7 @@ private func conflict(
         index.take([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
         index.take([conflict(1, key: "x", at: 20)], of: self.eu)
         _ = index.settle { _, _ in true }
-        #expect(index.latest { $0 == self.eu }.map(\.number) == [1])
+        #expect(index.latest { $0 == self.eu }.entries.map(\.number) == [1])
         #expect(index.entry(2)?.places == [self.us: 2])
     }
 
@@ -88,7 +90,7 @@ private func conflict(
         _ = again.settle { _, _ in true }
         #expect(again.forgetFormer() && !again.forgetFormer())
         #expect(again.text.split(separator: "\n").count == 3, "the next number and two conflicts")
-        #expect(again.latest().map(\.number) == [3, 2])
+        #expect(again.latest().entries.map(\.number) == [3, 2])
     }
 
     @Test("a number stays with its conflict when others come late, and after a new start")
@@ -105,7 +107,7 @@ private func conflict(
         )
         again.take([conflict(2, key: "older", at: 10)], of: self.us)
         _ = again.settle { _, _ in true }
-        #expect(again.latest().map(\.number) == [1, 2, 3])
+        #expect(again.latest().entries.map(\.number) == [1, 2, 3])
     }
 
     @Test("what no ledger keeps is forgotten, and its number is not given again")
@@ -114,11 +116,11 @@ private func conflict(
         index.take([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
         _ = index.settle { _, _ in true }
         _ = index.settle { _, number in number > 2 }
-        #expect(index.latest().isEmpty)
+        #expect(index.latest().entries.isEmpty)
         index = ConflictIndex(text: index.text)
         index.take([conflict(3, key: "z", at: 3)], of: self.us)
         _ = index.settle { _, _ in true }
-        #expect(index.latest().map(\.number) == [3])
+        #expect(index.latest().entries.map(\.number) == [3])
     }
 }
 

@@ -18,10 +18,10 @@ public import HTTP
     /// The latest writes that lost and how many there are; without the regions that do not answer.
     public func latest(max limit: Int) async -> JSONValue {
         var reading = await self.refreshed()
-        let entries = reading.index.latest { reading.ledgers[$0] != nil }
-        let stories = await self.stories(of: Array(entries.prefix(limit)), &reading)
+        let (entries, total) = reading.index.latest(max: limit) { reading.ledgers[$0] != nil }
+        let stories = await self.stories(of: entries, &reading)
         return [
-            "conflicts": .array(stories), "total": .integer(entries.count),
+            "conflicts": .array(stories), "total": .integer(total),
             "forgotten": .bool(reading.hasForgotten),
             "silent": .array(reading.silent.sorted().map { .string($0) }),
         ]

@@ -34,7 +34,7 @@ public struct ConflictIndex: Sendable {
         public fileprivate(set) var lostTogether = 0
     }
 
-    private struct Stamp: Hashable, Comparable {
+    private struct Stamp: Comparable {
         var time: UInt64
         var region: String
 
@@ -48,26 +48,38 @@ public struct ConflictIndex: Sendable {
         }
     }
 
-    /// A write that lost, by the one that it lost to.
-    private struct Loss {
-        var number = 0
-        var decisions: [Stamp: Entry] = [:]
-        /// That the write was a part of.
-        var transaction: String?
+    /// What is kept of one entry of a ledger.
+    ///
+    /// There are as many as all ledgers hold, so it owns no collection: an ``Entry`` is put
+    /// together when somebody asks.
+    private struct Decision {
+        /// Names the write that lost.
+        var loser: UInt64
+        var place: UInt64
+        var at: UInt64
+        var winner: Stamp
+        /// Names the transaction that the loser was a part of; zero for none.
+        var transaction: UInt64
+        var winnerLead: Int?
+        var loserLead: Int?
 
-        /// Its story, with the newest winner of which a ledger tells that can be read.
-        func entry(_ isReadable: (Ledger) -> Bool) -> Entry? {
-            let told = self.decisions.filter { $0.value.places.keys.contains(where: isReadable) }
-            guard var entry = told.max(by: { $0.key < $1.key })?.value else { return nil }
-            entry.number = self.number
-            let ledgers = self.decisions.values.flatMap(\.places.keys)
-            entry.regions = Set(ledgers.map(\.region)).sorted()
-            return entry
+        init(_ conflict: JSONValue, place: UInt64) {
+            let loser = conflict["loser"]
+            let parts = [conflict["table"], conflict["key"], loser?["time"], loser?["region"]]
+            self.loser = XXHash64.hash(JSONValue.array(parts.map { $0 ?? .null }).serialized())
+            self.place = place
+            self.at = conflict["decidedAtNs"]?.uint64 ?? 0
+            self.winner = Stamp(conflict["winner"])
+            self.transaction =
+                loser?["transaction"]?["id"]?.string.map { XXHash64.hash(Array($0.utf8)) } ?? 0
+            self.winnerLead = conflict["winner"]?["leadNs"]?.int
+            self.loserLead = loser?["leadNs"]?.int
         }
     }
 
+    private var decisions: [Ledger: [Decision]] = [:]
     /// By the write that lost.
-    private var losses: [UInt64: Loss] = [:]
+    private var numbers: [UInt64: Int] = [:]
     private var read: [Ledger: UInt64] = [:]
     /// Numbers given before this process, of conflicts that were not seen again yet.
     private var former: [UInt64: Int] = [:]
@@ -81,21 +93,11 @@ public struct ConflictIndex: Sendable {
     /// Takes the next entries of a ledger; they have numbers after ``settle(keeping:)``.
     public mutating func take(_ conflicts: [JSONValue], of ledger: Ledger) {
         for conflict in conflicts {
-            guard let number = conflict["number"]?.uint64 else { continue }
-            self.read[ledger] = max(self.read(ledger), number)
-            let decidedAt = conflict["decidedAtNs"]?.uint64 ?? 0
-            let identity = Self.identity(conflict)
-            let winner = Stamp(conflict["winner"])
-            var entry =
-                self.losses[identity]?.decisions[winner]
-                ?? Entry(number: 0, decidedAt: decidedAt, places: [:])
-            entry.places[ledger] = number
-            entry.decidedAt = min(entry.decidedAt, decidedAt)
-            entry.winnerLead = conflict["winner"]?["leadNs"]?.int ?? entry.winnerLead
-            entry.loserLead = conflict["loser"]?["leadNs"]?.int ?? entry.loserLead
-            self.losses[identity, default: Loss()].decisions[winner] = entry
-            let transaction = conflict["loser"]?["transaction"]?["id"]?.string
-            if let transaction { self.losses[identity]?.transaction = transaction }
+            guard let place = conflict["number"]?.uint64, place > self.read(ledger) else {
+                continue
+            }
+            self.read[ledger] = place
+            self.decisions[ledger, default: []].append(Decision(conflict, place: place))
         }
     }
 
@@ -103,54 +105,106 @@ public struct ConflictIndex: Sendable {
     ///
     /// - Returns: whether numbers were given.
     public mutating func settle(keeping isKept: (Ledger, UInt64) -> Bool) -> Bool {
-        self.losses = self.losses.compactMapValues { loss in
-            var loss = loss
-            loss.decisions = loss.decisions.compactMapValues { entry in
-                var entry = entry
-                entry.places = entry.places.filter { isKept($0.key, $0.value) }
-                return entry.places.isEmpty ? nil : entry
-            }
-            return loss.decisions.isEmpty ? nil : loss
+        self.forget(keeping: isKept)
+        var new: [UInt64: UInt64] = [:]
+        for decision in self.decisions.values.joined() where self.numbers[decision.loser] == nil {
+            new[decision.loser] = min(new[decision.loser] ?? .max, decision.at)
         }
-        let new = self.losses.filter { $0.value.number == 0 }.map { identity, loss in
-            (loss.decisions.values.map(\.decidedAt).min() ?? 0, identity)
-        }.sorted { $0 < $1 }
-        for (_, identity) in new {
-            if let number = self.former.removeValue(forKey: identity) {
-                self.losses[identity]?.number = number
+        for (loser, _) in new.sorted(by: { ($0.value, $0.key) < ($1.value, $1.key) }) {
+            if let number = self.former.removeValue(forKey: loser) {
+                self.numbers[loser] = number
             } else {
-                self.losses[identity]?.number = self.next
+                self.numbers[loser] = self.next
                 self.next += 1
             }
         }
         return !new.isEmpty
     }
 
-    /// The latest decisions first, of those of which a ledger tells that can be read.
-    public func latest(in isReadable: (Ledger) -> Bool = { _ in true }) -> [Entry] {
-        let together = self.lostTogether
-        return self.losses.values.compactMap { loss in
-            var entry = loss.entry(isReadable)
-            entry?.lostTogether = loss.transaction.flatMap { together[$0] } ?? 0
-            return entry
-        }.sorted { ($0.decidedAt, $0.number) > ($1.decidedAt, $1.number) }
+    /// A ledger drops its oldest entries, or goes whole.
+    private mutating func forget(keeping isKept: (Ledger, UInt64) -> Bool) {
+        var hasForgotten = false
+        for ledger in Array(self.decisions.keys) {
+            let gone = self.decisions[ledger]?.prefix { !isKept(ledger, $0.place) }.count ?? 0
+            guard gone > 0 else { continue }
+            hasForgotten = true
+            self.decisions[ledger]?.removeFirst(gone)
+            if self.decisions[ledger]?.isEmpty == true { self.decisions[ledger] = nil }
+        }
+        guard hasForgotten else { return }
+        let losers = Set(self.decisions.values.joined().lazy.map(\.loser))
+        self.numbers = self.numbers.filter { losers.contains($0.key) }
     }
 
-    /// By transaction: how many of its writes have lost.
-    private var lostTogether: [String: Int] {
-        var counts: [String: Int] = [:]
-        for case let transaction? in self.losses.values.map(\.transaction) {
-            counts[transaction, default: 0] += 1
-        }
-        return counts
+    // MARK: Entries
+
+    /// The latest decisions first, of those of which a ledger tells that can be read; and how many
+    /// such there are.
+    public func latest(
+        max limit: Int = .max,
+        in isReadable: (Ledger) -> Bool = { _ in true }
+    ) -> (entries: [Entry], total: Int) {
+        let winners = self.winners(in: isReadable)
+        let latest = winners.map { (at: $1.at, number: self.numbers[$0] ?? 0, loser: $0) }
+            .sorted { $0 > $1 }.prefix(limit).map(\.loser)
+        return (self.entries(of: latest, winners), winners.count)
     }
 
     /// One of them; when no ledger that tells of it can be read, what any has.
     public func entry(_ number: Int, in isReadable: (Ledger) -> Bool = { _ in true }) -> Entry? {
-        let loss = self.losses.values.first { $0.number == number }
-        var entry = loss?.entry(isReadable) ?? loss?.entry { _ in true }
-        entry?.lostTogether = loss?.transaction.flatMap { self.lostTogether[$0] } ?? 0
-        return entry
+        guard let loser = self.numbers.first(where: { $0.value == number })?.key else { return nil }
+        return self.entries(of: [loser], self.winners(in: isReadable)).first
+            ?? self.entries(of: [loser], self.winners { _ in true }).first
+    }
+
+    /// By the write that lost: the newest that it lost to, and when that was first decided.
+    private typealias Winners = [UInt64: (stamp: Stamp, at: UInt64)]
+
+    private func winners(in isReadable: (Ledger) -> Bool) -> Winners {
+        var winners = Winners(minimumCapacity: self.numbers.count)
+        for (ledger, decisions) in self.decisions where isReadable(ledger) {
+            for decision in decisions
+            where winners[decision.loser].map({ $0.stamp < decision.winner }) ?? true {
+                winners[decision.loser] = (decision.winner, decision.at)
+            }
+        }
+        for decision in self.decisions.values.joined() {
+            guard let winner = winners[decision.loser], winner.stamp == decision.winner else {
+                continue
+            }
+            winners[decision.loser]?.at = min(winner.at, decision.at)
+        }
+        return winners
+    }
+
+    private func entries(of losers: [UInt64], _ winners: Winners) -> [Entry] {
+        var entries: [UInt64: Entry] = [:]
+        for loser in losers {
+            guard let number = self.numbers[loser], let at = winners[loser]?.at else { continue }
+            entries[loser] = Entry(number: number, decidedAt: at, places: [:])
+        }
+        // The writes of each transaction that have lost.
+        var together: [UInt64: Set<UInt64>] = [:]
+        for (ledger, decisions) in self.decisions {
+            for decision in decisions {
+                guard var entry = entries[decision.loser] else { continue }
+                if decision.transaction != 0 { together[decision.transaction] = [] }
+                entry.regions = Set(entry.regions + [ledger.region]).sorted()
+                if decision.winner == winners[decision.loser]?.stamp {
+                    entry.places[ledger] = decision.place
+                    entry.winnerLead = decision.winnerLead ?? entry.winnerLead
+                    entry.loserLead = decision.loserLead ?? entry.loserLead
+                }
+                entries[decision.loser] = entry
+            }
+        }
+        for decision in self.decisions.values.joined() {
+            together[decision.transaction]?.insert(decision.loser)
+        }
+        for losers in together.values {
+            for loser in losers { entries[loser]?.lostTogether = losers.count }
+        }
+        return losers.compactMap { entries[$0] }
     }
 
     /// Forgets the numbers of what is in no ledger any more, once all ledgers were read.
@@ -162,18 +216,11 @@ public struct ConflictIndex: Sendable {
         return hadAny
     }
 
-    private static func identity(_ conflict: JSONValue) -> UInt64 {
-        let loser = conflict["loser"]
-        let parts = [conflict["table"], conflict["key"], loser?["time"], loser?["region"]]
-        return XXHash64.hash(JSONValue.array(parts.map { $0 ?? .null }).serialized())
-    }
-
     // MARK: On disk
 
     /// The number to give next, then a line a conflict.
     public var text: String {
-        var numbers = self.former
-        for (identity, loss) in self.losses { numbers[identity] = loss.number }
+        let numbers = self.former.merging(self.numbers) { $1 }
         let lines = numbers.sorted { $0.value < $1.value }.map { "\($0.value) \($0.key)\n" }
         return "\(self.next)\n" + lines.joined()
     }
