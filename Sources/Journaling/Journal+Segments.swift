@@ -6,7 +6,7 @@ import Tables
 extension Journal {
     func hasRoom(for bytes: Int) -> Bool {
         guard self.isOpen, let newest = self.index.segments.newest else { return false }
-        return newest.bytes + bytes <= self.settings.segmentBytes
+        return newest.bytes + bytes <= self.capacity
     }
 
     /// Begins a segment with the facts of all groups, so that those before are needed for their
@@ -24,7 +24,9 @@ extension Journal {
         let head = SegmentHead(number: number, owner: self.owner, firstTurn: self.turn + 1)
         let start = SegmentHead.blocksStart
         let needed = start + facts.bytes.count + bytes
-        try self.files.create(number, bytes: max(self.settings.segmentBytes, needed))
+        // Else the facts of very many groups would fill a segment, and every turn begin another.
+        self.capacity = max(self.settings.segmentBytes, 4 * facts.bytes.count)
+        try self.files.create(number, bytes: max(self.capacity, needed))
         // In one piece, so that the beginning of what follows vouches for the head.
         Block.seal(&facts, segment: number, turn: self.turn + 1)
         try self.write(head.encoded + facts.bytes, number, at: 0)

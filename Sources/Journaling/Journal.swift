@@ -24,6 +24,8 @@ public final class Journal {
     @exclusivity(unchecked) var flushed: UInt64
     /// Whether the newest segment is written to; after a restart another one is begun.
     @exclusivity(unchecked) var isOpen = false
+    /// How long the open segment may become.
+    @exclusivity(unchecked) var capacity = 0
     /// The segment that is being emptied.
     @exclusivity(unchecked) var emptied: UInt64?
     /// What it has that was not moved yet: for each group the first such entry.

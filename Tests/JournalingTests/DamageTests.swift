@@ -163,6 +163,23 @@ struct JournalDamageTests {
         #expect(left.files.list().count < before)
     }
 
+    @Test("the facts of more groups than a segment holds do not make every turn begin one")
+    func manyGroups() throws {
+        var settings = JournalSettings()
+        settings.segmentBytes = 2_000
+        let files = FragileFiles()
+        let storage = try NodeStorage(files, MemoryStore(), owner: "me", settings)
+        for number in 1...200 as ClosedRange<UInt64> {
+            storage.journal.append([Left.entry(1)], to: PartitionID(number))
+        }
+        try storage.commit(sync: false)
+        for index in 2...20 as ClosedRange<UInt64> {
+            storage.journal.append([Left.entry(index)], to: PartitionID(1))
+            try storage.commit(sync: false)
+        }
+        #expect(files.created == 2)
+    }
+
     @Test("power that is lost while a segment begins takes no more than that turn")
     func headLost() throws {
         for sync in 1...2 {
