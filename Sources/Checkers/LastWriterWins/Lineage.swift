@@ -164,13 +164,9 @@ extension CaseFile {
                 let kind = makers[stamp].map { self.operation($0).kind }
                 return kind == .put || kind == .delete
             }
+            found.strays += self.strayTimes(of: lost.map(\.stamp).filter { makers[$0] == nil }, key)
             for version in lost {
-                guard let row = makers[version.stamp] else {
-                    if let time = self.strayTime(of: version.stamp, key) {
-                        found.strays.append(time)
-                    }
-                    continue
-                }
+                guard let row = makers[version.stamp] else { continue }
                 let operation = self.operation(row)
                 guard let write = operation.write else { continue }
                 found.writes.append(
@@ -188,15 +184,23 @@ extension CaseFile {
         return found
     }
 
-    /// When a version without an acknowledged write was made; nil where a write of unknown outcome
-    /// may have made it, or time to live.
-    private func strayTime(of stamp: HistoryStamp, _ key: Int) -> HistoryTime? {
-        let record = self.applied[key].lazy.map(self.decision).first { $0.stamp == stamp }
-        guard let record, !record.isDelete, let time = record.time else { return nil }
-        let isExplained = self.operations[key].lazy.map(self.operation).contains {
-            $0.kind.isWrite && $0.outcome == .open && $0.region == stamp.region
-                && $0.invokedAt <= time
+    /// When versions without an acknowledged write were made, but for those that a write of unknown
+    /// outcome may have made, or time to live.
+    private func strayTimes(of stamps: [HistoryStamp], _ key: Int) -> [HistoryTime] {
+        guard !stamps.isEmpty else { return [] }
+        var firstOpen: [RegionRank: HistoryTime] = [:]
+        for operation in self.operations[key].lazy.map(self.operation)
+        where operation.kind.isWrite && operation.outcome == .open {
+            firstOpen[operation.region] = min(
+                firstOpen[operation.region] ?? .max,
+                operation.invokedAt
+            )
         }
-        return isExplained ? nil : time
+        var unseen = Set(stamps)
+        return self.applied[key].map(self.decision).compactMap { record in
+            guard unseen.remove(record.stamp) != nil, !record.isDelete, let time = record.time
+            else { return nil }
+            return firstOpen[record.stamp.region] ?? .max <= time ? nil : time
+        }
     }
 }

@@ -100,8 +100,12 @@ struct LinearizabilityCheck {
     private mutating func search(_ key: Int, _ region: RegionRank) {
         let steps = self.builder.register.steps
         // The order of the region's log nearly always is one, and is found at once.
-        var guided = OrderSearch(self.builder.stepsByLog)
-        if guided.run(stepsMax: 100_000, configurationsMax: 50_000) == .valid {
+        let byLog = self.builder.stepsByLog
+        var guided = OrderSearch(byLog)
+        // Even then each step is taken once, past all earlier ones that may never have happened.
+        let oneWalk = byLog.count * (8 + 2 * byLog.count { !$0.isRequired })
+        let configurations = 50_000 + 4 * byLog.count
+        if guided.run(stepsMax: 100_000 + oneWalk, configurationsMax: configurations) == .valid {
             self.searched += 1
             return
         }
