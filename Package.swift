@@ -171,7 +171,7 @@ let package = Package(
             swiftSettings: settings
         ),
         tests("PrimitivesTests", ["Primitives"]),
-        tests("EventLoopTests", ["EventLoop"]),
+        tests("EventLoopTests", ["EventLoop", "TestSupport"]),
         tests(
             "RocksStoreTests",
             ["RocksStore", "Journaling", "Tables", "Primitives", "EventLoop", "TestSupport"]

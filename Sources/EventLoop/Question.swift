@@ -4,6 +4,8 @@ public enum QuestionFailure: Error {
     case timedOut
     /// The connection ended before the answer did.
     case closed
+    /// It was reset: what has arrived may not be all that was sent.
+    case broken
 }
 
 extension EventLoop {
@@ -32,7 +34,7 @@ extension EventLoop {
                 guard open.done != nil else { return tcp.abort() }
                 open.tcp = tcp
                 tcp.onRead = { if read($0) { open.end(nil) } }
-                tcp.onClose = { _ in open.end(.closed) }
+                tcp.onClose = { open.end($0 == nil ? .closed : .broken) }
                 tcp.write(question)
             case .failure(let error): open.end(.unreachable(error))
             }

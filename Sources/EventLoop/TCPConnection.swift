@@ -224,14 +224,16 @@ public final class TCPConnection: LoopHandle {
     public func abort() { self.beginClose() }
 
     /// Bounds the output that waits in many connections together: aborts those whose peers have
-    /// left it unread for longest, but none before `patience` is over.
+    /// read nothing of it for longest, but none before `patience` is over.
     public static func shed(_ connections: [TCPConnection], beyond bytesMax: Int, patience: UInt64)
     {
-        let stuck = connections.compactMap { connection in
-            connection.isOpen ? connection.inflight.map { (connection, since: $0.since) } : nil
+        let now = uv_hrtime()
+        let stuck = connections.compactMap { connection -> (TCPConnection, since: UInt64)? in
+            guard connection.isOpen, let write = connection.inflight, let stream = connection.stream
+            else { return nil }
+            return (connection, write.lastMoved(left: uv_stream_get_write_queue_size(stream), now))
         }
         var bytes = stuck.reduce(0) { $0 + $1.0.pendingBytes }
-        let now = uv_hrtime()
         for (connection, since) in stuck.sorted(by: { $0.since < $1.since }) {
             guard bytes > bytesMax, now - since >= patience else { return }
             bytes -= connection.pendingBytes
@@ -284,15 +286,23 @@ private final class WriteRequest {
     private let request: UnsafeMutablePointer<uv_write_t>
     private let bytes: UnsafeMutableRawBufferPointer
 
-    let since = uv_hrtime()
+    /// When it was first seen with so many bytes that the kernel has not taken.
+    private var seen: (left: Int, at: UInt64)
 
     var count: Int { self.bytes.count }
+
+    /// Since when the peer has read nothing, as far as looks at it have shown.
+    func lastMoved(left: Int, _ now: UInt64) -> UInt64 {
+        if left < self.seen.left { self.seen = (left, now) }
+        return self.seen.at
+    }
 
     init(_ connection: TCPConnection, _ bytes: UnsafeRawBufferPointer) {
         self.connection = connection
         self.request = .allocate(capacity: 1)
         self.bytes = .allocate(byteCount: bytes.count, alignment: 16)
         self.bytes.copyMemory(from: bytes)
+        self.seen = (bytes.count, uv_hrtime())
     }
 
     deinit {

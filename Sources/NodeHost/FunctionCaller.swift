@@ -154,7 +154,7 @@ final class FunctionCaller {
         switch failure {
         case .unreachable: "nobody listens on port \(port)"
         case .timedOut: "no answer within 15 minutes"
-        case .closed, nil: "the connection ended before the answer"
+        case .closed, .broken, nil: "the connection ended before the answer"
         }
     }
 }

@@ -1,5 +1,6 @@
 import EventLoop
 import Foundation
+import TestSupport
 import Testing
 
 @Suite("TCP connections")
@@ -91,6 +92,32 @@ struct ConnectionTests {
         }
         #expect(isOrdered)
         #expect(drained == 1)
+    }
+
+    @Test("a peer that goes on reading is not shed, however long that takes")
+    func slowReader() throws {
+        let loop = try EventLoop()
+        var pair: (client: TCPConnection, server: TCPConnection)?
+        var received = 0
+        try connectedPair(loop) { pair = ($0, $1) }
+        #expect(loop.run { pair != nil })
+        let (client, server) = try #require(pair)
+        server.onRead = { bytes in
+            received += bytes.count
+            if received > 12 << 20 { server.pauseReading() }
+        }
+        client.write([UInt8](repeating: 1, count: 48 << 20))
+        #expect(loop.run { received > 12 << 20 })
+        TCPConnection.shed([client], beyond: 0, patience: 1)
+        #expect(client.isOpen)
+        // Now it reads no more.
+        #expect(
+            loop.run {
+                TCPConnection.shed([client], beyond: 0, patience: 1)
+                return !client.isOpen
+            }
+        )
+        server.abort()
     }
 
     @Test("output beyond the limit aborts the connection, and says so once")

@@ -1,9 +1,11 @@
 """Functions that streams call, as AWS Lambda's event source mappings do it."""
 import contextlib
 import json
+import os
 import pathlib
 import re
 import socket
+import struct
 import subprocess
 import sys
 import threading
@@ -34,6 +36,7 @@ class Function:
         self.handler = handler
         self.events = []
         self.tells_length = True
+        self.resets = 0
         function = self
 
         class Requests(BaseHTTPRequestHandler):
@@ -49,7 +52,10 @@ class Function:
                 if function.tells_length:
                     self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
-                self.wfile.write(body)
+                if len(function.events) > function.resets:
+                    return self.wfile.write(body)
+                self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                os.close(self.connection.detach())
 
             def log_message(self, *arguments):
                 pass
@@ -130,6 +136,16 @@ def test_an_answer_may_end_with_its_connection(cluster, function):
     """As it does with the simplest servers; what it says counts as any other's."""
     function.tells_length = False
     function.handler = lambda event: 1 / (len(function.events) - 1)
+    source = Source(cluster, function)
+    source.put("a", 1)
+    wait_until(lambda: source.report["taken"] == 1, 10, "the change being taken")
+    assert function.values() == [1, 1]
+
+
+def test_an_answer_that_is_cut_off_is_none(cluster, function):
+    """Without a length only the way in which its connection ends tells."""
+    function.tells_length = False
+    function.resets = 1
     source = Source(cluster, function)
     source.put("a", 1)
     wait_until(lambda: source.report["taken"] == 1, 10, "the change being taken")

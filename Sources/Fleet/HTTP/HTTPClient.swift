@@ -41,7 +41,7 @@ public enum HTTPFailure: Error, Equatable, Sendable {
     init(_ failure: QuestionFailure) {
         switch failure {
         case .timedOut: self = .timedOut
-        case .closed: self = .closed
+        case .closed, .broken: self = .closed
         case .unreachable(let error):
             self = error.isRefused ? .refused : .failed(error.description)
         }
@@ -86,7 +86,7 @@ public final class HTTPClient {
         }
 
         /// Asks a node or the gateway what it says of itself.
-        static func status(of port: UInt16, timeoutMilliseconds: UInt64 = 1_000) -> Request {
+        public static func status(of port: UInt16, timeoutMilliseconds: UInt64 = 1_000) -> Request {
             Request("GET", "/_atoll/status", port: port, timeoutMilliseconds: timeoutMilliseconds)
         }
     }
