@@ -37,13 +37,15 @@ final class ClientConnection {
     private var unanswered: (any RequestRecord)?
     /// Whether bytes of the request under way may have reached a node.
     private var isSent = false
-    /// Its share of ``Gateway/requestBytes``.
-    private var heldBytes = 0
+    /// Its share is given back with its buffer: a request outlives a client that has left, for as
+    /// long as it waits or a node has it.
+    private var held: RequestBytes.Share
 
     init(_ gateway: Gateway, _ tcp: TCPConnection, portRegion: Region?) {
         self.gateway = gateway
         self.tcp = tcp
         self.portRegion = portRegion
+        self.held = RequestBytes.Share(of: gateway.requestBytes)
         self.pace = ClientPace(now: gateway.loop.now)
         tcp.onRead = { self.received($0) }
         tcp.onDrain = { self.drained() }
@@ -85,7 +87,7 @@ final class ClientConnection {
     func answer(_ response: HTTPResponse, from parser: ResponseParser) {
         self.takeRecord()?.answered(response, parser.bytes)
         guard self.state == .busy else { return }
-        self.count(isError: response.status >= 500)
+        self.count(isError: Traffic.blamesService(response.status, parser.bytes[response.body]))
         self.tcp.append {
             parser.appendRelayed(response, keepsAlive: self.keepsAlive, to: &$0)
         }
@@ -210,7 +212,7 @@ final class ClientConnection {
             self.askedAt = self.gateway.loop.now
             self.route()
         }
-        self.hold(self.state == .closed ? 0 : self.parser.bytes.count)
+        self.held.bytes = self.parser.bytes.count
         if isIncomplete, self.isTooMuch { return self.refuseUnfinished() }
         let isAhead = self.parser.pendingBytes > self.gateway.limits.pipelinedBytesMax
         if isIncomplete || !isAhead {
@@ -220,13 +222,8 @@ final class ClientConnection {
         }
     }
 
-    private func hold(_ bytes: Int) {
-        self.gateway.requestBytes += bytes - self.heldBytes
-        self.heldBytes = bytes
-    }
-
     private var isTooMuch: Bool {
-        self.gateway.requestBytes > self.gateway.limits.requestBytesMax
+        self.gateway.requestBytes.count > self.gateway.limits.requestBytesMax
             && self.parser.pendingBytes > self.gateway.limits.shortRequestBytes
     }
 
@@ -234,7 +231,8 @@ final class ClientConnection {
     private func refuseUnfinished() {
         self.parser = RequestParser()
         self.request = nil
-        self.hold(0)
+        self.held.bytes = 0
+        self.portRegion?.traffic.errors += 1
         self.state = .busy
         self.answer(.unavailable("Too many bytes of requests are under way; send fewer at once."))
     }
@@ -332,7 +330,6 @@ final class ClientConnection {
         } else {
             self.takeRecord()?.refused("the client has gone")
         }
-        self.hold(0)
         self.gateway.clientClosed(self)
     }
 }

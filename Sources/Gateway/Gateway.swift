@@ -24,7 +24,7 @@ public final class Gateway {
     private var clients: [ObjectIdentifier: ClientConnection] = [:]
     private var sweeper: LoopTimer?
     /// What the connections of clients hold of their requests.
-    var requestBytes = 0
+    let requestBytes = RequestBytes()
 
     public init(
         _ configuration: GatewayConfiguration,

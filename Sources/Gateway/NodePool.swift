@@ -110,7 +110,7 @@ final class NodePool {
 
     /// A connection has its answer and may carry the next request.
     func release(_ connection: NodeConnection) {
-        if let client = self.region.nextWaiting() {
+        if self.health == self.region.best, let client = self.region.nextWaiting() {
             connection.begin(client)
         } else {
             self.idle.append(connection)
@@ -122,17 +122,17 @@ final class NodePool {
     /// Were all long answers read side by side, a turn would copy hundreds of megabytes while
     /// everybody waits.
     func isReceiving(_ connection: NodeConnection, bytes: Int) {
-        guard bytes > self.limits.shortAnswerBytes, !connection.isLong else { return }
-        connection.isLong = true
+        guard bytes > self.limits.shortAnswerBytes,
+            !self.long.contains(where: { $0 === connection })
+        else { return }
         self.long.append(connection)
         if self.long.count > self.limits.longAnswersMax { connection.tcp.pauseReading() }
     }
 
     /// Its answer is whole, or never will be.
     func hasReceived(_ connection: NodeConnection) {
-        guard connection.isLong else { return }
-        connection.isLong = false
-        self.long.removeAll { $0 === connection }
+        guard let place = self.long.firstIndex(where: { $0 === connection }) else { return }
+        self.long.remove(at: place)
         for next in self.long.prefix(self.limits.longAnswersMax) { next.tcp.resumeReading() }
     }
 
@@ -182,8 +182,6 @@ final class NodeConnection {
     private var client: ClientConnection?
     /// Since its pool last looked.
     var wasUsed = true
-    /// It is among its pool's long answers.
-    fileprivate var isLong = false
 
     init(_ pool: NodePool, _ tcp: TCPConnection) {
         self.pool = pool

@@ -14,7 +14,7 @@ final class Region {
     private var waitingHead = 0
     private var turn = 0
     /// The best that any node is, if only a suspect; who is worse gets nothing.
-    private var best: NodePool.Health?
+    private(set) var best: NodePool.Health?
     private let limits: GatewayLimits
 
     var traffic: Traffic
@@ -64,7 +64,8 @@ final class Region {
     func makeDo(_ client: ClientConnection) {
         let nodes = self.nodes.filter { $0.health == self.best }
         guard !nodes.contains(where: { $0.takeOnIdle(client) }) else { return }
-        guard nodes.allSatisfy({ $0.connectionCount == 0 }) else { return self.queue(client) }
+        // Those that are being made count, too.
+        guard nodes.allSatisfy({ $0.askedCount == 0 }) else { return self.queue(client) }
         // No connection will become free for those that wait either.
         for client in [client] + self.takeWaiting() {
             self.failures += 1

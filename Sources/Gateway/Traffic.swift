@@ -18,12 +18,19 @@ struct Traffic {
     /// Requests for items that were answered, whatever the answer was, errors of the service apart.
     private(set) var reads: UInt64 = 0
     private(set) var writes: UInt64 = 0
-    /// Answers that put the blame on the service (5xx), refusals by a fault, and clients that left
-    /// without an answer.
+    /// Answers that put the blame on the service (5xx, throttling), refusals by a fault, and
+    /// clients that left without an answer.
     var errors: UInt64 = 0
     private let kinds: OperationKinds
 
     init(_ kinds: OperationKinds) { self.kinds = kinds }
+
+    /// Whether a node's answer tells of the node, and not of the request.
+    static func blamesService(_ status: Int, _ body: ArraySlice<UInt8>) -> Bool {
+        guard status == 400 else { return status >= 500 }
+        // The error's type comes first, behind its namespace.
+        return body.drop { $0 != UInt8(ascii: "#") }.starts(with: "#ThrottlingException".utf8)
+    }
 
     /// `operation` is `X-Amz-Target`.
     mutating func answered(_ operation: ArraySlice<UInt8>, body: ArraySlice<UInt8>, isError: Bool) {

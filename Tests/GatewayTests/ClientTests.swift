@@ -168,6 +168,40 @@ import Testing
         #expect((first.answers + short.answers).map(\.status) == [200, 200, 200])
     }
 
+    @Test("a request counts for as long as a node has it, also when its client has left")
+    func requestOfWhoLeft() throws {
+        let world = try World { limits in
+            limits.requestBytesMax = 3_000
+            limits.shortRequestBytes = 1_000
+            limits.downAfter = 60_000_000_000
+        }
+        let long = HTTPRequestBuilder.dynamoDB("PutItem", host: "h")
+            .bytes(body: [UInt8](repeating: 0x20, count: 2_500))
+        world.west[0].behaviour = .hang
+        let port = world.gateway.port(of: "eu-west-1")
+        let (first, second) = (world.client(port: port), world.client(port: port))
+        first.send(long)
+        #expect(world.wait { world.west[0].requests == 1 })
+        first.tcp?.abort()
+        _ = try world.status()
+        second.send(Array(long.dropLast()))
+        #expect(world.wait { second.isClosed })
+        #expect(second.answers.map(\.status) == [503])
+    }
+
+    @Test("a node's throttling is an error of its region, and a failed condition is none")
+    func throttling() throws {
+        let world = try World()
+        let client = world.client(port: world.gateway.port(of: "eu-west-1"))
+        for (count, type) in ["ConditionalCheckFailedException", "ThrottlingException"].enumerated()
+        {
+            world.west[0].responder = { _, _ in .init(400, #"{"__type":"com.amazon#\#(type)"}"#) }
+            client.send()
+            #expect(world.wait { client.answers.count == count + 1 })
+            #expect(try world.status()["regions"]?.array?[1]["errors"]?.int == count)
+        }
+    }
+
     @Test("a connection whose last answer is not read makes room as an idle one does")
     func lastAnswerUnread() throws {
         let world = try World { limits in
