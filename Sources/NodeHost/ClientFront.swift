@@ -187,7 +187,7 @@ public final class ClientFront {
     }
 
     private func pass(_ operation: Operation, _ id: RequestID, _ lane: Lane) {
-        if lane === self.lanes.scans { self.lanes.scansUnderWay.add(id, weight: 1) }
+        self.lanes.passed(id, of: lane)
         self.onOperation(operation, id)
     }
 
@@ -204,7 +204,7 @@ public final class ClientFront {
                 let (operation, bytes) = self.decode(request, isLambda: isLambda, id, waiting)
             else { return }
             self.lanes.largeUnderWay.add(id, weight: bytes)
-            self.onOperation(operation, id)
+            self.pass(operation, id, self.lanes.lane(of: operation))
         }
         guard self.lanes.large.begin() else { return self.lanes.large.add(job) }
         job(false)

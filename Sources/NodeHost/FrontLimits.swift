@@ -19,7 +19,8 @@ public struct FrontLimits: Sendable {
     public var answerBytesMax = TCPConnection.outboundBytesMaxDefault - (2 << 20)
     /// A longer body makes a request a large one.
     public var smallBodyBytesMax = 32 << 10
-    /// With so many bytes of large requests under way, or so many scans, the next one waits.
+    /// With so many bytes of large requests under way, or so many scans or statements, the next one
+    /// waits.
     public var largeBytesMax = 4 << 20
     public var scansMax = 16
     public var lanes = Lane.Limits()

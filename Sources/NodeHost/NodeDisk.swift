@@ -44,9 +44,9 @@ struct NodeDisk {
     mutating func commit(sync: Bool) throws(StoreError) {
         try self.storage.commit(sync: sync)
         guard self.isBlank else { return }
-        self.isBlank = false
         // Else a node that loses its journal in a crash would begin again as if it were new.
-        try? self.items?.flush(waits: true)
+        try self.items?.flush(waits: true)
+        self.isBlank = false
     }
 
     /// Nil of a node without a disk.
@@ -55,7 +55,7 @@ struct NodeDisk {
     var bytesRead: UInt64 { self.items?.bytesRead ?? 0 }
 
     /// Gives the space of deleted tables back to the file system.
-    func reclaimSpace() { self.items?.reclaimSpace() }
+    func reclaimSpace(among nodes: Int) { self.items?.reclaimSpace(among: nodes) }
 
     /// Gives memory that was freed back to the system.
     func trim() { self.items?.trimMemory() }

@@ -391,7 +391,7 @@ public final class NodeHost {
 
     /// Puts on disk what bursts of writes left in memory, and gives memory back once after each.
     private func trimIfIdle() {
-        self.disk.reclaimSpace()
+        self.disk.reclaimSpace(among: self.topology.nodes.count)
         if self.hasCommitted {
             self.hasCommitted = false
             self.owesTrim = true

@@ -61,7 +61,7 @@ public final class PeerNetwork {
     ///   - links: the inbound link from every node, by its id.
     ///   - fault: says what is wrong with a message of a sender, nil when nothing is.
     ///   - deliver: takes a message, its sender and the instant at which it is delivered.
-    ///   - changed: takes `connected` and `disconnected`.
+    ///   - changed: takes `connected`, `heard` and `disconnected`.
     ///   - report: takes a line for people.
     public init(
         loop: EventLoop,

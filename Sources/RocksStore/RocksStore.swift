@@ -232,15 +232,20 @@ public final class RocksStore: ItemStore {
 
     /// Gives the space of deleted ranges back, in the background, once they are half of all.
     ///
-    /// RocksDB does so by itself only when much is written afterwards.
-    public func reclaimSpace() {
+    /// RocksDB does so by itself only when much is written afterwards. So many `stores` share the
+    /// file system, and may all begin at this moment.
+    ///
+    /// - Returns: whether it has begun.
+    @discardableResult
+    public func reclaimSpace(among stores: Int = 1) -> Bool {
         guard self.deletedBytes > 0, 2 * self.deletedBytes >= self.diskBytes,
             let free = try? DataDirectory.space(self.path).free,
             // What lives is there twice meanwhile.
-            Int(clamping: free) > self.diskBytes / 2 + self.settings.freeBytesMin,
+            Int(clamping: free) > stores * self.diskBytes / 2 + self.settings.freeBytesMin,
             self.database?.compact() == true
-        else { return }
+        else { return false }
         self.deletedBytes = 0
+        return true
     }
 
     /// Bytes of tables on disk.

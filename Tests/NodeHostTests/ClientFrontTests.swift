@@ -169,7 +169,8 @@ private final class World {
     func underWay() throws {
         let padding = String(repeating: "x", count: 2_000)
         let put = World.operation("PutItem", #","Item":{"pk":{"S":"\#(padding)"}}"#)
-        for request in [World.scan, put] {
+        let select = World.operation("ExecuteStatement", #","Statement":"SELECT * FROM music""#)
+        for request in [World.scan, put, select] {
             var limits = FrontLimits()
             limits.scansMax = 2
             limits.smallBodyBytesMax = 1_000

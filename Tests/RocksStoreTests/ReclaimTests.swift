@@ -34,6 +34,16 @@ import Testing
         #expect(try store.texts(.item).count == 100)
     }
 
+    @Test("it is not begun where all stores of the disk would not have the room")
+    func shared() throws {
+        let workspace = Workspace()
+        let store = try self.filled(workspace)
+        store.deleteRange(.item, from: bytes("0"), to: bytes("9"))
+        try store.commit(turn: 2)
+        #expect(!store.reclaimSpace(among: 1 << 30))
+        #expect(store.reclaimSpace(among: 2))
+    }
+
     @Test("a store that is closed meanwhile has all that lives")
     func closed() throws {
         let workspace = Workspace()
