@@ -122,7 +122,7 @@ public struct IndexCollector: Sendable {
     /// When the writes were committed, for lag.
     private(set) public var committedAt: [Instant] = []
     /// Stands for the commit of other regions' writes: their way here is no lag of the index.
-    public var readAt: Instant?
+    public var receivedAt: Instant?
     private let definition: IndexDefinition
     private let schema: KeySchema
     private var places: [ItemKey: Int] = [:]
@@ -160,7 +160,7 @@ public struct IndexCollector: Sendable {
             }
         case .remoteBatch(let batch):
             for winner in batch.winners {
-                self.take(winner.key, winner.record, winner.index, self.readAt)
+                self.take(winner.key, winner.record, winner.index, self.receivedAt)
             }
         default: break
         }

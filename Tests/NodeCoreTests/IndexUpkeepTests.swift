@@ -257,6 +257,40 @@ import Testing
         #expect(cluster.violations == [])
     }
 
+    @Test("what another region wrote counts as late for as long as it waits for an index here")
+    func remoteLag() throws {
+        var plan = Cluster.Plan(seed: 3)
+        plan.regions = 2
+        plan.partitionsPerTable = 4
+        let cluster = Cluster(plan)
+        cluster.insist(self.create("music"), of: 0)
+        cluster.run(for: .seconds(1))
+        cluster.spread("music", to: 1..<2)
+        let there = plan.nodesPerRegion..<2 * plan.nodesPerRegion
+        var isHeld = true
+        cluster.filter = { message, from, _ in
+            guard case .work(_, _, .index) = message else { return true }
+            return !isHeld || !there.contains(from)
+        }
+        for number in 0..<100 {
+            let item = Requests.item("item-\(number)", value: 1)
+                .setting(Self.group.name, .string(Array("g\(number)".utf8)))
+            cluster.insist(Requests.put("music", item), of: 0)
+            cluster.run(for: .milliseconds(10))
+        }
+        cluster.run(for: .seconds(3))
+        isHeld = false
+        #expect(cluster.run(within: .seconds(30)) { self.isInStep(cluster, 1) } != nil)
+        var lags = Histogram()
+        for node in there {
+            let process = try #require(cluster.machines[node].process)
+            for lag in process.loop.node.indexLag(lastSeconds: 60, now: cluster.now) {
+                lags.merge(lag.histogram)
+            }
+        }
+        #expect(lags.quantile(perMille: 500) > .seconds(3))
+    }
+
     @Test("each region of a global table keeps its own index") func regions() {
         var plan = Cluster.Plan(seed: 3)
         plan.regions = 2

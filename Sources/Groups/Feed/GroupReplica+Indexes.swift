@@ -65,6 +65,7 @@ extension GroupReplica {
                 return
             }
         }
+        self.noteUnread(place, now: turn.now)
         guard let flight = self.feed.indexes[place].flight,
             flight.parts.contains(where: { $0.state == .stalled })
         else { return }
@@ -87,6 +88,15 @@ extension GroupReplica {
             )
             turn.ask(.feed(origin, part.batch, part.partition))
         }
+    }
+
+    /// Writes of other regions do not tell when they came here; none came before this was noted.
+    private func noteUnread(_ place: Int, now: Instant) {
+        let read = self.feed.indexes[place].flight?.upTo ?? self.feed.indexes[place].read
+        let isBehind =
+            self.feed.indexes[place].phase == .following && read < self.raft.appliedIndex.value
+        let since = self.feed.indexes[place].unreadSince
+        self.feed.indexes[place].unreadSince = isBehind ? since ?? now : nil
     }
 
     /// Somebody is there to take a part in.
@@ -165,7 +175,7 @@ extension GroupReplica {
             bytesMax: GroupLimits.batchBytes
         )
         collector.bug = turn.settings.bug
-        collector.readAt = turn.now
+        collector.receivedAt = self.feed.indexes[place].unreadSince ?? turn.now
         try self.feed.read(
             from: read + 1,
             through: applied,
