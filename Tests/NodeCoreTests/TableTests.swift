@@ -355,6 +355,17 @@ import Testing
         #expect(answer.unprocessed.flatMap(\.keys) == Array(keys.suffix(2)))
     }
 
+    @Test("a transaction whose items are long as JSON is refused") func transactionText() throws {
+        let cluster = Cluster.withTable("music", Cluster.Plan(seed: 1))
+        let number = AttributeValue.number(try DecimalNumber(text: "1e125"))
+        let list = AttributeValue.list(Array(repeating: number, count: 130_000))
+        for name in ["a", "b", "c"] {
+            cluster.insist(Requests.put("music", Requests.key(name).setting([0x77], list)), of: 0)
+        }
+        let answer = cluster.ask(TransactionTests.get(["a", "b", "c"]), of: 0)
+        #expect(answer.error?.message == "Payload in response is too large.")
+    }
+
     @Test("a table of more than a page is scanned in pages of a megabyte") func bigPages() {
         var plan = Cluster.Plan(seed: 2)
         plan.partitionsPerTable = 2

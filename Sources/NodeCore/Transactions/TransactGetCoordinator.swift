@@ -135,14 +135,15 @@ struct TransactGetCoordinator {
 
     private func success() -> Answer {
         let items = self.sights.map { $0?.image.map { Item(trusted: $0) } }
-        guard items.reduce(0, { $0 + ($1?.size ?? 0) }) <= NodeLimits.transactionBytes else {
-            return .failure(Self.oversized)
-        }
+        let bytes = items.reduce(0) { $0 + ($1?.size ?? 0) }
+        guard bytes <= NodeLimits.transactionBytes else { return .failure(Self.oversized) }
         let shown = zip(items, self.projections).map { item, projection in
             guard let projection, let item else { return item }
             let part = projection.apply(to: item)
             return part.isEmpty ? nil : part
         }
+        var text = TextBudget(itemBytes: bytes)
+        guard shown.allSatisfy({ text.takes($0) }) else { return .failure(Self.oversized) }
         var response = TransactGetItemsResponse(items: shown)
         if self.request.tellsVersions {
             response.notes = zip(self.sights, items).map { sight, item in
