@@ -78,6 +78,7 @@ public enum LaboratoryCommands {
             --tables WHAT: beside items: swarm (default), plain, full, churn, again
             --requests WHAT: several items: swarm (default), single, wide, transactions, statements
             --wild: also up to ten regions, any number of copies, large items, ambushes, reboots
+            --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
             --keep-going: do not stop at a seed that is wrong
             --check WHAT: all (default), history (no invariants), none
             --json: print an object for every seed, for programs
@@ -111,6 +112,7 @@ public enum LaboratoryCommands {
             --tables WHAT: beside items: swarm (default), plain, full, churn, again
             --requests WHAT: several items: swarm (default), single, wide, transactions, statements
             --wild: also up to ten regions, any number of copies, large items, ambushes, reboots
+            --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
             --check WHAT: all (default), history: go on when an invariant is broken
             --bug NAME: with one of the zoo's bugs in the core
             --save FILE: write the page with the film, as one HTML file

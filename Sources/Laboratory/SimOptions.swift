@@ -94,6 +94,13 @@ struct SimOptions: Sendable {
     private mutating func readSwarm(_ command: ParsedCommand) throws(UsageError) {
         self.given.isWild = command.has("--wild")
         if self.given.isWild { self.words.append("--wild") }
+        if let text = self.repeated("--situation", command) {
+            guard let situation = Situation(rawValue: text) else {
+                let names = Situation.allCases.map(\.rawValue).joined(separator: ", ")
+                throw UsageError("unknown situation \"\(text)\"", hint: "There are: \(names)")
+            }
+            self.given.situation = situation
+        }
         if let text = self.repeated("--tables", command) {
             guard let tables = Swarm.Tables(rawValue: text) else {
                 throw UsageError(

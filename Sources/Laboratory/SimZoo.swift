@@ -21,7 +21,7 @@ enum SimZoo {
                 SimOutcome.left(bug.name, 28) + SimOutcome.left(seeds, 11)
                     + SimOutcome.right("\(finding.seedsTried) tried", 10)
                     + SimOutcome.right(SimOutcome.decimal(took, 1) + " s", 9)
-                    + "  " + finding.catcher + self.flags(finding.given, options.given) + "\n"
+                    + "  " + finding.catcher + self.flags(finding.given, given) + "\n"
             )
             if finding.seed == nil { missed += 1 }
         }
@@ -33,12 +33,19 @@ enum SimZoo {
     private static func flags(_ given: Swarm.Given, _ asked: Swarm.Given) -> String {
         var words: [String] = []
         if given.isWild != asked.isWild { words.append("--wild") }
+        if given.situation != asked.situation, let situation = given.situation {
+            words.append("--situation \(situation.rawValue)")
+        }
         if given.tables != asked.tables { words.append("--tables \(given.tables.rawValue)") }
         if given.requests != asked.requests {
             words.append("--requests \(given.requests.rawValue)")
         }
         if given.faults != asked.faults, case .kinds(let kinds) = given.faults {
             words.append("--faults " + kinds.map(\.rawValue).joined(separator: ","))
+        }
+        if given.faults != asked.faults, given.faults == .none { words.append("--faults none") }
+        if given.duration != asked.duration {
+            words.append("--for \(given.duration / .seconds(1))s")
         }
         if given.rate != asked.rate, let rate = given.rate { words.append("--rate \(rate)") }
         return words.isEmpty ? "" : "  (" + words.joined(separator: " ") + ")"

@@ -18,6 +18,8 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case gapIgnored
     case cursorBeforeCommit
     case logDroppedBeforeCursor
+    case windowNotShared
+    case waitsOnlyGrow
 
     // Reads and writes of clients.
     case conditionOnStaleCopy
@@ -27,6 +29,7 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case readWhileFilled
     case retryAppliedTwice
     case acknowledgedBeforeCommit
+    case refusedBeforeCommit
     case staleMapAccepted
 
     // Consensus and the disk.
@@ -76,6 +79,8 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case snapshotWithoutMarks
     case tokenForgotten
     case readMixesMoments
+    case liftedTakenForDone
+    case decidedYetRefused
 
     // Statements.
     case insertReplaces
@@ -88,6 +93,7 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case shardBeginsLate
     case logDroppedBeforeShard
     case placeBeforeFunction
+    case poisonKept
     case openShardLost
 
     /// As `--bug` takes it.
@@ -174,6 +180,16 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "cursors within the log, liveness; a region cut off for longer than the log is"
         ),
         Entry(
+            "window-not-shared",
+            "Each partition sends to a region as if the stream there were its own.",
+            "a node has one window to a region; many partitions, replication that pauses"
+        ),
+        Entry(
+            "waits-only-grow",
+            "A sender waits longer and longer for a region that says it has no leader.",
+            "liveness; a region without a majority for minutes"
+        ),
+        Entry(
             "condition-on-stale-copy",
             "A condition is checked against the applied item, not the latest one.",
             "linearizability; conditional writes on keys that are contended for"
@@ -207,6 +223,11 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "acknowledged-before-commit",
             "A write is acknowledged as soon as the leader has proposed it.",
             "linearizability; nothing or a leader that is lost"
+        ),
+        Entry(
+            "refused-before-commit",
+            "A condition is called failed by a write that is not committed yet.",
+            "linearizability; keys that are contended for, leaders that are lost"
         ),
         Entry(
             "stale-map-accepted",
@@ -404,6 +425,16 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "serializability: a read skew; transactions that move money meanwhile"
         ),
         Entry(
+            "lifted-taken-for-done",
+            "A partition that has lifted its marks says that it has committed them.",
+            "receipts; tables that are deleted while transactions are decided"
+        ),
+        Entry(
+            "decided-yet-refused",
+            "A transaction that may have been decided is refused, since its table is gone.",
+            "receipts; tables that are deleted while transactions are decided"
+        ),
+        Entry(
             "insert-replaces",
             "An INSERT replaces the item that is there.",
             "linearizability; statements on items that are there"
@@ -442,6 +473,11 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "place-before-function",
             "A trigger's place goes on record before its function has taken what is before it.",
             "functions get every change; leaders that change while functions are called"
+        ),
+        Entry(
+            "poison-kept",
+            "A batch that always fails is tried again long after its shard is gone.",
+            "triggers come to rest; changes that a function never takes"
         ),
         Entry(
             "open-shard-lost",

@@ -13,6 +13,7 @@ import Tables
 /// - No item is in a table that was made after the item was written.
 /// - No replica that has served is made once more, unless it was added once more.
 /// - Requests meet the table that has the name, and all of it: see ``NameWatch``.
+/// - Transactions that write to it do all or nothing: see ``Receipts``.
 /// - Every write that was acknowledged is in a stream of its region, also once its table is gone.
 /// - Once operators rest and everything is healed, the table is active or gone in every region, the
 ///   regions that share it agree on everything, and none that was gone everywhere is back.
@@ -56,6 +57,7 @@ final class Churn {
     /// Nil where some nodes have no copy of a partition: a majority of its copies may
     /// then be late together, and go on with a deleted table.
     private var names: [NameWatch?]
+    private(set) var receipts: Receipts?
     /// What an answer has shown to be wrong.
     private(set) var wrongAnswer: String?
     /// By machine: the table's record that was looked at last.
@@ -68,6 +70,7 @@ final class Churn {
         self.world = world
         self.clients = clients
         self.seen = world.machines.map { _ in 0 }
+        self.receipts = plan.keepsReceipts ? Receipts() : nil
         self.names = world.plan.regions.map {
             $0.nodes <= min(3, world.plan.replicationFactor) ? NameWatch() : nil
         }
@@ -114,6 +117,7 @@ final class Churn {
         if case .delete = step { self.scan(at: machines[choice % machines.count]) }
         self.clients.administer(operation, at: machine) { [unowned self] answer in
             defer { self.plan(number) }
+            if let write { self.receipts?.answered(Array("u\(write)".utf8), in: region, answer) }
             guard case .success = answer else { return }
             self.succeeded += 1
             guard let write, case .write(let key) = step else { return }
@@ -184,7 +188,9 @@ final class Churn {
             var item = AttributeMap()
             item[TablePlan.Names.partition] = .string(Array("k\(key)".utf8))
             item[TablePlan.Names.write] = .string(Array("u\(write)".utf8))
-            return .write(ItemWrite(table: Self.table, action: .put(Item(item))))
+            let put = ItemWrite(table: Self.table, action: .put(Item(item)))
+            guard self.receipts != nil else { return .write(put) }
+            return Receipts.transaction(put, Array("u\(write)".utf8), isFirst: choice > 0)
         }
         return .table(.update(update))
     }

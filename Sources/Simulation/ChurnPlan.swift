@@ -10,6 +10,8 @@ public struct ChurnPlan: Equatable, Sendable {
     public var pause: Nanoseconds
     public var operatorsPerRegion: Int
     public var manner = Manner.free
+    /// Writes are transactions, with a table that stays: see ``Receipts``.
+    public var keepsReceipts = false
 
     /// What operators are after.
     public enum Manner: String, CaseIterable, Sendable {
@@ -20,7 +22,6 @@ public struct ChurnPlan: Equatable, Sendable {
         /// They change its settings, all at the same instant.
         case together
     }
-
 }
 
 extension Swarm {
@@ -83,6 +84,10 @@ struct ChurnSource {
         guard exists else {
             // Seldom everywhere at once: replicas are to find the name free.
             return place < (own == 0 ? 12 : 2) ? .make : .write(key: key)
+        }
+        if self.plan.keepsReceipts {
+            // The table lives about as long as marks are left alone.
+            return place == 0 && key == 0 ? .delete : .write(key: key)
         }
         switch self.plan.manner {
         case .free:

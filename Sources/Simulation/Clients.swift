@@ -68,7 +68,7 @@ final class Clients {
     @exclusivity(unchecked) var endpoints: [EndpointTrouble?]
     /// Requests that a slow endpoint has let go on.
     @exclusivity(unchecked) private var delayed: Set<UInt64> = []
-    /// When each region last served a write, for liveness.
+    /// When each region last served a request, for liveness.
     @exclusivity(unchecked) private(set) var servedAt: [Instant]
     /// The second at which what a write leaves expires, by the write's number.
     @exclusivity(unchecked) private(set) var expiries: [UInt64: Int] = [:]
@@ -123,16 +123,20 @@ final class Clients {
     /// The time for the next operation of the open loop has come.
     func arrival() {
         guard self.isAsking else { return }
-        if let drawn = self.source.next() {
-            let free = self.clients[drawn.region].firstIndex { !$0.isBusy }
-            if let free {
-                self.clients[drawn.region][free].isBusy = true
-                self.ask(drawn, client: free, attempt: 1)
-            } else {
-                self.counts.dropped += 1
-            }
-        }
+        if let drawn = self.source.next() { self.offer(drawn) }
         self.planArrival()
+    }
+
+    /// A read out of turn, for whoever wants to know whether a region serves.
+    func read(in region: Int) { self.offer(self.plan.read(in: region)) }
+
+    private func offer(_ drawn: DrawnOperation) {
+        guard let free = self.clients[drawn.region].firstIndex(where: { !$0.isBusy }) else {
+            self.counts.dropped += 1
+            return
+        }
+        self.clients[drawn.region][free].isBusy = true
+        self.ask(drawn, client: free, attempt: 1)
     }
 
     func ask(_ drawn: DrawnOperation, client: Int, attempt: Int) {

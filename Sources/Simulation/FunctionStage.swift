@@ -32,6 +32,9 @@ struct FunctionStage {
     /// The function that names what it fails at.
     static let careful = "careful"
 
+    /// As ``TablePlan/Stream/poisonsOneOf``.
+    var poisonsOneOf: UInt64?
+
     private var random: SplitMix64
     private var calls: [Call?] = []
     private var free: [Int] = []
@@ -58,6 +61,7 @@ struct FunctionStage {
             answer = .done(failures: [changes[place].sequence], state: nil)
         default: break
         }
+        if changes.contains(where: self.isPoison) { answer = .failed("a change is poison") }
         let begun = Call(
             id: call.id,
             machine: machine,
@@ -70,6 +74,12 @@ struct FunctionStage {
         if place == self.calls.count { self.calls.append(begun) } else { self.calls[place] = begun }
         let isSlow = self.random.chance(1, outOf: 20)
         return (place, self.random.below(isSlow ? .seconds(1) : .milliseconds(10)))
+    }
+
+    private func isPoison(_ change: StreamedChange) -> Bool {
+        guard let share = self.poisonsOneOf else { return false }
+        var random = SplitMix64(seed: change.sequence)
+        return random.chance(1, outOf: share)
     }
 
     mutating func end(_ place: Int) -> Call {
@@ -110,6 +120,10 @@ extension World {
         guard let process = machine.process, !machine.disk.isRotten,
             process.loop.node.hasTriggers(RequestForms.table)
         else { return nil }
+        // Also what the stream has forgotten by now.
+        guard !process.loop.node.hasWaitingTriggers else {
+            return "a trigger of \(self.name(machine.index)) does not come to rest"
+        }
         let region = process.loop.node.settings.regionName
         for place in process.loop.node.partitionPlaces where place.table == RequestForms.table {
             guard let told = try? process.loop.node.streamed(place.partition) else { continue }

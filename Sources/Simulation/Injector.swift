@@ -70,7 +70,7 @@ final class Injector {
         let text = planned.fault.summary(self.world)
         self.world.trace.note(self.world.now, 0, .fault, UInt64(index), text: text)
         self.remark?(false, text, index)
-        self.apply(planned.fault)
+        self.apply(planned.fault, for: planned.lasts)
         if planned.lasts > 0 {
             self.world.agenda.plan(.faultEnds, index, at: self.world.now + planned.lasts)
         } else {
@@ -108,7 +108,7 @@ final class Injector {
     func freeze() { self.isFrozen = true }
     private(set) var isFrozen = false
 
-    private func apply(_ fault: Fault) {
+    private func apply(_ fault: Fault, for lasts: Nanoseconds) {
         let machines = self.world.machines
         switch fault {
         case .crash(let node): self.down(machines[node], .process)
@@ -122,7 +122,6 @@ final class Injector {
         case .cut, .isolate, .regionCut, .regionIsolate:
             for place in self.places(of: fault) { self.world.cut(place) }
         case .stall:
-            let lasts = self.plan.first { $0.fault == fault }?.lasts ?? 0
             let end = self.world.now + lasts
             for place in self.places(of: fault) { self.world.stall(place, until: end) }
         case .silence: for place in self.places(of: fault) { self.world.hold(place) }

@@ -50,24 +50,7 @@ final class Run: WorldObserver {
             scenario.plan,
             seed: seeds.world,
             losesPower: scenario.losesPower,
-            adjust: { settings in
-                settings.bug = options.bug
-                settings.logRetained = scenario.logRetained
-                // Where logs are short snapshots are many, and are to be caught half-way.
-                if scenario.logRetained < GroupLimits.logRetained {
-                    settings.snapshotChunkBytes = 1_024
-                    // Partitions then also have to share the way to other regions.
-                    settings.shippedBytesMax = 16 << 10
-                }
-                settings.recordsApplies = options.keepsHistory
-                let table = scenario.workload.table
-                settings.indexBackfillRecords = Int(clamping: table.backfillRecords)
-                settings.pageRecords = Int(clamping: scenario.workload.wide.pageRecords)
-                if let stream = table.stream { settings.shards = stream.limits }
-                guard let timeToLive = table.timeToLive else { return }
-                settings.expiryPeriod = timeToLive.period
-                settings.recordsSweeps = options.keepsHistory
-            }
+            adjust: { scenario.adjust(&$0, options) }
         )
         var history: History?
         if options.keepsHistory {
@@ -101,6 +84,7 @@ final class Run: WorldObserver {
         self.leaves = scenario.plan.regions.map { _ in 0 }
         self.isChanging = scenario.plan.regions.map { _ in false }
         self.world.observer = self
+        self.world.functions.poisonsOneOf = scenario.workload.table.stream?.poisonsOneOf
         self.world.trace.sink = options.trace
         if let filming = options.filming {
             self.world.camera = Camera(filming, machines: self.world.machines.count)
@@ -184,6 +168,9 @@ final class Run: WorldObserver {
             self.makeTrigger(region)
         }
         self.openBank()
+        if self.scenario.churn?.keepsReceipts == true {
+            for region in regions { self.insist(Receipts.setup, region) }
+        }
         let serves = self.wait(.seconds(30)) { regions.allSatisfy { self.world.serves(table, $0) } }
         if !serves { self.fail(.liveness, "not every partition has a leader after the setup") }
     }
@@ -287,10 +274,12 @@ final class Run: WorldObserver {
         let names = core.map { self.world.plan.regions[$0].name }.joined(separator: ", ")
         self.remark(true, "faults are frozen; healed: \(names)")
         let began = self.world.now
-        let active = core.filter { self.scenario.workload.asks(in: $0) }
+        let active = core.filter(self.scenario.workload.regions.contains)
         let serves = self.wait(self.scenario.patience, every: .milliseconds(100)) {
-            active.allSatisfy { self.clients.servedAt[$0] > began }
-                && core.allSatisfy { self.world.serves(RequestForms.table, $0) }
+            let unserved = active.filter { self.clients.servedAt[$0] <= began }
+            // At a low rate the clients of a region may not have a turn for all that time.
+            if self.world.now.since(began) > .seconds(10) { unserved.forEach(self.clients.read) }
+            return unserved.isEmpty && core.allSatisfy { self.world.serves(RequestForms.table, $0) }
         }
         guard serves else {
             return self.fail(
@@ -354,6 +343,7 @@ final class Run: WorldObserver {
         let all = Array(self.world.plan.regions.indices)
         guard self.waitForAgreement(all) else { return }
         for machine in self.world.machines { self.checkStored(machine) }
+        if let text = self.churn?.receipts?.fault(self.world) { return self.fail(.tables, text) }
         if let bank = self.bank, !self.wait(self.scenario.patience, until: bank.isSettled) {
             return self.fail(.liveness, "the accounts cannot be read all at once")
         }

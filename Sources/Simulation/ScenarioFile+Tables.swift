@@ -17,6 +17,7 @@ extension TablePlan {
                 "showsFormer": .bool(stream.showsFormer), "shardAge": .integer(stream.shardAge),
                 "keptFor": stream.keptFor.map { .integer($0) } ?? .null,
                 "callers": stream.callers.map { .array($0.map { .integer($0) }) } ?? .null,
+                "poisonsOneOf": stream.poisonsOneOf.map { .integer($0) } ?? .null,
             ]
         }
         return value
@@ -39,6 +40,7 @@ extension TablePlan {
                 keptFor: stream["keptFor"]?.uint64
             )
             self.stream?.callers = stream["callers"]?.array?.compactMap(\.int)
+            self.stream?.poisonsOneOf = stream["poisonsOneOf"]?.uint64.map { max(1, $0) }
         }
         guard let timeToLive = json["timeToLive"] else { return }
         guard let period = timeToLive["period"]?.uint64, period > 0 else {
@@ -98,7 +100,7 @@ extension ChurnPlan {
         [
             "seed": .string("\(self.seed)"), "pause": .integer(self.pause),
             "operators": .integer(self.operatorsPerRegion),
-            "manner": .string(self.manner.rawValue),
+            "manner": .string(self.manner.rawValue), "receipts": .bool(self.keepsReceipts),
         ]
     }
 
@@ -111,6 +113,7 @@ extension ChurnPlan {
         }
         self.init(seed: seed, pause: pause, operatorsPerRegion: operators)
         self.manner = json["manner"]?.string.flatMap(Manner.init(rawValue:)) ?? .free
+        self.keepsReceipts = json["receipts"]?.bool ?? false
     }
 }
 

@@ -18,6 +18,8 @@ public struct Swarm: Sendable {
         public var requests = Requests.swarm
         /// Sizes and faults are drawn from wider ranges.
         public var isWild = false
+        /// Nil: one in some wild seeds, and none in others.
+        public var situation: Situation?
 
         public init() {}
     }
@@ -71,7 +73,11 @@ public struct Swarm: Sendable {
         var plans = Swarm(random: SplitMix64(seed: self.random.next()))
         var loads = Swarm(random: SplitMix64(seed: self.random.next()))
         var faults = Swarm(random: SplitMix64(seed: self.random.next()))
-        let plan = given.plan ?? (given.isWild ? plans.wildPlan() : plans.plan())
+        var bends = Swarm(random: SplitMix64(seed: seed ^ 0x517A_7104))
+        let situation = bends.situation(given)
+        let plan =
+            given.plan ?? situation.map { plans.plan(for: $0) }
+            ?? (given.isWild ? plans.wildPlan() : plans.plan())
         var scenario = Scenario(
             seed: seed,
             plan: plan,
@@ -104,6 +110,7 @@ public struct Swarm: Sendable {
         scenario.workload.statementPercent = texts.statementPercent(given.requests)
         var wild = Swarm(random: SplitMix64(seed: self.random.next()))
         if given.isWild { wild.widen(&scenario, given) }
+        if let situation { bends.bend(&scenario, to: situation, given) }
         wild.holdChangesOverReboots(&scenario, given.faults)
         scenario.fitTimesAway()
         return scenario
@@ -269,7 +276,7 @@ public struct Swarm: Sendable {
         return self.faults(kinds.isEmpty ? [self.one(of: FaultKind.late)] : kinds, scenario)
     }
 
-    private mutating func node(_ plan: ClusterPlan) -> Int {
+    mutating func node(_ plan: ClusterPlan) -> Int {
         Int(self.random.below(UInt64(plan.nodeCount)))
     }
 

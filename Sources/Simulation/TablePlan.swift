@@ -49,6 +49,8 @@ public struct TablePlan: Equatable, Sendable {
         public var keptFor: Nanoseconds?
         /// The regions whose streams call a function; nil for all.
         public var callers: [Int]?
+        /// The function never takes one of so many changes; nil where it takes all in the end.
+        public var poisonsOneOf: UInt64?
 
         public init(showsFormer: Bool, shardAge: Nanoseconds, keptFor: Nanoseconds?) {
             self.showsFormer = showsFormer

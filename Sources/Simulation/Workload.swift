@@ -59,12 +59,13 @@ public struct WorkloadPlan: Equatable, Sendable {
 
     public init(regions: [Int]) { self.regions = regions }
 
-    /// Whether clients of a region ever ask: where keys have homes, there may be none for it.
-    func asks(in region: Int) -> Bool {
-        let keys = self.onlyKeys ?? Array(0..<self.keys)
-        guard self.regions.contains(region), !keys.isEmpty else { return false }
-        return !self.hasHomes || self.mix.eventualGet > 0
-            || keys.contains { self.regions[$0 % self.regions.count] == region }
+    /// A read that clients of a region may ask: a strong one, if a key has its home there.
+    func read(in region: Int) -> DrawnOperation {
+        let key = (0..<self.keys).first {
+            !self.hasHomes || self.regions[$0 % self.regions.count] == region
+        }
+        let kind: DrawnOperation.Kind = key == nil ? .eventualGet : .strongGet
+        return DrawnOperation(kind: kind, region: region, key: key ?? 0, wantsAbsence: false)
     }
 }
 

@@ -62,6 +62,9 @@ extension Swarm.Given {
         if given.requests == .swarm { given.requests = needs.requests }
         if given.faults == .swarm { given.faults = needs.faults }
         if given.rate == nil { given.rate = needs.rate }
+        if given.situation == nil { given.situation = needs.situation }
+        // Waits have to double until they are longer than the patience of the check.
+        if bug == .waitsOnlyGrow { given.duration = max(given.duration, .seconds(200)) }
         return given
     }
 
@@ -74,9 +77,14 @@ extension Swarm.Given {
             Self(tables: .full)
         case .snapshotWithoutEntries: Self(tables: .full, faults: [.wipe])
         case .namesakeFed, .changeHalfMade, .openShardLost: Self(tables: .churn, rate: 5)
-        case .namesakeConfirmed, .replicaUnasked:
-            Self(tables: .again, faults: [.silence, .stall], rate: 5)
-        case .endUnheard: Self(tables: .again, faults: [.partition], rate: 5)
+        case .namesakeConfirmed: Self(tables: .again, faults: [.silence, .stall], rate: 5)
+        case .replicaUnasked: Self(.lateWord, rate: 1)
+        case .endUnheard: Self(.lateCatalog, rate: 1)
+        case .liftedTakenForDone, .decidedYetRefused: Self(.lostTable, rate: 1)
+        case .logCutUnderSnapshot: Self(.refill)
+        case .windowNotShared: Self(.backlog)
+        case .waitsOnlyGrow: Self(.leaderless, rate: 1)
+        case .poisonKept: Self(.poison)
         case .scanEndsWithTable: Self(tables: .again, faults: [.stall], rate: 5)
         case .unprocessedThoughSent, .batchPartRepeated, .scanSkipsPartition, .emptyPageEndsQuery,
             .backwardPageLosesItem:
@@ -90,19 +98,27 @@ extension Swarm.Given {
         case .decidedTwice: Self(requests: .transactions, faults: [.stall])
         case .snapshotWithoutMarks: Self(requests: .transactions, faults: [.wipe])
         case .leaseFromArrival: Self(faults: [.silence], rate: 5)
-        case .copyCountedEarly, .logCutUnderSnapshot: Self(faults: [.wipe])
+        case .copyCountedEarly: Self(faults: [.wipe])
         case .readWhileFilled: Self(faults: [.wipe], rate: 1_000)
         case .tombstoneDroppedByAge:
             Self(tables: .plain, requests: .single, faults: [.reboot, .replication])
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
-            .readAfterDemotion, .retryAppliedTwice, .acknowledgedBeforeCommit, .staleMapAccepted,
+            .readAfterDemotion, .retryAppliedTwice, .acknowledgedBeforeCommit, .refusedBeforeCommit,
+            .staleMapAccepted,
             .voteNotPersisted, .shorterLogElected, .logCutPastMatch, .batchHalfApplied,
             .segmentDroppedUnflushed, .factsLeftBehind, .movedEntriesLost, .acknowledgedBeforeSync,
             .newSegmentUnsynced:
             Self(tables: .swarm)
         }
+    }
+
+    /// A situation, and nothing else that takes time.
+    private init(_ situation: Situation, rate: UInt64? = nil) {
+        self.init(tables: .plain, requests: .single, rate: rate)
+        self.faults = .none
+        self.situation = situation
     }
 
     private init(

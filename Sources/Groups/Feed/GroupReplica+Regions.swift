@@ -168,6 +168,7 @@ extension GroupReplica {
     /// Whether the node's other partitions leave room for a batch.
     private func hasRoom(_ place: Int, _ turn: inout Turn) -> Bool {
         if turn.regionWindow.admits(&self.feed.regions[place]) { return true }
+        if turn.settings.bug == .windowNotShared { return true }
         // Who has something under way goes on with its answer.
         if self.feed.regions[place].counted == 0 { turn.schedule.lookAgain(self) }
         return false

@@ -27,7 +27,7 @@ struct RegionWindow {
     mutating func count(_ reader: inout RegionReader) {
         let rank = Int(reader.region.rank)
         while self.bytes.count <= rank { self.bytes.append(0) }
-        let bytes = reader.stream.inFlightBytes + (reader.backfill?.underWay?.bytes ?? 0)
+        let bytes = reader.bytesUnderWay
         self.bytes[rank] += bytes - reader.counted
         reader.counted = bytes
     }
@@ -35,7 +35,28 @@ struct RegionWindow {
     fileprivate mutating func forget() { self.bytes.removeAll(keepingCapacity: true) }
 }
 
+extension RegionReader {
+    fileprivate var bytesUnderWay: Int {
+        self.stream.inFlightBytes + (self.backfill?.underWay?.bytes ?? 0)
+    }
+}
+
 extension GroupTable {
+    /// Counts anew what is under way: only whoever sent last may have gone beyond the window.
+    public func checkWindows(bytesMax: Int) -> [String] {
+        var ways: [(all: Int, most: Int)] = []
+        for case let group? in self.slots {
+            for reader in group.feed.regions {
+                let (rank, bytes) = (Int(reader.region.rank), reader.bytesUnderWay)
+                while ways.count <= rank { ways.append((0, 0)) }
+                ways[rank] = (ways[rank].all + bytes, max(ways[rank].most, bytes))
+            }
+        }
+        return ways.filter { $0.all - $0.most >= bytesMax }.map {
+            "\($0.all) bytes are on their way to a region, whose window has \(bytesMax)"
+        }
+    }
+
     /// Leaders with something to send to other regions look at their timers.
     ///
     /// What is under way is counted anew: readers end in many ways, and none gives its share back.

@@ -68,6 +68,7 @@ extension Node {
         broken.add(self.requests.checkInvariants(), of: "requests")
         broken.add(self.outgoingSnapshots.checkInvariants(), of: "snapshots")
         broken.add(self.groups.checkInvariants(), of: "groups")
+        broken.add(self.groups.checkWindows(bytesMax: self.settings.shippedBytesMax), of: "regions")
         broken.add(self.turn.schedule.checkInvariants(self.groups), of: "schedule")
         let waiters = self.groups.slots.reduce(0) { $0 + ($1?.waiterCount ?? 0) }
         broken.expect(

@@ -64,6 +64,9 @@ extension Node {
         self.catalog.table(named: table)?.options.triggers.isEmpty == false
     }
 
+    /// Whether a trigger has read changes here that it is not done with.
+    public var hasWaitingTriggers: Bool { self.triggers.readers.contains { $0.first != nil } }
+
     /// The replicas here, in slot order.
     public var groupViews: [GroupView] { self.groups.slots.compactMap { $0.map(GroupView.init) } }
 

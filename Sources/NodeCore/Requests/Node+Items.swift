@@ -187,7 +187,7 @@ extension Node {
             if plan.tellsVersions {
                 error.note = VersionNote(previousStamp: stamp, previousWrite: item?.writeID)
             }
-            guard let dependsOn else { throw error }
+            guard let dependsOn, self.settings.bug != .refusedBeforeCommit else { throw error }
             group.wait(under: dependsOn, self.ticket(for: .refusal(origin, error)))
         case .impossible(let error, let dependsOn):
             guard isAlone else { return false }

@@ -145,7 +145,8 @@ extension GroupReplica {
         // when they found that partition's table deleted.
         if bug != .decidedTwice {
             let isCommitted = try self.decided(on: id, turn)?.isCommitted
-            if isCommitted == false || isCommitted == nil && note != nil {
+            let isLifted = isCommitted == false && bug != .liftedTakenForDone
+            if isLifted || isCommitted != true && note != nil {
                 return self.reply(.cancelled, turn)
             }
         }

@@ -152,7 +152,8 @@ struct TriggerDesk {
             defer { self.record(place, group, catalog.version, &turn) }
             guard !self.awaitsReports(self.readers[place]) else { continue }
             let source = self.source(of: self.readers[place].trigger, table)
-            for event in self.readers[place].abandoned(wall: turn.wall, now: turn.now) {
+            let bug = turn.settings.bug
+            for event in self.readers[place].abandoned(wall: turn.wall, now: turn.now, bug) {
                 // Told once: whoever is to hear of it may not be there.
                 outbox.add(.call(self.call(event, place, source, now: turn.now)))
             }
@@ -165,10 +166,11 @@ struct TriggerDesk {
         }
     }
 
-    /// Whether a reader has given up more than its destination has taken yet: then it waits, and no
-    /// other does.
+    /// Whether a reader has given up more than its destination has taken yet: then it waits, and
+    /// others do only when very many such reports are under way.
     private func awaitsReports(_ reader: TriggerReader) -> Bool {
         guard self.reportCount >= TriggerLimits.reportsMax else { return false }
+        guard self.reportCount < TriggerLimits.allReportsMax else { return true }
         let own = self.calls.ids {
             $0.isReport && $0.trigger == reader.trigger.number && $0.partition == reader.partition
         }

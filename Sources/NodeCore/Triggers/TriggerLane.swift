@@ -216,6 +216,8 @@ enum TriggerLimits {
     static let callsMax = 256
     /// Beside them, of one trigger and partition, those that tell of what was given up.
     static let reportsMax = 16
+    /// And of all together.
+    static let allReportsMax = 512
     /// So often at most a trigger's place is put on record.
     static let recordInterval: Nanoseconds = .milliseconds(100)
 

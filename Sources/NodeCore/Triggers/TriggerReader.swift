@@ -144,10 +144,11 @@ public struct TriggerReader: Sendable {
     // MARK: Calls
 
     /// What is to be given up before anything is called.
-    mutating func abandoned(wall: WallTime, now: Instant) -> [FunctionEvent] {
+    mutating func abandoned(wall: WallTime, now: Instant, _ bug: Bug?) -> [FunctionEvent] {
         self.lanes.indices.compactMap { lane in
             guard self.lanes[lane].due(now: now) != nil else { return nil }
-            let failed = self.isShardGone ? self.lanes[lane].takeFailed() : nil
+            let failed =
+                self.isShardGone && bug != .poisonKept ? self.lanes[lane].takeFailed() : nil
             if failed?.window?.isOver == true { self.window = nil }
             let batch = failed ?? self.lanes[lane].takeOverdue(self.trigger.settings, wall: wall)
             return batch.flatMap { self.giveUp($0, .tooOld) }
