@@ -51,6 +51,11 @@ public struct OutboundStream: Equatable, Sendable {
     /// How long nothing may move until it is sent again; doubles until something does.
     private var patience: Nanoseconds
     private var recordedAt: Instant = .zero
+    /// Every batch behind one that is missing is answered with the same gap: so many such answers
+    /// may still come, of batches from before the last rewind.
+    private var echoes = 0
+    /// The receiver has nobody to take batches in: it is not sent a whole window of them.
+    private var isUntaken = false
 
     public init(from cursor: ReplicationCursor, limits: Limits = Limits()) {
         self.limits = limits
@@ -74,7 +79,8 @@ public struct OutboundStream: Equatable, Sendable {
         guard !self.isPaused, self.read.index < lastCommitted else { return nil }
         if let heldUntil, heldUntil > now { return nil }
         guard self.inFlight.count < self.limits.inFlightMax else { return nil }
-        guard self.inFlightBytes < self.limits.inFlightBytesMax else { return nil }
+        let window = self.isUntaken ? self.limits.batchBytesMax : self.limits.inFlightBytesMax
+        guard self.inFlightBytes < window else { return nil }
         return Plan(
             previous: self.read.totals.changes,
             from: self.read.index + 1,
@@ -128,8 +134,10 @@ public struct OutboundStream: Equatable, Sendable {
     /// - Returns: whether the cursor moved.
     @discardableResult
     public mutating func acknowledged(upTo ordinal: UInt64) -> Bool {
+        self.isUntaken = false
         if ordinal > self.received {
             self.received = ordinal
+            self.echoes = 0
             self.hasMoved = true
         }
         var count = 0
@@ -150,7 +158,14 @@ public struct OutboundStream: Equatable, Sendable {
     ///   with a backfill.
     public mutating func gapReported(have: UInt64) -> Bool {
         self.acknowledged(upTo: have)
+        if self.echoes > 0, have == self.received {
+            self.echoes -= 1
+            return true
+        }
+        // One is missing, and one is answered with this.
+        let echoes = max(0, self.inFlight.count - 2)
         self.rewind()
+        self.echoes = echoes
         if have < self.acknowledged.totals.changes, self.bug != .cursorBeforeCommit {
             self.received = have
             return false
@@ -171,7 +186,10 @@ public struct OutboundStream: Equatable, Sendable {
     ///
     /// So it is not the link that is slow. Were the waits to go on doubling, a region that had no
     /// leader for a minute would get nothing for another one.
-    public mutating func arrivedUntaken() { self.patience = self.limits.timeout }
+    public mutating func arrivedUntaken() {
+        self.isUntaken = true
+        if self.bug != .waitsOnlyGrow { self.patience = self.limits.timeout }
+    }
 
     /// ``Bug/replicatorSkips``: whether the batch that is about to be sent loses its changes.
     public mutating func takeSkip() -> Bool {
@@ -210,6 +228,7 @@ public struct OutboundStream: Equatable, Sendable {
         self.inFlight.removeAll(keepingCapacity: true)
         self.inFlightBytes = 0
         self.heldUntil = nil
+        self.echoes = 0
         self.read = self.acknowledged
     }
 

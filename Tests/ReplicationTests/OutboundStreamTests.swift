@@ -106,6 +106,44 @@ struct OutboundStreamTests {
         #expect(stream.batchToSend(now: self.now, lastCommitted: 9)?.from == 1)
     }
 
+    /// Sends batches of one change each until the stream takes no more; returns how many.
+    private func fill(_ stream: inout OutboundStream, bytes: Int, last: UInt64) -> Int {
+        var count = 0
+        while let plan = stream.batchToSend(now: self.now, lastCommitted: last) {
+            _ = stream.willSend(
+                upTo: Self.cursor(plan.from, plan.from),
+                bytes: bytes,
+                now: self.now
+            )
+            count += 1
+        }
+        return count
+    }
+
+    @Test("all batches behind a missing one tell of its gap, and are sent again once")
+    func echoes() {
+        var stream = OutboundStream(from: .init())
+        #expect(self.fill(&stream, bytes: 1, last: 16) == 16)
+        let resent = (0..<16).map { _ in
+            _ = stream.gapReported(have: 0)
+            return self.fill(&stream, bytes: 1, last: 16)
+        }
+        // Fifteen answers to the first round; the next says that the second lost its first too.
+        #expect(resent == [16] + Array(repeating: 0, count: 14) + [16])
+    }
+
+    @Test("a receiver that has nobody to take them is sent one batch, until it answers otherwise")
+    func untaken() {
+        var stream = OutboundStream(from: .init())
+        let bytes = stream.limits.batchBytesMax
+        let window = self.fill(&stream, bytes: bytes, last: 100)
+        stream.arrivedUntaken()
+        _ = stream.timeout(now: self.now + stream.limits.timeout)
+        #expect(window > 1 && self.fill(&stream, bytes: bytes, last: 100) == 1)
+        stream.acknowledged(upTo: 1)
+        #expect(self.fill(&stream, bytes: bytes, last: 100) == window)
+    }
+
     @Test("what gets on is not sent twice, and what does not is sent less and less often")
     func slowLink() {
         var stream = OutboundStream(from: .init())
