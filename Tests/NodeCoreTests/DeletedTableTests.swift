@@ -160,6 +160,24 @@ import Testing
         #expect(cluster.violations == [])
     }
 
+    @Test("nor is one whose other table went before its part was written") func partLost() throws {
+        let cluster = self.cluster(partitions: 4)
+        let (request, coordinator, _) = try self.transaction(cluster)
+        cluster.filter = { message, _, _ in
+            if case .work(_, _, .transaction(.commit(_, _, nil))) = message { false } else { true }
+        }
+        var outcome: Outcome?
+        cluster.ask(request, of: coordinator) { outcome = $0 }
+        cluster.run(for: .milliseconds(100))
+        let catalog = try #require(cluster.catalogLeader(knownTo: 0))
+        cluster.insist(.table(.delete("films")), of: catalog)
+        cluster.run(for: .seconds(1))
+        cluster.filter = nil
+        _ = cluster.run(within: .seconds(10)) { outcome != nil }
+        #expect(outcome?.error == .internalServer)
+        #expect(cluster.violations == [])
+    }
+
     @Test("nor is one refused that may have been decided there") func answerLost() throws {
         let cluster = self.cluster(partitions: 4)
         let (request, coordinator, value) = try self.transaction(cluster)

@@ -284,6 +284,10 @@ struct TransactWriteCoordinator {
         self.parts[place].progress = isGone ? .done : .refused
         // Others may have heard of the decision before the home partition's table went.
         if !isGone, self.mayBeDecided { self.refusal = .error(.internalServer) }
+        // Its table's stream outlives the table, and may never tell of this write.
+        if self.phase == .committing, self.repeated == nil {
+            self.refusal = .error(.internalServer)
+        }
         // What another partition said of the request as a whole tells more.
         if !isGone, self.refusal == nil {
             self.refusal = (isLate ? self.lateness(of: place) : .requestedResourceNotFound)
@@ -396,7 +400,7 @@ struct TransactWriteCoordinator {
             self.refusal = .error(.internalServer)
         case .notLeader: self.parts[part].progress = .unsent
         default:
-            self.mayBeDecided = true
+            self.mayBeDecided = bug != .decidedYetRefused
             self.parts[part].progress = .unsent
         }
     }
