@@ -40,22 +40,6 @@ public enum HistoryEvent: Equatable, Sendable {
     case heal(Remark)
     /// Anything else worth a line.
     case note(Remark)
-
-    /// Whether it is left out of a history that is cut off at a time.
-    ///
-    /// Pages stay whole: their rows have no times.
-    public func isAfter(_ cut: HistoryTime) -> Bool {
-        switch self {
-        case .invoke(let invocation): invocation.time > cut
-        case .ok(let completion): completion.time > cut
-        case .fail(let refusal): refusal.time > cut
-        case .info(let doubt): doubt.time > cut
-        case .unheard(let departure), .left(let departure): departure.time > cut
-        case .apply(let application): application.time ?? 0 > cut
-        case .delivery(let delivery): delivery.time > cut
-        case .ask, .row, .page, .table, .final, .settled, .fault, .heal, .note: false
-        }
-    }
 }
 
 /// What last-writer-wins compares: greater wins, by time and then by rank.

@@ -33,7 +33,7 @@ struct HistoryFiles<Sink: EventSink> {
         var reader = self.former.map { HistoryReader(continuing: $0) } ?? HistoryReader()
         let isFirst = self.former == nil
         self.former = nil
-        var parts = Parts(sink: self.sink, isFirst: isFirst, cut: cut ?? .max)
+        var parts = Parts(sink: self.sink, isFirst: isFirst, cut: HistoryCut(at: cut ?? .max))
         self.sink = Sink(host: .simulation)
         do throws(HistoryError) {
             while let chunk = try Self.chunk(of: file, path) {
@@ -83,7 +83,7 @@ struct HistoryFiles<Sink: EventSink> {
 private struct Parts<Sink: EventSink> {
     var sink: Sink
     var isFirst: Bool
-    var cut: HistoryTime
+    var cut: HistoryCut
     var pending: [(HistoryEvent, Int)] = []
 
     mutating func feed(_ chunk: [UInt8], to reader: inout HistoryReader) throws(HistoryError) {
@@ -112,7 +112,7 @@ private struct Parts<Sink: EventSink> {
             self.sink = Sink(host: reader.header.host)
             self.isFirst = false
         }
-        for (event, line) in self.pending where !event.isAfter(self.cut) {
+        for (event, line) in self.pending where self.cut.keeps(event) {
             do throws(EvidenceError) {
                 try self.sink.add(event, reader.names)
             } catch {

@@ -55,8 +55,14 @@ def test_a_report_reads_all_parts_of_a_growing_record_up_to_one_moment():
             "stamp": [arrived["stamp"][0] + 1, 0], "monotonic": time.monotonic_ns() + 10**12}
         with open(part, "a") as file:
             file.write(json.dumps(later) + "\n")
-        writes = cluster.json("report", "--since", "1m", "--expect", "lost = 0")["writes"]
-        assert (writes["overwritten"], writes["vanished"]) == (0, 0)
+        late = {"id": 10**9, "monotonic": later["monotonic"]}
+        with open(cluster.recording / "clients.jsonl", "a") as file:
+            for event in ({"type": "ask", "client": 1, "region": US, "table": table, "order": "S"},
+                          {"type": "page"}):
+                file.write(json.dumps(event | late) + "\n")
+        report = cluster.json("report", "--since", "1m", "--expect", "lost = 0")
+        assert (report["writes"]["overwritten"], report["writes"]["vanished"]) == (0, 0)
+        assert report["traffic"]["requests"] == 1
     finally:
         cluster.close()
 
