@@ -32,6 +32,9 @@ struct Arrivals: Sendable {
     /// When writes were acknowledged whose versions nobody tells.
     private(set) var untold: [HistoryTime] = []
 
+    /// Routes with earlier writes that have not arrived, and are no journeys.
+    private(set) var stranded: Set<Route> = []
+
     /// Of earlier writes those count that were under way then, and arrived: one that never does may
     /// be of a table that was gone long before.
     init(_ file: CaseFile, since: HistoryTime) {
@@ -56,6 +59,7 @@ struct Arrivals: Sendable {
                         arrived: max(passage.arrival(of: stamp, route), operation.returnedAt)
                     )
                     guard journey.isThere ? journey.arrived >= since : journey.left >= since else {
+                        if !journey.isThere { self.stranded.insert(route) }
                         continue
                     }
                     self.journeys[route, default: []].append(journey)

@@ -10,11 +10,12 @@ extension Measures {
 
     /// Nil where the subject names none; none where nothing took them.
     private func routes(_ subject: Subject) -> [Route] {
-        let regions = self.names.regions
-        return self.arrivals.routes.filter {
-            subject.region ?? regions[Int($0.from)] == regions[Int($0.from)]
-                && subject.destination ?? regions[Int($0.to)] == regions[Int($0.to)]
-        }
+        self.arrivals.routes.filter { self.isMeant($0, by: subject) }
+    }
+
+    private func isMeant(_ route: Route, by subject: Subject) -> Bool {
+        let (from, to) = (self.names.regions[Int(route.from)], self.names.regions[Int(route.to)])
+        return subject.region ?? from == from && subject.destination ?? to == to
     }
 
     private func lackOfRoutes(_ routes: [Route]) -> Reading? {
@@ -50,7 +51,9 @@ extension Measures {
                 worst = max(worst, subject.unit == .time ? age : UInt64(count))
             }
         }
-        return .known(worst)
+        // Until they arrive nobody can tell them from writes of a table that is long gone.
+        let isStranded = self.arrivals.stranded.contains { self.isMeant($0, by: subject) }
+        return self.healedAt == nil && isStranded ? .atLeast(worst, Self.isOpen) : .known(worst)
     }
 
     /// When faults took a region away: those that name it whole, or all faults where none names
@@ -108,16 +111,14 @@ extension Measures {
 struct Follower {
     private let journeys: [Journey]
     private let arrivals: [HistoryTime]
-    private var oldest: Int
-    private var leftCount: Int
+    private var oldest = 0
+    private var leftCount = 0
     private var arrivedCount = 0
 
     /// - Parameter journeys: in the order of acknowledgement.
     init(_ journeys: [Journey]) {
         self.journeys = journeys
         self.arrivals = journeys.map(\.arrived).sorted()
-        self.oldest = journeys.startIndex
-        self.leftCount = 0
     }
 
     /// The age of the oldest write that has not arrived, and how many have not.
@@ -126,7 +127,7 @@ struct Follower {
             self.oldest += 1
         }
         while self.leftCount < self.journeys.count,
-            self.journeys[self.journeys.startIndex + self.leftCount].left <= moment
+            self.journeys[self.leftCount].left <= moment
         { self.leftCount += 1 }
         while self.arrivedCount < self.arrivals.count, self.arrivals[self.arrivedCount] <= moment {
             self.arrivedCount += 1

@@ -269,6 +269,16 @@ private struct Record {
         #expect(measures.reading(of: Subject(.lag)) == .known(Record.ms(8_948)))
     }
 
+    @Test("what a fault still holds up is not called none, although it was written before")
+    func stranded() throws {
+        var record = Record()
+        record.write("a", in: 0, at: 50, after: nil)
+        record.fault("partition us-east-1 ⇄ eu-west-1", from: 100, until: nil)
+        record.write("b", in: 1, at: 6_000, after: nil)
+        let late = try record.measures(since: 5_000).reading(of: Subject(.late, unit: .count))
+        #expect(late.value == 0 && late != .known(0))
+    }
+
     @Test("a table of the same name that another region makes for itself waits for nothing")
     func namesakeTables() throws {
         var record = Record()
