@@ -90,6 +90,22 @@ steps:
     assert json.loads(done.stdout)["repeat"] == [again]
 
 
+def test_what_a_program_leaves_broken_is_healed_after_its_end(tmp_path):
+    """And what a command has left running is ended before its last writes are waited for."""
+    place = prepared(tmp_path, """
+topology: late.yaml
+tables: [shop.json]
+expect: [lost = 0]
+setup: python3 writer.py >/dev/null 2>&1 &
+program: until test -e cut; do sleep 0.05; done; sleep 0.5
+steps: [{at: 0s, run: atoll fault partition us-east-1 eu-west-1 && touch cut}]
+""")
+    (place / "late.yaml").write_text(
+        regions_text("us-east-1", "eu-west-1", replication="{delay: 700ms}"))
+    done = atoll(place, "run", "x.yaml", "--wait")
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
 def test_programs_end_with_a_run_that_is_killed(tmp_path):
     place = prepared(tmp_path, HEAD + """
 setup: sleep 600 & echo $! > server.pid
@@ -162,7 +178,8 @@ def test_who_has_left_a_region_is_told_what_to_ask(cluster_factory):
     cluster.fault("endpoint", "us-east-1", "--shape", "errors")
     with pytest.raises(ClientError):
         cluster.client("us-east-1", retries=0).get_item(TableName="shop", Key={"pk": {"S": "1"}})
-    cluster.put("shop", "eu-west-1", "1")
+    for key in "123":
+        cluster.put("shop", "eu-west-1", key)
     cluster.heal()
     done = cluster.atoll("report", "--since", "1m", "--expect", "unavailable < 30s", check=False)
     assert done.returncode == 2 and "unavailable overall" in done.stdout

@@ -80,17 +80,16 @@ import Topology
         self.state = .running
         if self.events.firstRequest != nil { await self.takeSteps() }
         self.state = .settling
-        await self.steps.heal(isInUse: self.plan.waitsForProgram && self.program?.end == nil)
-        await self.converge()
-        await self.followClients()
-        await self.stopTraffic()
-        await self.awaitLastWrites()
+        await self.healAndStopTraffic()
         if self.plan.asksForDeliveries {
+            await self.awaitLastWrites()
             self.progress.say("waiting until functions have got every change")
             self.events.undelivered = await self.functions.wait()
         }
         await self.steps.stopPrograms()
         for setup in self.setups { await setup.stop() }
+        // Also of what commands had left running.
+        await self.awaitLastWrites()
         if self.events.firstRequest != nil { self.events.steps = self.steps.results }
         return self.events
     }
@@ -309,6 +308,22 @@ import Topology
     // MARK: After
 
     private static let convergenceMilliseconds = 60_000
+
+    /// What a program that is waited for may have broken for its own ends is healed after its end.
+    private func healAndStopTraffic() async {
+        let isInUse = self.plan.waitsForProgram && self.program?.end == nil
+        await self.steps.heal(isInUse: isInUse)
+        var isBroken = isInUse ? await self.steps.isBroken { _ in true } : false
+        if !isBroken {
+            await self.converge()
+            await self.followClients()
+        }
+        await self.stopTraffic()
+        if isInUse, !isBroken { isBroken = await self.steps.isBroken { _ in true } }
+        guard isBroken else { return }
+        await self.steps.heal(isInUse: false)
+        await self.converge()
+    }
 
     private func converge() async {
         self.events.isClusterGone = self.cluster.isGone

@@ -128,8 +128,7 @@ import Topology
         on loop: EventLoop
     ) async throws(ClusterError) -> RunCluster {
         let state = try ClusterDirectory.running(named: name)
-        let page = HTTPClient.Request("GET", "/_atoll/status", port: state.gatewayPort)
-        let answer = try? await HTTPClient(loop).send(page).get().json
+        let answer = await self.gatewayStatus(state, HTTPClient(loop))
         guard let file = answer?["history"]?["file"]?.string else {
             throw ClusterError(
                 "\(state.name) keeps no record, so that nothing could be measured",
@@ -140,6 +139,11 @@ import Topology
     }
 
     // MARK: Asking
+
+    private static func gatewayStatus(_ state: ClusterState, _ http: HTTPClient) async -> JSONValue?
+    {
+        try? await http.send(.status(of: state.gatewayPort, timeoutMilliseconds: 10_000)).get().json
+    }
 
     func ask(
         _ method: String,
@@ -180,8 +184,7 @@ import Topology
 
     /// Whether a node is at work on a request; false when the gateway does not tell.
     func isAsked() async -> Bool {
-        let page = HTTPClient.Request("GET", "/_atoll/status", port: self.state.gatewayPort)
-        guard let status = try? await self.http.send(page).get().json else { return false }
+        guard let status = await Self.gatewayStatus(self.state, self.http) else { return false }
         return status.list("regions").flatMap { $0.list("nodes") }.contains {
             ($0["asked"]?.int ?? 0) > 0
         }

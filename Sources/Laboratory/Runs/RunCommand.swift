@@ -141,9 +141,9 @@ public struct RunCommand {
         return first...last
     }
 
-    private var line: String {
+    private func line(isReal: Bool) -> String {
         var words = ["atoll", "run"] + self.command.positionals
-        for option in ["--cluster", "--expect"] {
+        for option in isReal ? ["--cluster", "--expect"] : ["--expect"] {
             words += self.command.values(option).flatMap { [option, $0] }
         }
         if self.command.has("--wait") { words.append("--wait") }
@@ -159,7 +159,9 @@ public struct RunCommand {
             host: seed == nil ? "real" : "simulation",
             seed: seed.map { "\($0)" },
             startedAt: RunIdentity.moment(TimeText.now),
-            repeating: [self.line + (seed.map { " --simulate --seeds \($0)" } ?? "")]
+            repeating: [
+                self.line(isReal: seed == nil) + (seed.map { " --simulate --seeds \($0)" } ?? "")
+            ]
         )
     }
 
