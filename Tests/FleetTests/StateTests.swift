@@ -9,7 +9,8 @@ import Testing
         "name": "c", "directory": "/c", "phase": "ready", "pid": 1, "pidStartTime": 7, "boot": "",
         "controlPort": 8090,
         "gatewayPort": 8000, "gatewayPid": 43, "portOffset": 100, "topology": "/t.yaml",
-        "failure": .null, "historyGap": .null, "regions": [["name": "r", "port": 8001]],
+        "failure": .null, "historyGap": .null, "inode": "8:15",
+        "regions": [["name": "r", "port": 8001]],
         "nodes": [
             [
                 "name": "r-a", "region": "r", "zone": "a", "port": 8100, "pid": .null,
@@ -68,15 +69,21 @@ import Testing
         state.pidStartTime = ProcessTable.startTime(of: getpid())
         for directory in [original, copy] {
             try Files.createDirectory(directory.path)
-            try state.write(to: directory)
+            try Files.write(state.text, to: directory.stateFile)
         }
         #expect(ClusterState.read(from: original)?.isRunning == true)
         #expect(ClusterState.read(from: copy)?.phase == .copied)
         #expect(ClusterState.read(from: copy)?.isRunning == false)
         // The original's end makes it no better.
         state.pidStartTime += 1
-        try state.write(to: copy)
+        try Files.write(state.text, to: copy.stateFile)
         #expect(ClusterState.read(from: copy)?.phase == .copied)
+        // A directory that was moved is no copy of what has its former place now.
+        var moved = state
+        moved.inode = Files.inode(copy.path)
+        try Files.write(moved.text, to: copy.stateFile)
+        #expect(ClusterState.read(from: copy)?.phase == state.phase)
+        try Files.write(state.text, to: copy.stateFile)
         // Without an original it is what a crash left, in another place.
         try Files.remove(original.path)
         #expect(ClusterState.read(from: copy)?.phase == state.phase)

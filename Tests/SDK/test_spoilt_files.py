@@ -5,7 +5,7 @@ import signal
 import subprocess
 
 import pytest
-from conftest import BINARY, Cluster, error_of, is_running, regions_text, wait_until
+from conftest import BINARY, Cluster, error_of, is_running, process_state, regions_text, wait_until
 
 US = "us-east-1"
 A, B = f"{US}-a", f"{US}-b"
@@ -131,7 +131,12 @@ def test_data_that_cannot_be_read_do_not_pass_for_lost(killed):
 def test_a_copy_that_is_put_back_is_refused_until_somebody_says_that_it_is_whole(killed):
     killed.start()
     copy = killed.directory / "during-the-last-start"
+    # No file comes or goes while they are copied.
+    pid = killed.node(A)["pid"]
+    os.kill(pid, signal.SIGSTOP)
+    wait_until(lambda: process_state(pid) == "T")
     shutil.copytree(killed.data(A), copy)
+    os.kill(pid, signal.SIGCONT)
     killed.stop()
     put_back(copy, killed.data(A))
     text = refusal(killed)
@@ -165,9 +170,11 @@ def test_a_node_that_missed_a_start_is_let_in_and_a_former_disk_is_not(cluster_f
 
 def test_a_cluster_mends_the_files_that_it_needs(killed):
     killed.start()
+    texts = {killed.home / name: (killed.home / name).read_bytes() for name in ["charter", "topology.yaml"]}
     for how in ["garbage", "gone"]:
-        for name in ["cluster.json", "charter", "topology.yaml"]:
-            spoil(killed.home / name, how)
+        for path in [killed.home / "cluster.json", *texts]:
+            spoil(path, how)
+        wait_until(lambda: all(path.exists() and path.read_bytes() == texts[path] for path in texts))
         wait_until(lambda: killed.atoll("status", check=False).returncode == 0)
         killed.fault("restart", A)
     assert serves(killed)
@@ -192,7 +199,7 @@ def test_a_cluster_ends_with_its_directory(killed, is_replaced):
 def test_a_node_ends_with_its_data(killed):
     killed.start()
     pid = killed.node(A)["pid"]
-    remove(killed.data(A))
+    killed.data(A).rename(killed.directory / "deleted")
     wait_until(lambda: not is_running(pid), 10, "the node's end")
     assert f"the data of {A} were deleted while it ran" in killed.output()
 

@@ -137,6 +137,8 @@ public struct ClusterState: Equatable, Sendable {
     public var failure: String?
     /// Why the history that was recorded has no final states, when it has none.
     public var historyGap: String?
+    /// Of its directory, which keeps it when it is moved; a copy has another.
+    public var inode: String?
 }
 
 /// A cluster that a command cannot use, with what to do about it.

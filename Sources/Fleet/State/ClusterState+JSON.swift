@@ -12,6 +12,7 @@ extension ClusterState {
             "portOffset": .integer(self.portOffset), "topology": .string(self.topology),
             "failure": self.failure.map { .string($0) } ?? .null,
             "historyGap": self.historyGap.map { .string($0) } ?? .null,
+            "inode": self.inode.map { .string($0) } ?? .null,
             "regions": .array(
                 self.regions.map { ["name": .string($0.name), "port": .integer($0.port)] }
             ),
@@ -50,26 +51,24 @@ extension ClusterState {
             regions: regions.compactMap(Region.init(json:)),
             nodes: nodes.compactMap(Node.init(json:)),
             failure: json["failure"]?.string,
-            historyGap: json["historyGap"]?.string
+            historyGap: json["historyGap"]?.string,
+            inode: json["inode"]?.string
         )
     }
 
     /// As it stands in its file.
-    var text: [UInt8] { Array(self.json.pretty().utf8) + [0x0A] }
-
-    public func write(to directory: ClusterDirectory) throws(FileError) {
-        try Files.write(self.text, to: directory.stateFile)
-    }
+    public var text: [UInt8] { Array(self.json.pretty().utf8) + [0x0A] }
 
     /// Nil when there is none, or none that can be read.
     public static func read(from directory: ClusterDirectory) -> ClusterState? {
         guard let bytes = try? Files.read(directory.stateFile),
             let json = try? JSONValue(parsing: bytes), var state = ClusterState(json: json)
         else { return nil }
-        // Where the original is gone, this is it: moved after a crash.
+        // Where the original is gone, this is it: moved after a crash, maybe to another disk.
         let original = ClusterDirectory(path: state.directory)
         if state.phase == .starting || state.phase == .ready,
             state.directory != Files.withoutLinks(directory.path),
+            state.inode == nil || state.inode != Files.inode(directory.path),
             state.isRunning || Files.exists(original.stateFile)
         {
             state.phase = .copied

@@ -46,6 +46,12 @@ public enum Files {
             ? Int(status.st_size) : 0
     }
 
+    /// Device and number, which stay when a file is renamed; nil where there is none.
+    public static func inode(_ path: String) -> String? {
+        var status = stat()
+        return stat(path, &status) == 0 ? "\(status.st_dev):\(status.st_ino)" : nil
+    }
+
     /// The whole file.
     public static func read(_ path: String) throws(FileError) -> [UInt8] {
         guard let bytes = fileBytes(path) else { throw self.failure("read", path) }

@@ -90,6 +90,8 @@ extension Supervisor {
             self.note(self.style.red("the data of \(node.name) were deleted while it ran"), .node)
             node.signal(SIGKILL)
         }
+        // Whoever needs them next hears of a failure.
+        try? self.prepareFiles()
         self.saveState()
     }
 

@@ -257,7 +257,8 @@ public struct SupervisorOptions: Sendable {
                 )
             },
             failure: self.failure,
-            historyGap: self.historyGap
+            historyGap: self.historyGap,
+            inode: Files.inode(self.directory.path)
         )
     }
 }

@@ -213,8 +213,14 @@ struct TriggerCommand {
     }
 
     private func known(in region: ClusterState.Region) throws(ClusterError) -> [Known] {
-        let answer = try self.lambda("GET", "?MaxItems=10000", nil, in: region)
-        return try Self.result(of: answer, region).list("EventSourceMappings").map { entry in
+        var entries: [JSONValue] = []
+        var query: String? = ""
+        while let asked = query {
+            let page = try Self.result(of: self.lambda("GET", asked, nil, in: region), region)
+            entries += page.list("EventSourceMappings")
+            query = page["NextMarker"]?.string.map { "?Marker=\($0)" }
+        }
+        return entries.map { entry in
             let source = entry["EventSourceArn"]?.string?.split(separator: "/") ?? []
             let function = entry["FunctionArn"]?.string ?? ""
             return Known(
