@@ -187,6 +187,15 @@ def test_a_slowdown_is_told_from_noise(latency, slows):
     assert trends.slows_down(thirds) == slows
 
 
+@pytest.mark.parametrize("minutes, disk, excess", [
+    (24, lambda minute: 6 * minute, []), (60, lambda minute: min(150, 6 * minute), []),
+    (60, lambda minute: min(150, 6 * minute) + minute, ["disk"]),
+])
+def test_a_journal_that_fills_up_is_told_from_a_disk_that_grows(minutes, disk, excess):
+    taken = [one._replace(disk=one.kept, kept=0) for one in life(minutes, disk)]
+    assert trends.judged("us-east-1-a", [taken])[1] == excess
+
+
 def test_restarts_hide_no_growth():
     lives = [life(9, lambda minute: 5 + 4 * minute, start) for start in (0, 600, 1200)]
     growth, excess = trends.judged("us-east-1-a", lives)

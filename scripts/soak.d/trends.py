@@ -19,14 +19,16 @@ POINTS_MAX = 150
 SLOWDOWN_MAX = 1.5
 
 # Growth is a finding when it is more than `hourly`, which would matter to a cluster that is left
-# alone for a day, and has come to more than `noise`, which goes up and down by itself.
-Bound = collections.namedtuple("Bound", ["measure", "unit", "hourly", "noise"])
+# alone for a day, and has come to more than `noise`, which goes up and down by itself; what the run
+# has before second `since` does not count.
+Bound = collections.namedtuple("Bound", ["measure", "unit", "hourly", "noise", "since"], defaults=[0])
 MB = 1_000_000
 
 OTHERS = (Bound("descriptors", 1, hourly=10, noise=12), Bound("threads", 1, hourly=2, noise=2))
-# A node's allocator keeps the memory of a flushed memtable for the next one, and its disk fills up
-# until log and tables are compacted.
-NODE = (Bound("kept", MB, hourly=10, noise=20), Bound("disk", MB, hourly=30, noise=50), *OTHERS)
+# A node's allocator keeps what its database's caches have given back. Its journal grows until it has
+# as much garbage as streams and unflushed items need of it: under this load for 25 minutes.
+DISK = Bound("disk", MB, hourly=30, noise=25, since=1500)
+NODE = (Bound("kept", MB, hourly=10, noise=20), DISK, *OTHERS)
 # Supervisor and gateway store nothing.
 PLAIN = (Bound("kept", MB, hourly=10, noise=3), *OTHERS)
 
@@ -35,9 +37,11 @@ def bounds(name):
     return PLAIN if name in ("supervisor", "gateway") else NODE
 
 
-def warm(lives):
-    """The samples of each process that lived for long enough, without its warm-up."""
-    rests = [[one for one in life if one.at >= life[0].at + WARM_UP_SECONDS] for life in lives]
+def warm(lives, since):
+    """The samples of each process that lived for long enough, without its warm-up and the run's."""
+    rests = [
+        [one for one in life if one.at >= max(life[0].at + WARM_UP_SECONDS, lives[0][0].at + since)]
+        for life in lives]
     return [
         rest for rest in rests
         if len(rest) >= LIFE_SAMPLES_MIN and rest[-1].at - rest[0].at >= LIFE_SECONDS_MIN]
@@ -65,17 +69,17 @@ def hourly_growth(lives, measure):
 def judged(name, lives):
     """What one name's processes use more after an hour, by measure; and where that is too much.
 
-    Both are empty when none of them lived for long enough.
+    A measure is in neither when none of them lived for long enough to tell.
     """
-    lives = warm(lives)
-    if not lives:
-        return {}, []
-    hours = max(life[-1].at - life[0].at for life in lives) / 3600
-    growth = {bound.measure: hourly_growth(lives, bound.measure) for bound in bounds(name)}
-    return growth, [
-        bound.measure for bound in bounds(name)
-        if growth[bound.measure] > bound.hourly * bound.unit
-        and growth[bound.measure] * hours > bound.noise * bound.unit]
+    growth, excess = {}, []
+    for bound in bounds(name):
+        if not (rests := warm(lives, bound.since)):
+            continue
+        hours = max(life[-1].at - life[0].at for life in rests) / 3600
+        more = growth[bound.measure] = hourly_growth(rests, bound.measure)
+        if more > bound.hourly * bound.unit and more * hours > bound.noise * bound.unit:
+            excess.append(bound.measure)
+    return growth, excess
 
 
 def thirds(latencies):
