@@ -56,7 +56,8 @@ def port_offset():
     own = range(worker, 40, workers)
     first = os.getpid() % len(own)
     for slot in [*own[first:], *own[:first]]:
-        offset = 1000 + slot * 500
+        # Beside the multiples of 500, which `atoll run` takes whenever they are free.
+        offset = 1030 + slot * 500
         if all(is_free(port + offset) for port in used):
             return offset
     raise AssertionError("no free ports")

@@ -6,7 +6,7 @@ import signal
 import subprocess
 
 import pytest
-from conftest import BINARY, Cluster, is_running, regions_text, wait_until
+from conftest import BINARY, Cluster, is_running, process_state, regions_text, wait_until
 
 US = "us-east-1"
 
@@ -82,13 +82,24 @@ def test_down_ends_what_is_just_starting(cluster):
 
 
 def test_a_start_in_the_background_that_is_interrupted_leaves_nothing(cluster):
+    def caught_starting():
+        """A start whose supervisor stands still before it is ready; None when it was quicker."""
+        cluster.atoll("down", "--all")
+        former = cluster.state["pid"]
+        start = detach(cluster)
+        wait_until(lambda: cluster.state["pid"] != former, 20, "the start")
+        pid = cluster.state["pid"]
+        os.kill(pid, signal.SIGSTOP)
+        wait_until(lambda: process_state(pid) == "T")
+        if cluster.state["phase"] == "starting":
+            return start
+        os.kill(pid, signal.SIGCONT)
+        start.communicate(timeout=20)
+        return None
+
     cluster.stop()
-    former = cluster.state["pid"]
-    start = detach(cluster)
-    wait_until(lambda: cluster.state["pid"] != former, 20, "the start")
-    # It cannot be ready before the signal has come.
+    start = wait_until(caught_starting, 60, "a start that is under way")
     supervisor = cluster.state["pid"]
-    os.kill(supervisor, signal.SIGSTOP)
     start.terminate()
     os.kill(supervisor, signal.SIGCONT)
     try:

@@ -250,7 +250,7 @@ def test_who_writes_until_he_is_ended_has_lost_nothing(tmp_path):
     """The run ends the program while it waits for answers, and while its writes travel."""
     (tmp_path / "writer.py").write_text(WRITER)
     (tmp_path / "cluster.yaml").write_text(regions_text(
-        US, EU, nodes=2, network="{zones: 100ms}", replication="{delay: 700ms}"))
+        US, EU, nodes=2, network="{zones: 50ms}", replication="{delay: 700ms}"))
     (tmp_path / "things.json").write_text(json.dumps({
         "TableName": "things", "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
         "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}]}))
@@ -360,6 +360,9 @@ def test_commands_tell_what_clients_did(recorded):
     index = cluster.lag(EU, "--indexes")
     assert index["maxUs"] < arrived["maxUs"], "the cut held up no index"
     eventually(lambda: [cluster.trigger()[name] for name in ("known", "waiting")], [True, 0])
+    # Should the reads behind the kill have failed, that outage has an end.
+    for region in (US, EU):
+        cluster.get("things", region, "k0", consistent=False)
     report = cluster.report()
     assert truth.differences(report, truth.Run(cluster.history())) == []
 
