@@ -142,6 +142,23 @@ import Testing
         #expect(found.text.contains("put x"))
     }
 
+    @Test("a long register in which little has to be tried is decided, whatever the budget")
+    func longRegister() {
+        var story = Story()
+        for round in 0..<30_000 {
+            let delete = story.begin(.delete, "d\(round)", client: 1)
+            let put = story.begin(.put, "p\(round)", client: 2)
+            story.wrote(delete)
+            story.wrote(put)
+            story.get(round % 2 == 0 ? nil : "p\(round)", client: 3)
+        }
+        var plan = CheckPlan(checks: [.linearizability])
+        plan.stepsMax = 1_000
+        let result = story.judged(plan)[.linearizability]
+        #expect(result?.verdict == .valid)
+        #expect(result?.figures.contains(Figure("by search", 1)) == true)
+    }
+
     @Test("a search that runs out of its budget is unknown, never good")
     func budget() {
         var story = Story()

@@ -186,6 +186,20 @@ import Testing
         #expect(result.listed.first?.hasSuffix("which it had seen: skew") == true)
     }
 
+    @Test("a version whose apply line was lost with its process is no contradiction")
+    func lostLine() {
+        var story = Story()
+        let stamps = [HistoryStamp(1, 0), HistoryStamp(2, 0), HistoryStamp(3, 1)]
+        story.put("a", over: nil, at: stamps[0])
+        story.apply("a", on: "n", sequence: 1, at: stamps[0])
+        story.put("b", over: "a", at: stamps[1])
+        story.put("c", client: 2, region: 1, at: stamps[2])
+        story.apply("c", on: "m", of: 1, sequence: 1, at: stamps[2])
+        story.apply("c", on: "n", sequence: 3, at: stamps[2], against: stamps[1])
+        story.get("c")
+        #expect(story.verdict(.linearizability) == .valid)
+    }
+
     @Test("a key that two regions write is judged where apply lines tell what landed")
     func landings() {
         var story = Story()

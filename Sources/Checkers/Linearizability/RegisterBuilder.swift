@@ -132,7 +132,12 @@ struct RegisterBuilder {
             if let before, before.partition == record.partition, before.stamp == record.stamp {
                 continue
             }
-            let isNext = before?.partition == record.partition
+            var isNext = before?.partition == record.partition
+            // A process that ends between its commit and its lines leaves a gap in them.
+            if isNext, let before, let missing = record.against, missing > before.stamp {
+                guard missing.region == region else { throw .foreign }
+                isNext = false
+            }
             // What the region itself wrote in an earlier life lands here, too.
             if record.stamp.region != region || partition != nil && !record.isDelete {
                 try self.land(row, record, after: isNext ? before : nil)
