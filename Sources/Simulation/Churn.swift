@@ -210,7 +210,7 @@ final class Churn {
         }
         guard self.turns % 64 == 0 else { return nil }
         return self.formerItem(on: machine)
-            ?? (self.turns % 1_024 == 0
+            ?? (self.turns.isTurnToReadStreams
                 ? self.world.streamFault(ofAll: Self.table, on: machine) : nil)
     }
 

@@ -468,7 +468,7 @@ final class Run: WorldObserver {
         guard let process = machine.process, !machine.disk.isRotten else { return }
         let isSample = self.turnsLooked % 512 == 0
         if self.turnsLooked % 256 == 0 { self.sampleLocalIndexes(machine) }
-        if self.turnsLooked % 1_024 == 0 { self.sampleStreams(machine) }
+        if self.turnsLooked.isTurnToReadStreams { self.sampleStreams(machine) }
         let broken =
             self.turnsLooked % 64 == 0
             ? process.loop.node.checkInvariants(

@@ -65,6 +65,8 @@ extension Swarm {
                 keptFor: self.spread(.seconds(2), .seconds(10))
             )
             scenario.workload.table.stream?.poisonsOneOf = self.spread(20, 1_000)
+            // A shard that was closed by a clock a week ahead is kept, with its poison, for a week.
+            scenario.faults.removeAll { $0.fault.kind == .regionClock }
         }
     }
 

@@ -13,6 +13,15 @@ extension TablePlan.Stream {
     }
 }
 
+extension UInt64 {
+    /// Every 1,024th turn, and ever more seldom as a run goes on: streams are read from their
+    /// beginning, and would else take a time that grows with the square of the run's.
+    var isTurnToReadStreams: Bool {
+        let doublings = Swift.max(0, Self.bitWidth - self.leadingZeroBitCount - 16)
+        return self % (1_024 << Self(doublings)) == 0
+    }
+}
+
 /// Whether a table's stream tells what happened: each version of an item once, in order, and in the
 /// end what the items are.
 extension World {

@@ -179,7 +179,8 @@ final class World {
         guard machine.life == life, machine.isAlive else { return }
         self.agenda.plan(.tick, machine.index, life, at: self.now + NodeTiming.tick)
         // A paused process misses its ticks; a busy one takes only one late.
-        guard machine.turns else { return }
+        guard !machine.isPaused, !machine.isSyncing || !machine.inbox.contains(where: \.isTick)
+        else { return }
         self.trace.note(self.now, machine.index, .tick, 0)
         self.put(.tick, to: machine)
     }
@@ -441,4 +442,8 @@ struct RelayTable {
         var reader = ByteReader(bytes)
         return try? reader.u64()
     }
+}
+
+extension Event {
+    fileprivate var isTick: Bool { if case .tick = self { true } else { false } }
 }

@@ -22,6 +22,21 @@ import Testing
         SeedRuns.expectNothingWrong(seed, LateFaultTests.given([kind]))
     }
 
+    @Test("a node whose disk is always busy has its ticks, and elects leaders") func busyDisk() {
+        var scenario = Swarm.scenario(seed: 1, SeedRuns.given(3, tables: .plain, requests: .single))
+        scenario.plan = ClusterPlan(name: "busy", regions: ["us-east-1"], nodesPerRegion: 1)
+        scenario.plan.replicationFactor = 1
+        scenario.plan.partitionsPerTable = 16
+        scenario.plan.durability = .disk
+        scenario.plan.syncTime = .milliseconds(10)
+        scenario.workload = WorkloadPlan(regions: [0])
+        scenario.workload.rate = 1_000
+        scenario.workload.clientsPerRegion = 1_000
+        scenario.faults = [.init(at: .seconds(1), lasts: .seconds(1), fault: .crash(node: 0))]
+        scenario.patience = .seconds(3)
+        #expect(Simulator.run(scenario, SimulationOptions()).failures.map(\.text) == [])
+    }
+
     @Test("an ambush strikes") func strikes() {
         var scenario = Swarm.scenario(seed: 1, SeedRuns.given(5, requests: .transactions))
         scenario.faults = scenario.plan.regions.indices.map {
