@@ -182,11 +182,28 @@ public final class TCPConnection: LoopHandle {
         if count > 0 {
             if self.isClosing { return }
             self.onRead?(UnsafeRawBufferPointer(start: base, count: count))
-        } else if count == Int(UV_EOF.rawValue) {
-            self.ended()
-        } else {
+        } else if count != Int(UV_EOF.rawValue) {
             self.fail(LoopError(Int32(count), while: "read from a connection"))
+        } else if self.wasReset {
+            self.fail(LoopError(UV_ECONNRESET.rawValue, while: "read from a connection"))
+        } else {
+            self.ended()
         }
+    }
+
+    /// libuv calls a reset an end when it comes together with the last bytes.
+    private var wasReset: Bool {
+        var (error, size) = (Int32(0), socklen_t(MemoryLayout<Int32>.size))
+        guard let descriptor = self.descriptor else { return false }
+        return getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &error, &size) == 0
+            && error == ECONNRESET
+    }
+
+    private var descriptor: uv_os_fd_t? {
+        guard let stream = self.stream else { return nil }
+        var descriptor: uv_os_fd_t = -1
+        let handle = UnsafeMutableRawPointer(stream).assumingMemoryBound(to: uv_handle_t.self)
+        return uv_fileno(handle, &descriptor) == 0 ? descriptor : nil
     }
 
     private func ended() {
@@ -247,15 +264,10 @@ public final class TCPConnection: LoopHandle {
     }
 
     private func linger() {
-        guard self.lingerTimer == nil, let stream = self.stream else { return }
-        var descriptor: uv_os_fd_t = -1
-        let isShut =
-            uv_fileno(
-                UnsafeMutableRawPointer(stream).assumingMemoryBound(to: uv_handle_t.self),
-                &descriptor
-            ) == 0
-            && shutdown(descriptor, Int32(SHUT_WR)) == 0
-        guard isShut else { return self.beginClose() }
+        guard self.lingerTimer == nil, self.isOpen else { return }
+        guard let descriptor = self.descriptor, shutdown(descriptor, Int32(SHUT_WR)) == 0 else {
+            return self.beginClose()
+        }
         self.lingerTimer = LoopTimer.start(self.state, after: Self.lingerNanoseconds, every: nil) {
             [weak self] in self?.beginClose()
         }
