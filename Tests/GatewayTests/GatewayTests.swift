@@ -220,6 +220,28 @@ import Testing
         #expect(Set(client.answers.suffix(2).map(\.body)) == ["east-0:{}", "east-1:{}"])
     }
 
+    @Test("a node that has become worse takes nothing of what waits") func worseNode() throws {
+        let world = try World { limits in
+            limits.connectionsPerNodeMax = 1
+            limits.suspectAfter = 60_000_000_000
+            limits.downAfter = 60_000_000_000
+        }
+        for node in world.east {
+            node.responder = { _, _ in .init(200, "!") }
+            node.withheld = 1
+        }
+        let clients = (0..<3).map { _ in world.client() }
+        for client in clients { client.send() }
+        #expect(world.wait { world.east.allSatisfy { $0.requests == 1 } })
+        world.east[0].greeting = "not heard by all of "
+        try world.waitForHealth(0, ["partial", "healthy"])
+        // The rest of its answer; a health check that gets it only begins anew.
+        for connection in world.east[0].connections.values { connection.write([0x21]) }
+        #expect(world.wait { clients.contains { !$0.answers.isEmpty } })
+        _ = try world.status()
+        #expect(world.east[0].requests == 1)
+    }
+
     @Test("more requests than connections wait for their turn")
     func queues() throws {
         let world = try World()

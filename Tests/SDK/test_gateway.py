@@ -12,7 +12,7 @@ import time
 
 import pytest
 from botocore.exceptions import ClientError
-from conftest import is_running, unique, wait_until
+from conftest import is_free, is_running, unique, wait_until
 from rawhttp import Connection, ask, get, request
 
 REGIONS = ["us-east-1", "eu-west-1", "ap-northeast-1"]
@@ -382,20 +382,32 @@ def test_what_was_answered_is_not_kept(three_regions, table):
     assert all(b - a < 20 for a, b in zip(before, after)), (before, after)
 
 
-def test_a_gateway_without_descriptors_makes_do_with_its_connections(three_regions, table):
+@pytest.mark.parametrize("is_warm", [True, False])
+def test_a_gateway_without_descriptors_makes_do_with_its_connections(three_regions, table, is_warm):
+    """With those that it has; or, new, with the few that it can still make."""
     put = request("PutItem", {"TableName": table, "Item": {"pk": {"S": "crowd"}}})
+    if not is_warm:
+        former = three_regions.state["gatewayPid"]
+        os.kill(former, signal.SIGKILL)
+        wait_until(lambda: three_regions.state["gatewayPid"] not in (former, None))
+        wait_until(lambda: not is_free(three_regions.region_port("us-east-1")))
+    # The gateway answers this itself.
+    first = put if is_warm else b"GET /_atoll/status HTTP/1.1\r\nHost: x\r\n\r\n"
     crowd = [Connection(three_regions.region_port("us-east-1")) for _ in range(100)]
     pid = three_regions.state["gatewayPid"]
     limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
     try:
         for connection in crowd:
-            connection.send(put)
-            assert connection.answer().status == 200
+            connection.send(first)
+            assert connection.answer().status == (200 if is_warm else 404)
         used = {int(name) for name in os.listdir(f"/proc/{pid}/fd")}
-        free = min(set(range(len(used) + 1)) - used)
-        resource.prlimit(pid, resource.RLIMIT_NOFILE, (free, limits[1]))
+        free = sorted(set(range(len(used) + 21)) - used)
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, (free[0 if is_warm else 20], limits[1]))
+        # So that all arrive in one turn.
+        os.kill(pid, signal.SIGSTOP)
         for connection in crowd:
             connection.send(put)
+        os.kill(pid, signal.SIGCONT)
         assert {connection.answer().status for connection in crowd} == {200}
     finally:
         resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)

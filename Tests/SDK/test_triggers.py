@@ -318,6 +318,19 @@ def test_a_command_gets_events(cluster, tmp_path):
     assert name not in cluster.atoll("triggers").stdout
 
 
+def test_a_trigger_is_found_behind_a_page_of_others(cluster_factory):
+    cluster = cluster_factory(text=regions_text(US))
+    sources = [Source(cluster) for _ in range(11)]
+    for number in range(101):
+        source = sources[number // 10]
+        source.functions.create_event_source_mapping(
+            EventSourceArn=source.arn, FunctionName=f"f{number}", StartingPosition="LATEST",
+            Enabled=False)
+    marker = source.functions.list_event_source_mappings()["NextMarker"]
+    (last,) = source.functions.list_event_source_mappings(Marker=marker)["EventSourceMappings"]
+    assert "is gone" in cluster.atoll("trigger", "remove", last["UUID"]).stdout
+
+
 def processes(path):
     """Those that were started with this path."""
     found = subprocess.run(["pgrep", "-f", str(path)], capture_output=True, text=True)
