@@ -110,6 +110,15 @@ private func conflict(
         #expect(again.latest().entries.map(\.number) == [1, 2, 3])
     }
 
+    @Test("its memory follows the ledgers") func memory() {
+        var index = ConflictIndex()
+        index.take((1...1_000).map { conflict($0, key: "k\($0)", at: $0) }, of: self.us)
+        _ = index.settle { _, _ in true }
+        #expect((50_000...150_000).contains(index.bytes))
+        _ = index.settle { _, number in number > 990 }
+        #expect(index.bytes < 2_000)
+    }
+
     @Test("what no ledger keeps is forgotten, and its number is not given again")
     func forgetting() {
         var index = ConflictIndex()

@@ -13,7 +13,7 @@ Process = collections.namedtuple("Process", ["name", "pid", "path", "port"], def
 
 # `memory` is what the process has for itself, `kept` is that without the caches of its database:
 # they fill up to their limits for a quarter of an hour, and would hide what only grows. So would
-# the supervisor's film, which fills up for an hour.
+# the supervisor's film, which fills up for an hour, and its index of the ledgers' conflicts.
 Sample = collections.namedtuple(
     "Sample", ["at", "memory", "kept", "descriptors", "threads", "disk"])
 
@@ -47,7 +47,8 @@ def cache_bytes(port):
 
 def film_bytes(port):
     with Connection(port, timeout=1) as connection:
-        return connection.get("/v1/film/size")["bytes"]
+        size = connection.get("/v1/film/size")
+    return size["bytes"] + size["conflictBytes"]
 
 
 def directory_bytes(path):

@@ -8,6 +8,8 @@ public import HTTP
     private let path: String
     private var index: ConflictIndex?
     private let turn = Turnstile()
+    /// Of memory, after the last reading.
+    private(set) var bytes = 0
 
     public init(_ nodes: LedgerNodes, _ clocks: ClockArchive, path: String) {
         self.nodes = nodes
@@ -65,7 +67,8 @@ public import HTTP
     private func refreshed() async -> Reading {
         await self.turn.enter()
         defer { self.turn.leave() }
-        var index = self.index ?? ConflictIndex(text: self.saved)
+        // Taken out, or every reading would copy all of it.
+        var index = self.index.take() ?? ConflictIndex(text: self.saved)
         var unread: Set<ConflictIndex.Ledger> = []
         var census = await self.nodes.look()
         for look in 1...Self.looksMax {
@@ -78,6 +81,7 @@ public import HTTP
         if silent.isEmpty { isNew = index.forgetFormer() || isNew }
         if isNew { try? Files.write(Array(index.text.utf8), to: self.path) }
         self.index = index
+        self.bytes = index.bytes
         return Reading(
             index: index,
             ledgers: census.ledgers,

@@ -87,6 +87,12 @@ public struct ConflictIndex: Sendable {
 
     public init() {}
 
+    /// What it takes of memory; that ends with the ledgers, which are bounded.
+    public var bytes: Int {
+        self.decisions.values.reduce(0) { $0 + $1.count } * MemoryLayout<Decision>.stride
+            + self.numbers.capacity * MemoryLayout<(UInt64, Int)>.stride
+    }
+
     /// How far a ledger has been read.
     public func read(_ ledger: Ledger) -> UInt64 { self.read[ledger] ?? 0 }
 
@@ -220,9 +226,11 @@ public struct ConflictIndex: Sendable {
 
     /// The number to give next, then a line a conflict.
     public var text: String {
-        let numbers = self.former.merging(self.numbers) { $1 }
-        let lines = numbers.sorted { $0.value < $1.value }.map { "\($0.value) \($0.key)\n" }
-        return "\(self.next)\n" + lines.joined()
+        var text = "\(self.next)\n"
+        for (loser, number) in [self.former, self.numbers].joined() {
+            text += "\(number) \(loser)\n"
+        }
+        return text
     }
 
     /// Reads ``text``; what cannot be read has no number yet.

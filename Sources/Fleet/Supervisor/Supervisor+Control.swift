@@ -10,7 +10,11 @@ extension Supervisor {
         case (.get, "/v1"): return ControlAnswer(200, self.index)
         case (.get, "/v1/status"): return ControlAnswer(200, await self.status())
         case (.get, "/v1/film/size"):
-            return ControlAnswer(200, ["bytes": .integer(self.camera.film.momentBytes)])
+            let (film, conflicts) = (self.camera.film.momentBytes, self.conflicts.bytes)
+            return ControlAnswer(
+                200,
+                ["bytes": .integer(film), "conflictBytes": .integer(conflicts)]
+            )
         case (.get, "/v1/lag"): return ControlAnswer(200, await self.lag())
         case (.get, "/v1/lag/indexes"): return ControlAnswer(200, await self.indexLag())
         case (.get, "/v1/conflicts"):
