@@ -1,6 +1,6 @@
 import Primitives
 
-/// A coincidence of sizes and faults that independent draws meet once in thousands of seeds.
+/// A coincidence of sizes and faults that independent draws seldom meet.
 ///
 /// Each was once the place of a mistake. A seed that has one is bent towards it, and keeps all else
 /// that it drew: what is looked for is not that mistake again, but its kin.
