@@ -25,9 +25,19 @@ final class Database {
     }
 
     deinit {
+        // Cancelling flushes only the memtable that is written to: it would drop the flush of one
+        // that a compaction has just set aside. What cannot be written is in the journal.
+        try? self.flush(waits: true)
         rocksdb_cancel_all_background_work(self.pointer, 1)
         self.compaction?.wait()
         rocksdb_close(self.pointer)
+    }
+
+    func flush(waits: Bool) throws(StoreError) {
+        let options = rocksdb_flushoptions_create()
+        defer { rocksdb_flushoptions_destroy(options) }
+        rocksdb_flushoptions_set_wait(options, waits ? 1 : 0)
+        try attempt { rocksdb_flush(self.pointer, options, $0) }
     }
 
     /// Begins to write all tables anew, without what was deleted; false while that is under way.

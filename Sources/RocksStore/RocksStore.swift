@@ -18,6 +18,8 @@ public final class RocksStore: ItemStore {
     private var turn: UInt64 = 0
     /// About how much of the tables on disk lies in ranges that were deleted.
     private var deletedBytes = 0
+    /// Written since the first of them: RocksDB may have replaced as much of it by itself.
+    private var bytesSinceDeletion = 0
     private let batch: RocksBatch
     private let writes: OpaquePointer
     let pointReads: OpaquePointer
@@ -136,6 +138,7 @@ public final class RocksStore: ItemStore {
     /// It fails while RocksDB cannot flush, for want of space say, and keeps what it was given.
     /// RocksDB tries again by itself, and so may the caller.
     public func commit(turn: UInt64) throws(StoreError) {
+        if self.deletedBytes > 0 { self.bytesSinceDeletion += self.pending.byteCount }
         if self.pending.hasRanges {
             try self.writeOut()
             try self.writePending(of: turn)
@@ -203,11 +206,7 @@ public final class RocksStore: ItemStore {
     /// Turns may have changed no item: that the store is of the last one is written all the same.
     public func flush(waits: Bool) throws(StoreError) {
         if self.turn > 0 { try self.writeBehind() }
-        let database = try self.opened()
-        let options = rocksdb_flushoptions_create()
-        defer { rocksdb_flushoptions_destroy(options) }
-        rocksdb_flushoptions_set_wait(options, waits ? 1 : 0)
-        try attempt { rocksdb_flush(database.pointer, options, $0) }
+        try self.opened().flush(waits: waits)
     }
 
     /// What RocksDB holds in memory, in bytes.
@@ -238,13 +237,16 @@ public final class RocksStore: ItemStore {
     /// - Returns: whether it has begun.
     @discardableResult
     public func reclaimSpace(among stores: Int = 1) -> Bool {
-        guard self.deletedBytes > 0, 2 * self.deletedBytes >= self.diskBytes,
+        let disk = self.diskBytes
+        let living = min(disk, max(0, disk - self.deletedBytes) + self.bytesSinceDeletion)
+        guard self.deletedBytes > 0, 2 * self.deletedBytes >= disk,
             let free = try? DataDirectory.space(self.path).free,
             // What lives is there twice meanwhile.
-            Int(clamping: free) > stores * self.diskBytes / 2 + self.settings.freeBytesMin,
+            Int(clamping: free) > stores * living + self.settings.freeBytesMin,
             self.database?.compact() == true
         else { return false }
         self.deletedBytes = 0
+        self.bytesSinceDeletion = 0
         return true
     }
 

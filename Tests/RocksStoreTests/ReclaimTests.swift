@@ -1,4 +1,5 @@
 import EventLoop
+import Glibc
 import RocksStore
 import Tables
 import TestSupport
@@ -44,13 +45,30 @@ import Testing
         #expect(store.reclaimSpace(among: 2))
     }
 
-    @Test("a store that is closed meanwhile has all that lives")
-    func closed() throws {
+    @Test("the room that it needs is that of what lives")
+    func littleLives() throws {
+        let workspace = Workspace()
+        let store = try self.filled(workspace)
+        store.deleteRange(.item, from: bytes("0"), to: bytes("9"))
+        try store.commit(turn: 2)
+        // A tenth lives: there is room for a quarter of each store.
+        var system = statvfs()
+        try #require(statvfs(workspace.path, &system) == 0)
+        let free = Int(system.f_bavail * system.f_frsize)
+        #expect(store.reclaimSpace(among: 4 * free / store.diskBytes))
+    }
+
+    @Test(
+        "a store that is closed meanwhile has all that lives, however far it has come",
+        arguments: 0..<8
+    )
+    func closed(yields: Int) throws {
         let workspace = Workspace()
         let store = try self.filled(workspace)
         store.deleteRange(.item, from: bytes("0"), to: bytes("9"))
         try store.commit(turn: 2)
         store.reclaimSpace()
+        for _ in 0..<yields { sched_yield() }
         store.close()
         let again = try workspace.open()
         #expect(try again.flushedTurn() == 2 && again.texts(.item).count == 100)
