@@ -51,9 +51,8 @@ public struct OutboundStream: Equatable, Sendable {
     /// How long nothing may move until it is sent again; doubles until something does.
     private var patience: Nanoseconds
     private var recordedAt: Instant = .zero
-    /// Every batch behind one that is missing is answered with the same gap: so many such answers
-    /// may still come, of batches from before the last rewind.
-    private var echoes = 0
+    /// When the first batch since the last rewind was sent.
+    private var roundBegan: Instant?
     /// The receiver has nobody to take batches in: it is not sent a whole window of them.
     private var isUntaken = false
 
@@ -122,6 +121,7 @@ public struct OutboundStream: Equatable, Sendable {
             return false
         }
         self.noteMove(now: now)
+        self.roundBegan = self.roundBegan ?? now
         self.inFlight.append(Batch(cursor: cursor, bytes: bytes, sentAt: now))
         self.inFlightBytes += bytes
         return true
@@ -137,7 +137,6 @@ public struct OutboundStream: Equatable, Sendable {
         self.isUntaken = false
         if ordinal > self.received {
             self.received = ordinal
-            self.echoes = 0
             self.hasMoved = true
         }
         var count = 0
@@ -151,21 +150,17 @@ public struct OutboundStream: Equatable, Sendable {
         return count > 0
     }
 
-    /// The receiver misses what follows the ordinal `have`.
+    /// The receiver misses what follows the ordinal `have`, and says so to the batch of `sentAt`.
     ///
     /// - Returns: false when it misses what it had acknowledged before. It has then lost its state,
     ///   and the caller answers with ``restart(from:)`` at a cursor that the log still reaches, or
     ///   with a backfill.
-    public mutating func gapReported(have: UInt64) -> Bool {
+    public mutating func gapReported(have: UInt64, sentAt: Instant) -> Bool {
         self.acknowledged(upTo: have)
-        if self.echoes > 0, have == self.received {
-            self.echoes -= 1
-            return true
-        }
-        // One is missing, and one is answered with this.
-        let echoes = max(0, self.inFlight.count - 2)
+        // Every batch behind a missing one is answered alike, and some late: what was sent before
+        // the last rewind is sent again anyway.
+        guard let roundBegan, sentAt >= roundBegan else { return true }
         self.rewind()
-        self.echoes = echoes
         if have < self.acknowledged.totals.changes, self.bug != .cursorBeforeCommit {
             self.received = have
             return false
@@ -228,7 +223,7 @@ public struct OutboundStream: Equatable, Sendable {
         self.inFlight.removeAll(keepingCapacity: true)
         self.inFlightBytes = 0
         self.heldUntil = nil
-        self.echoes = 0
+        self.roundBegan = nil
         self.read = self.acknowledged
     }
 

@@ -51,7 +51,7 @@ import Testing
                 destination: RegionID(destination),
                 joined: self.joined,
                 leader: NodeID(leader),
-                outcome: .gap(have: 0)
+                outcome: .gap(have: 0, sentAt: .zero)
             )
         )
     }

@@ -148,7 +148,7 @@ enum MessageSamples {
         ),
         .replicated(Self.answer(.applied(upTo: 1 << 30))),
         .replicated(Self.answer(.appliedChunk(3))),
-        .replicated(Self.answer(.gap(have: 0))),
+        .replicated(Self.answer(.gap(have: 0, sentAt: Instant(nanoseconds: 7)))),
         .replicated(Self.answer(.untaken)),
         .replicated(Self.answer(.made(question: 7, by: Self.group, changes: 300))),
         .globalTable(.inquiry(call: 1, from: NodeID(2), table: "music")),

@@ -97,39 +97,58 @@ struct OutboundStreamTests {
         #expect(isDue)
         #expect(stream.batchToSend(now: self.now, lastCommitted: 9)?.previous == 1)
         fill()
-        let isKnown = stream.gapReported(have: 2)
+        let isKnown = stream.gapReported(have: 2, sentAt: self.now)
         #expect(isKnown, "a gap also acknowledges what is before it")
         #expect(stream.batchToSend(now: self.now, lastCommitted: 9)?.previous == 2)
-        let isStillThere = stream.gapReported(have: 0)
+        fill()
+        let isStillThere = stream.gapReported(have: 0, sentAt: self.now)
         #expect(!isStillThere, "the receiver lost what it had")
         stream.restart(from: .init())
         #expect(stream.batchToSend(now: self.now, lastCommitted: 9)?.from == 1)
     }
 
     /// Sends batches of one change each until the stream takes no more; returns how many.
-    private func fill(_ stream: inout OutboundStream, bytes: Int, last: UInt64) -> Int {
+    private func fill(
+        _ stream: inout OutboundStream,
+        bytes: Int,
+        last: UInt64,
+        after span: Nanoseconds = 0
+    ) -> Int {
         var count = 0
-        while let plan = stream.batchToSend(now: self.now, lastCommitted: last) {
-            _ = stream.willSend(
-                upTo: Self.cursor(plan.from, plan.from),
-                bytes: bytes,
-                now: self.now
-            )
+        let now = self.now + span
+        while let plan = stream.batchToSend(now: now, lastCommitted: last) {
+            _ = stream.willSend(upTo: Self.cursor(plan.from, plan.from), bytes: bytes, now: now)
             count += 1
         }
         return count
     }
 
-    @Test("all batches behind a missing one tell of its gap, and are sent again once")
-    func echoes() {
+    @Test(
+        "all batches behind a missing one tell of its gap, and are sent again once",
+        arguments: [15, 1]
+    )
+    func echoes(answered: Int) {
         var stream = OutboundStream(from: .init())
         #expect(self.fill(&stream, bytes: 1, last: 16) == 16)
-        let resent = (0..<16).map { _ in
-            _ = stream.gapReported(have: 0)
-            return self.fill(&stream, bytes: 1, last: 16)
+        let resent = (0..<answered).map { _ in
+            _ = stream.gapReported(have: 0, sentAt: self.now)
+            return self.fill(&stream, bytes: 1, last: 16, after: 1)
         }
-        // Fifteen answers to the first round; the next says that the second lost its first too.
-        #expect(resent == [16] + Array(repeating: 0, count: 14) + [16])
+        #expect(resent == [16] + Array(repeating: 0, count: answered - 1))
+        // The second round lost its first too, however many of the first round were answered.
+        _ = stream.gapReported(have: 0, sentAt: self.now + 1)
+        #expect(self.fill(&stream, bytes: 1, last: 16, after: 2) == 16)
+    }
+
+    @Test("a gap that is told late does not pass for a receiver that has lost its state")
+    func lateGap() {
+        var stream = OutboundStream(from: .init())
+        _ = self.fill(&stream, bytes: 1, last: 16)
+        stream.linkReset()
+        _ = self.fill(&stream, bytes: 1, last: 16, after: 1)
+        stream.acknowledged(upTo: 16)
+        let isStillThere = stream.gapReported(have: 3, sentAt: self.now)
+        #expect(isStillThere && stream.acknowledged.totals.changes == 16)
     }
 
     @Test("a receiver that has nobody to take them is sent one batch, until it answers otherwise")
@@ -265,7 +284,7 @@ struct OutboundStreamTests {
                 case .duplicate: break
                 case .gap(let have):
                     if random.chance(2, outOf: 3) {
-                        let isKnown = stream.gapReported(have: have)
+                        let isKnown = stream.gapReported(have: have, sentAt: now)
                         #expect(isKnown)
                     }
                     continue

@@ -295,8 +295,8 @@ extension GroupReplica {
             self.feed.regions[place].backfill?.arrivedUntaken(now: turn.now)
         case .applied(let ordinal):
             self.feed.regions[place].stream.acknowledged(upTo: ordinal)
-        case .gap(let have):
-            if !self.feed.regions[place].stream.gapReported(have: have) {
+        case .gap(let have, let sentAt):
+            if !self.feed.regions[place].stream.gapReported(have: have, sentAt: sentAt) {
                 self.restart(place, &turn)
             }
         case .appliedChunk(let chunk): self.chunkApplied(chunk, place, &turn)

@@ -94,8 +94,8 @@ public enum ShipmentOutcome: Equatable, Sendable {
     /// Every change up to this ordinal is taken in.
     case applied(upTo: UInt64)
     case appliedChunk(UInt64)
-    /// The changes after this ordinal are missing.
-    case gap(have: UInt64)
+    /// The changes after this ordinal were missing when the batch of that time came.
+    case gap(have: UInt64, sentAt: Instant)
     /// They arrived, and nobody was there to take them in.
     case untaken
     /// Answers the question of that number: the partition there has made so many changes.

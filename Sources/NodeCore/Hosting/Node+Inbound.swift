@@ -101,7 +101,7 @@ extension Node {
                 answer.outcome = .applied(upTo: have)
                 self.outbox.send(.replicated(answer), to: message.sourceNode)
             case .gap(let have):
-                answer.outcome = .gap(have: have)
+                answer.outcome = .gap(have: have, sentAt: batch.sentAt)
                 self.outbox.send(.replicated(answer), to: message.sourceNode)
             case .malformed:
                 let layout = self.settings.layout
@@ -112,7 +112,9 @@ extension Node {
                 guard let index = try? group.propose(proposal, &self.turn) else {
                     return self.hold(message, until: until)
                 }
-                if let ordinal = counts.cutAt { answer.outcome = .gap(have: ordinal) }
+                if let ordinal = counts.cutAt {
+                    answer.outcome = .gap(have: ordinal, sentAt: batch.sentAt)
+                }
                 if let count = counts.decided {
                     var rest = batch
                     rest.changes.removeFirst(count)

@@ -302,9 +302,10 @@ extension ReplicationAnswer {
         case .appliedChunk(let chunk):
             writer.u8(2)
             writer.varint(chunk)
-        case .gap(let have):
+        case .gap(let have, let sentAt):
             writer.u8(3)
             writer.varint(have)
+            writer.u64(sentAt.nanoseconds)
         case .untaken: writer.u8(4)
         case .made(let question, let partition, let changes):
             writer.u8(5)
@@ -323,7 +324,9 @@ extension ReplicationAnswer {
         switch try reader.u8() {
         case 1: outcome = .applied(upTo: try reader.varint())
         case 2: outcome = .appliedChunk(try reader.varint())
-        case 3: outcome = .gap(have: try reader.varint())
+        case 3:
+            let have = try reader.varint()
+            outcome = .gap(have: have, sentAt: Instant(nanoseconds: try reader.u64()))
         case 4: outcome = .untaken
         case 5:
             outcome = .made(
