@@ -90,13 +90,11 @@ extension GroupReplica {
         }
     }
 
-    /// Writes of other regions do not tell when they came here; none came before this was noted.
     private func noteUnread(_ place: Int, now: Instant) {
         let read = self.feed.indexes[place].flight?.upTo ?? self.feed.indexes[place].read
-        let isBehind =
-            self.feed.indexes[place].phase == .following && read < self.raft.appliedIndex.value
-        let since = self.feed.indexes[place].unreadSince
-        self.feed.indexes[place].unreadSince = isBehind ? since ?? now : nil
+        guard self.feed.indexes[place].phase == .following else { return }
+        self.feed.indexes[place].unread
+            .note(read: read, last: self.raft.appliedIndex.value, now: now)
     }
 
     /// Somebody is there to take a part in.
@@ -175,7 +173,7 @@ extension GroupReplica {
             bytesMax: GroupLimits.batchBytes
         )
         collector.bug = turn.settings.bug
-        collector.receivedAt = self.feed.indexes[place].unreadSince ?? turn.now
+        collector.receivedAt = self.feed.indexes[place].unread.oldest ?? turn.now
         try self.feed.read(
             from: read + 1,
             through: applied,

@@ -30,8 +30,8 @@ struct IndexReader {
     var unrecorded = 0
     var recordedAt: Instant
     var flight: Flight?
-    /// Since when the log has had entries that are in no batch yet.
-    var unreadSince: Instant?
+    /// Of the log's entries that are in no batch yet.
+    var unread = ArrivalMarks()
 
     /// A batch that is under way.
     struct Flight {
