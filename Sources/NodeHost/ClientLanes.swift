@@ -11,7 +11,7 @@ final class ClientLanes {
     /// Long or compressed bodies, before they are read.
     let large: Lane
     private let scans: Lane
-    /// Any of them may turn out to be a scan.
+    /// Those that read: any of them may turn out to be a scan.
     private let statements: Lane
     private let items: Lane
     private let queries: Lane
@@ -39,7 +39,7 @@ final class ClientLanes {
     func lane(of operation: Operation) -> Lane {
         switch operation {
         case .write, .getItem, .statement(.point), .table, .answered: self.items
-        case .statement(.one): self.statements
+        case .statement(.one(let request)): request.isRead ? self.statements : self.items
         case .query, .statement, .stream: self.queries
         case .scan: self.scans
         case .batchGetItem, .batchWriteItem, .transactGetItems, .transactWriteItems: self.batches

@@ -191,6 +191,18 @@ private final class World {
         }
     }
 
+    @Test("statements that write do not wait for each other, or for those that read")
+    func writingStatements() throws {
+        var limits = FrontLimits()
+        limits.scansMax = 1
+        let world = try World(limits)
+        let texts = ["SELECT * FROM music", "DELETE FROM music WHERE pk = 'a'"]
+        for text in texts {
+            _ = world.crowd(3, World.operation("ExecuteStatement", #","Statement":"\#(text)""#))
+        }
+        #expect(world.wait { world.operations == 4 })
+    }
+
     @Test("what has waited too long is refused, so that SDKs ask again, and is not carried out")
     func late() throws {
         var limits = FrontLimits()

@@ -32,7 +32,7 @@ public enum StatementOperation: Equatable, Sendable {
     public var isRead: Bool {
         switch self {
         case .point: true
-        case .one(let request): request.statement.isRead
+        case .one(let request): request.isRead
         case .batch(let batch): batch.members.allSatisfy { $0.statement?.isRead ?? true }
         case .transaction(let request): request.members.allSatisfy { $0.statement?.isRead ?? true }
         }
@@ -98,9 +98,11 @@ public struct StatementRequest: Equatable, Sendable {
     public var returnsItemOnConditionFailure = false
     public var returnConsumedCapacity: ReturnConsumedCapacity = .none
 
+    public var isRead: Bool { self.statement.isRead }
+
     init(_ text: [UInt8], parameters: [AttributeValue]) throws(ServiceError) {
         self.statement = try Statement(asked: text, parameters)
-        if self.statement.isRead {
+        if self.isRead {
             self.fingerprint = StatementPlace.fingerprint(text, parameters)
         }
     }
