@@ -241,7 +241,8 @@ public final class TCPConnection: LoopHandle {
     public func abort() { self.beginClose() }
 
     /// Bounds the output that waits in many connections together: aborts those whose peers have
-    /// read nothing of it for longest, but none before `patience` is over.
+    /// read nothing of it for longest, but none before `patience` is over, unless eight times
+    /// `bytesMax` waits.
     public static func shed(_ connections: [TCPConnection], beyond bytesMax: Int, patience: UInt64)
     {
         let now = uv_hrtime()
@@ -252,7 +253,7 @@ public final class TCPConnection: LoopHandle {
         }
         var bytes = stuck.reduce(0) { $0 + $1.0.pendingBytes }
         for (connection, since) in stuck.sorted(by: { $0.since < $1.since }) {
-            guard bytes > bytesMax, now - since >= patience else { return }
+            guard bytes > (now - since >= patience ? bytesMax : 8 * bytesMax) else { return }
             bytes -= connection.pendingBytes
             connection.abort()
         }

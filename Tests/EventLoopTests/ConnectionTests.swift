@@ -94,6 +94,23 @@ struct ConnectionTests {
         #expect(drained == 1)
     }
 
+    @Test("patience ends where many times too much waits")
+    func ceiling() throws {
+        let loop = try EventLoop()
+        var pair: (client: TCPConnection, server: TCPConnection)?
+        try connectedPair(loop) { pair = ($0, $1) }
+        #expect(loop.run { pair != nil })
+        let (client, server) = try #require(pair)
+        server.pauseReading()
+        client.write([UInt8](repeating: 1, count: 48 << 20))
+        let isShed = loop.run {
+            TCPConnection.shed([client], beyond: 1 << 20, patience: .max)
+            return !client.isOpen
+        }
+        #expect(isShed)
+        server.abort()
+    }
+
     @Test("a peer that goes on reading is not shed, however long that takes")
     func slowReader() throws {
         let loop = try EventLoop()
@@ -108,12 +125,12 @@ struct ConnectionTests {
         }
         client.write([UInt8](repeating: 1, count: 48 << 20))
         #expect(loop.run { received > 12 << 20 })
-        TCPConnection.shed([client], beyond: 0, patience: 1)
+        TCPConnection.shed([client], beyond: 8 << 20, patience: 1)
         #expect(client.isOpen)
         // Now it reads no more.
         #expect(
             loop.run {
-                TCPConnection.shed([client], beyond: 0, patience: 1)
+                TCPConnection.shed([client], beyond: 8 << 20, patience: 1)
                 return !client.isOpen
             }
         )
