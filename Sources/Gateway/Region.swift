@@ -10,7 +10,9 @@ final class Region {
     var listeners: [TCPListener] = []
     var faults: EndpointFaults
     /// Requests that wait for a connection, the oldest first.
-    private var waiting: [ClientConnection] = []
+    ///
+    /// Nil before the head: a connection counts with its request for as long as it is held.
+    private var waiting: [ClientConnection?] = []
     private var waitingHead = 0
     private var turn = 0
     /// The best that any node is, if only a suspect; who is worse gets nothing.
@@ -87,7 +89,7 @@ final class Region {
     /// The oldest waiting request, when a connection has become free.
     func nextWaiting() -> ClientConnection? {
         while self.waitingHead < self.waiting.count {
-            let client = self.waiting[self.waitingHead]
+            let client = self.waiting[self.waitingHead].take()
             self.waitingHead += 1
             if self.waitingHead == self.waiting.count {
                 self.waiting.removeAll(keepingCapacity: true)
@@ -96,7 +98,7 @@ final class Region {
                 self.waiting.removeFirst(self.waitingHead)
                 self.waitingHead = 0
             }
-            if client.isWaiting { return client }
+            if client?.isWaiting == true { return client }
         }
         return nil
     }
