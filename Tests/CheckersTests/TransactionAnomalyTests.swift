@@ -45,6 +45,21 @@ import Testing
         #expect(plain.verdict(.transactions) == .valid)
     }
 
+    @Test("no anomaly: a write and a delete on condition of it, neither answered nor seen")
+    func unseenCondition() throws {
+        var story = Story()
+        let first: [Part] = [.put("a", "x", over: nil, at: 1)]
+        story.commit(story.begin(first), first)
+        story.lost(story.begin(.put, "b", key: "x", client: 2))
+        let onB = WriteCondition.previous(try #require(story.observed("b").name))
+        story.lost(story.begin(.delete, "c", key: "x", client: 3, condition: onB))
+        // An absence that no answer explains: orders are tried.
+        story.lost(story.begin(.delete, "d", key: "x", client: 4))
+        let look: [Part] = [.get(nil, "x")]
+        story.commit(story.begin(look, client: 5), look)
+        #expect(story.verdict(.transactions) == .valid)
+    }
+
     @Test("lost update: two transactions replaced the same")
     func lostUpdate() throws {
         var story = Story()

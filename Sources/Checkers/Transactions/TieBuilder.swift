@@ -140,6 +140,14 @@ struct TieBuilder {
             && operation.write.flatMap { self.order.slot(of: $0) } == nil
     }
 
+    /// Without an answer, and on condition of a version that nobody saw: a leader may sweep what it
+    /// has only proposed.
+    private func needsUnseen(_ operation: Operation) -> Bool {
+        guard operation.outcome == .open, case .previous(let write) = operation.condition
+        else { return false }
+        return self.order.slot(of: write) == nil && !self.fates.isSeen(write)
+    }
+
     // MARK: Sights
 
     private mutating func sight(_ operation: Operation) -> Sight {
@@ -240,6 +248,8 @@ struct TieBuilder {
             let operation = self.file.operation(row)
             let own = operation.write.flatMap { self.order.slot(of: $0) }
             let isVague = self.isVague(operation)
+            // An order in which it never happened is as good as any.
+            if isVague, !operation.isPart, self.needsUnseen(operation) { continue }
             let isSpare = isVague && !operation.isPart || self.fates.isHidden(operation)
             guard let act = self.acts[row] ?? (isSpare ? self.acts.spare(row, operation) : nil)
             else { continue }
