@@ -99,6 +99,12 @@ struct SimOptions: Sendable {
                 let names = Situation.allCases.map(\.rawValue).joined(separator: ", ")
                 throw UsageError("unknown situation \"\(text)\"", hint: "There are: \(names)")
             }
+            if let lack = self.given.plan.flatMap(situation.lack) {
+                throw UsageError(
+                    "the situation \(text) needs \(lack)",
+                    hint: "For example: atoll sim --situation \(text) --shape 2x3"
+                )
+            }
             self.given.situation = situation
         }
         if let text = self.repeated("--tables", command) {

@@ -22,6 +22,14 @@ public enum Situation: String, CaseIterable, Sendable {
 
     /// Whether it takes a second region.
     var isGlobal: Bool { self == .lateWord || self == .backlog || self == .leaderless }
+
+    /// What a cluster lacks for it to come about, if anything.
+    public func lack(in plan: ClusterPlan) -> String? {
+        if self.isGlobal, plan.regions.count < 2 { return "a second region" }
+        let isAmongNodes = self == .refill || self == .lateCatalog || self == .leaderless
+        let isAlone = plan.regions.indices.contains { plan.nodes(in: $0).count < 2 }
+        return isAmongNodes && isAlone ? "several nodes in each region" : nil
+    }
 }
 
 extension Swarm {

@@ -131,6 +131,8 @@ def test_a_history_can_be_judged_again(tmp_path):
     (["--faults", "gremlins"], "unknown fault"),
     (["--for", "1"], "no duration"),
     (["--bug", "none"], "unknown bug"),
+    (["--situation", "backlog", "--shape", "1x3"], "needs a second region"),
+    (["--situation", "leaderless", "--shape", "2x1"], "needs several nodes"),
     (["--shrink", "--seeds", "1..2"], "one seed"),
     (["nowhere"], "unknown"),
     (["--replay", "/nowhere.json"], "cannot read"),
