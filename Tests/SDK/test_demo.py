@@ -24,8 +24,7 @@ MEASURED = re.compile(r"\d\d:\d\d:\d\d\.\d+|\d+(?:\.\d+)? (?:µs|ms|s)\b")
 
 def shape(text):
     """The text without what differs from run to run: measured times, and the blanks behind them."""
-    # A box that is too narrow for "998.5 ms" shows the number alone.
-    return re.sub(" +", " ", re.sub(r"\d+\.\d+(?= +├)", "#", MEASURED.sub("#", text)))
+    return re.sub(" +", " ", MEASURED.sub("#", text))
 
 
 def start(name, folder, *options, prepare=end_with_parent, **redirections):

@@ -7,12 +7,17 @@ public enum Figures {
         "\(self.decimal(value, per: 1_000_000)) ms"
     }
 
+    /// `0.7 s`.
+    public static func seconds(_ value: Nanoseconds) -> String {
+        "\(self.decimal(value, per: 1_000_000_000)) s"
+    }
+
     /// `350 µs`, `70.2 ms`, `12.5 s`, `3m 5s`.
     public static func duration(_ value: Nanoseconds) -> String {
         switch value {
         case ..<1_000_000: "\(value / 1_000) µs"
         case ..<1_000_000_000: self.milliseconds(value)
-        case ..<100_000_000_000: "\(self.decimal(value, per: 1_000_000_000)) s"
+        case ..<100_000_000_000: self.seconds(value)
         default: "\(value / 60_000_000_000)m \(value / 1_000_000_000 % 60)s"
         }
     }

@@ -20,6 +20,8 @@ import Fleet
     /// Orders that were acknowledged.
     private var virginia = 0
     private var ireland = 0
+    /// Virginia was made silent: pictures do not wait long for it.
+    private var isSilent = false
 
     func play(on stage: Stage) async throws(ClusterError) {
         try await self.takeOrders(12, in: stage.virginia)
@@ -29,6 +31,7 @@ import Fleet
         await stage.scene("Eight more orders, and Virginia falls silent. No error, only no answer.")
         try await self.takeOrders(8, in: stage.virginia)
         try await stage.run("fault region-down us-east-1 --shape silent")
+        self.isSilent = true
         await stage.pause(milliseconds: 1_500)
         let known = await stage.ireland.count() ?? 0
         let missing = self.virginia - known
@@ -51,6 +54,7 @@ import Fleet
 
         await stage.scene("Virginia comes back.")
         try await stage.run("heal --all")
+        self.isSilent = false
         try await self.waitForAll(stage)
         await stage.say(
             "All \(self.virginia + self.ireland) orders are on both sides: \(missing) came late, "
@@ -76,7 +80,7 @@ import Fleet
     }
 
     func picture(_ stage: Stage) async -> Picture {
-        let left = await stage.virginia.count(patience: 300)
+        let left = await stage.virginia.count(patience: self.isSilent ? 300 : 2_000)
         let right = await stage.ireland.count()
         return await stage.picture(
             [

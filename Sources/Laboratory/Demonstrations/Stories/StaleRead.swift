@@ -145,7 +145,10 @@ private final class PriceReader {
         } else if !self.hasReadOld {
             row.remark = .good("never old")
         } else if let delay = self.delay {
-            row.remark = .plain("old \(Figures.duration(delay))")
+            // There is no room for "998.5 ms".
+            let isWide = (.milliseconds(99) ..< .seconds(1)).contains(delay)
+            let time = isWide ? Figures.seconds(delay) : Figures.duration(delay)
+            row.remark = .plain("old \(time)")
         }
         return row
     }
