@@ -60,6 +60,9 @@ public final class Journal {
     /// All groups that there is anything of.
     public var groups: [PartitionID] { self.index.logs.all.map(\.id) }
 
+    /// About how much of the segments the logs need; the rest is garbage, which has limits.
+    public var livingBytes: Int { self.index.segments.livingBytes }
+
     // MARK: The pending block
 
     public var pendingBytes: Int { self.pending.byteCount }

@@ -139,6 +139,7 @@ extension NodeHost {
             "monotonicNs": .integer(now),
             "residentBytes": .integer(usage.residentBytes),
             "storeBytes": self.storeBytes,
+            "logBytes": .integer(self.disk.storage.journal.livingBytes),
             "cpuMicroseconds": .integer(usage.cpuNanoseconds / 1_000),
             "ready": .bool(report.isReady),
             "applyLogError": self.applyLog?.failure.map { .string($0) } ?? .null,

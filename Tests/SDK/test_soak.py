@@ -64,7 +64,7 @@ class Soak:
 
 
 def test_a_minute_finds_nothing(tmp_path):
-    with Soak(tmp_path, "--for", "1m") as soak:
+    with Soak(tmp_path, "--for", "1m", "--seed", "1") as soak:
         assert soak.process.wait(600) == 0, soak.output()
     report = json.loads(soak.report.read_text())
     assert report["findings"] == [] and soak.clusters() == []
@@ -160,7 +160,7 @@ def life(minutes, memory, start=0):
     return [
         samples.Sample(
             at=start + second, memory=0, kept=memory(second / 60) * trends.MB, descriptors=40,
-            threads=4, disk=0)
+            threads=4, disk=0, stored=0)
         for second in range(0, minutes * 60, 3)]
 
 
@@ -189,10 +189,19 @@ def test_a_slowdown_is_told_from_noise(latency, slows):
 
 @pytest.mark.parametrize("minutes, disk, excess", [
     (24, lambda minute: 6 * minute, []), (60, lambda minute: min(150, 6 * minute), []),
-    (60, lambda minute: min(150, 6 * minute) + minute, ["disk"]),
+    # Peaks that stay, as spare files.
+    (60, lambda minute: min(150, 6 * minute) + 8 * (minute // 10), []),
+    (60, lambda minute: min(150, 6 * minute) + 2 * minute, ["disk"]),
 ])
 def test_a_journal_that_fills_up_is_told_from_a_disk_that_grows(minutes, disk, excess):
     taken = [one._replace(disk=one.kept, kept=0) for one in life(minutes, disk)]
+    assert trends.judged("us-east-1-a", [taken])[1] == excess
+
+
+@pytest.mark.parametrize("more, excess", [(0, []), (0.5, ["stored"])])
+def test_data_that_grow_are_told_from_logs_that_wait_for_a_flush(more, excess):
+    waves = life(60, lambda minute: min(60, 9 * minute) + 9 * minute % 32 + more * minute)
+    taken = [one._replace(stored=one.kept, kept=0) for one in waves]
     assert trends.judged("us-east-1-a", [taken])[1] == excess
 
 
@@ -271,10 +280,10 @@ def test_the_sampler_bears_nodes_without_a_store_and_tells_why_it_ends(monkeypat
         def __init__(self, *_, **__): pass
         def __enter__(self): return self
         def __exit__(self, *_): pass
-        def get(self, _): return {"storeBytes": None}
+        def get(self, _): return {"storeBytes": None, "logBytes": 0}
 
     monkeypatch.setattr(samples, "Connection", Answer)
-    assert samples.cache_bytes(1) == 0
+    assert samples.node_bytes(1) == (0, 0)
     this = samples.Process("this", os.getpid())
     monkeypatch.setattr(samples, "processes", lambda _: [this])
     with samples.Sampler(None, 0.001) as sampler:

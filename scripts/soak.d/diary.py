@@ -30,7 +30,7 @@ def an_hour(growth, measure):
     if measure not in growth:
         return "–"
     sign = "+" if growth[measure] >= 0 else ""
-    if measure in ("kept", "disk"):
+    if measure in ("kept", "stored", "disk"):
         return sign + text(growth[measure] / trends.MB, "MB")
     return sign + text(growth[measure], digits=0)
 
@@ -43,8 +43,9 @@ def process_table(lives, growth):
         rows.append([
             name, len(lives[name]),
             text(last.memory / trends.MB, "MB"), an_hour(growth[name], "kept"),
+            text(last.stored / trends.MB, "MB", 0), an_hour(growth[name], "stored"),
             text(last.disk / trends.MB, "MB", 0), an_hour(growth[name], "disk"),
             last.descriptors, an_hour(growth[name], "descriptors"), last.threads])
     return table(
-        ["process", "starts", "memory", "an hour", "disk", "an hour", "descriptors", "an hour",
-         "threads"], rows)
+        ["process", "starts", "memory", "an hour", "data", "an hour", "disk", "an hour",
+         "descriptors", "an hour", "threads"], rows)

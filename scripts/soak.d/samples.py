@@ -14,8 +14,9 @@ Process = collections.namedtuple("Process", ["name", "pid", "path", "port"], def
 # `memory` is what the process has for itself, `kept` is that without the caches of its database:
 # they fill up to their limits for a quarter of an hour, and would hide what only grows. So would
 # the supervisor's film, which fills up for an hour, and its index of the ledgers' conflicts.
+# Likewise `disk` is all its files, and `stored` is that without the journal's garbage and spare files.
 Sample = collections.namedtuple(
-    "Sample", ["at", "memory", "kept", "descriptors", "threads", "disk"])
+    "Sample", ["at", "memory", "kept", "descriptors", "threads", "disk", "stored"])
 
 
 def processes(cluster):
@@ -38,11 +39,15 @@ def anonymous_bytes(pid):
     raise OSError(f"the kernel tells nothing of the memory of process {pid}")
 
 
-def cache_bytes(port):
-    """What a node's database holds in its caches; it has none until its region has let it in."""
+def node_bytes(port):
+    """What a node's database holds in its caches, and what its logs need of the journal.
+
+    It has no database until its region has let it in.
+    """
     with Connection(port, timeout=1) as connection:
-        store = connection.get("/_atoll/status")["storeBytes"]
-    return store["memtables"] + store["blockCache"] if store else 0
+        status = connection.get("/_atoll/status")
+    store = status["storeBytes"]
+    return store["memtables"] + store["blockCache"] if store else 0, status["logBytes"]
 
 
 def film_bytes(port):
@@ -63,14 +68,19 @@ def directory_bytes(path):
 
 def sample(process):
     """One look at a process; OSError or ServiceError when it is gone or does not answer."""
-    bounded = film_bytes if process.name == "supervisor" else cache_bytes
-    caches = bounded(process.port) if process.port else 0
+    caches = logs = disk = journal = 0
+    if process.name == "supervisor":
+        caches = film_bytes(process.port)
+    elif process.port:
+        caches, logs = node_bytes(process.port)
+    if process.path:
+        disk, journal = directory_bytes(process.path), directory_bytes(process.path / "journal")
     memory = anonymous_bytes(process.pid)
     return Sample(
         at=time.monotonic(), memory=memory, kept=memory - caches,
         descriptors=len(os.listdir(f"/proc/{process.pid}/fd")),
         threads=len(os.listdir(f"/proc/{process.pid}/task")),
-        disk=directory_bytes(process.path) if process.path else 0)
+        disk=disk, stored=disk - journal + logs)
 
 
 class Sampler:

@@ -25,10 +25,13 @@ Bound = collections.namedtuple("Bound", ["measure", "unit", "hourly", "noise", "
 MB = 1_000_000
 
 OTHERS = (Bound("descriptors", 1, hourly=10, noise=12), Bound("threads", 1, hourly=2, noise=2))
-# A node's allocator keeps what its database's caches have given back. Its journal grows until it has
-# as much garbage as streams and unflushed items need of it: under this load for 25 minutes.
-DISK = Bound("disk", MB, hourly=30, noise=25, since=1500)
-NODE = (Bound("kept", MB, hourly=10, noise=20), DISK, *OTHERS)
+# What is stored grows until streams and the tokens of transactions begin to be forgotten.
+STORED = Bound("stored", MB, hourly=20, noise=20, since=720)
+# A journal grows until it has as much garbage as its logs need: under this load for 25 minutes.
+# Files that it gives up it keeps as spares, 16 of 4 MB, so that each new peak stays.
+DISK = Bound("disk", MB, hourly=30, noise=64, since=1500)
+# A node's allocator keeps what its database's caches have given back.
+NODE = (Bound("kept", MB, hourly=10, noise=20), STORED, DISK, *OTHERS)
 # Supervisor and gateway store nothing.
 PLAIN = (Bound("kept", MB, hourly=10, noise=3), *OTHERS)
 
@@ -97,7 +100,8 @@ def slows_down(thirds):
 
 def told():
     """The bounds in words."""
+    words = {"kept": "memory", "stored": "data", "disk": "disk"}
     return ", ".join(
-        f"{bound.hourly} MB of {'memory' if bound.measure == 'kept' else bound.measure}"
+        f"{bound.hourly} MB of {words[bound.measure]}"
         if bound.unit == MB else f"{bound.hourly} {bound.measure}"
         for bound in NODE)
