@@ -7,7 +7,7 @@ struct TimerTests {
     func order() throws {
         let loop = try EventLoop()
         var fired: [Int] = []
-        for (name, milliseconds) in [(4, 30), (1, 0), (3, 20), (2, 10), (5, 30)] {
+        for (name, milliseconds) in [(4, 300), (1, 0), (3, 200), (2, 100), (5, 300)] {
             loop.timer(afterNanoseconds: UInt64(milliseconds) * 1_000_000) {
                 fired.append(name)
                 if fired.count == 5 { loop.stop() }
@@ -37,9 +37,10 @@ struct TimerTests {
         var timer: LoopTimer?
         timer = loop.timer(afterNanoseconds: 1_000_000, everyNanoseconds: 1_000_000) {
             count += 1
-            if count == 5 { timer?.cancel() }
+            guard count == 5 else { return }
+            timer?.cancel()
+            loop.timer(afterNanoseconds: 20_000_000) { loop.stop() }
         }
-        loop.timer(afterNanoseconds: 40_000_000) { loop.stop() }
         run(loop)
         #expect(count == 5)
         #expect(timer?.isOpen == false)
@@ -88,11 +89,13 @@ struct TimerTests {
     func silent() throws {
         let loop = try EventLoop()
         var fired = 0
-        let alarm = try loop.alarm { fired += 1 }
+        let alarm = try loop.alarm {
+            fired += 1
+            loop.timer(afterNanoseconds: 5_000_000) { loop.stop() }
+        }
         loop.timer(afterNanoseconds: 5_000_000) {
             #expect(fired == 0)
             alarm.arm(at: 0)
-            loop.timer(afterNanoseconds: 5_000_000) { loop.stop() }
         }
         run(loop)
         #expect(fired == 1)
@@ -103,11 +106,16 @@ struct TimerTests {
     func turnEnds() throws {
         let loop = try EventLoop()
         var log: [String] = []
-        loop.onTurnEnd = { log.append("end") }
-        loop.timer(afterNanoseconds: 1_000_000) { log.append("a") }
-        loop.timer(afterNanoseconds: 10_000_000) {
-            log.append("b")
-            loop.stop()
+        // Each timer is made when the turn before has ended: no stall puts two in one turn.
+        loop.onTurnEnd = {
+            if log.isEmpty { loop.timer(afterNanoseconds: 1_000_000) { log.append("a") } }
+            if log.last == "a" {
+                loop.timer(afterNanoseconds: 10_000_000) {
+                    log.append("b")
+                    loop.stop()
+                }
+            }
+            log.append("end")
         }
         run(loop)
         #expect(log.filter { $0 == "a" || $0 == "b" } == ["a", "b"])

@@ -209,7 +209,9 @@ import Testing
                     loop,
                     port: 0,
                     { request in
-                        if request.path == "/slow" { await loop.sleep(milliseconds: 300) }
+                        while request.path == "/slow", request.isWanted() {
+                            await loop.sleep(milliseconds: 1)
+                        }
                         return .control(
                             ControlAnswer(
                                 200,
@@ -225,7 +227,8 @@ import Testing
             let client = HTTPClient(loop)
             let port = server.port
             func get(_ target: String) -> HTTPClient.Request {
-                HTTPClient.Request("GET", target, port: port, timeoutMilliseconds: 100)
+                let patience: UInt64 = target == "/slow" ? 100 : 60_000
+                return HTTPClient.Request("GET", target, port: port, timeoutMilliseconds: patience)
             }
             var results = await client.gather([get("/a?q=1%202"), get("/slow"), get("/b")])
             server.close()
@@ -251,9 +254,17 @@ import Testing
                 return .control(ControlAnswer(200, [:]))
             }
             guard let server else { return [] }
-            let request = HTTPClient.Request("GET", "/", port: server.port, timeoutMilliseconds: 50)
-            _ = await HTTPClient(loop).send(request)
-            while seen.count < 2 { await loop.sleep(milliseconds: 1) }
+            let question = loop.ask(
+                port: server.port,
+                Array("GET / HTTP/1.1\r\nHost: 127.0.0.1:\(server.port)\r\n\r\n".utf8),
+                patience: 60_000_000_000,
+                read: { _ in false },
+                done: { _ in }
+            )
+            for _ in 0..<60_000 where seen.count < 2 {
+                if seen.count == 1 { question.abandon() }
+                await loop.sleep(milliseconds: 1)
+            }
             server.close()
             return seen
         }
@@ -267,7 +278,7 @@ import Testing
             var left = 5
             for index in 0..<5 {
                 FleetLoop.start {
-                    await loop.sleep(milliseconds: UInt64(5 - index) * 4)
+                    await loop.sleep(milliseconds: UInt64(5 - index) * 100)
                     order.append(index)
                     left -= 1
                 }

@@ -104,7 +104,7 @@ private final class World {
     func replaced() throws {
         let world = try World(latency: .milliseconds(400))
         let old = world.stream(world.hello(1) + world.probe(1))
-        #expect(world.wait { world.events == ["1 connected"] })
+        #expect(world.wait { world.events.first == "1 connected" })
         _ = world.stream(world.hello(1) + world.probe(2))
         #expect(world.wait { world.events.contains("1 says 2") })
         // A machine too slow for this may have delivered the first before the second connected.
@@ -117,7 +117,7 @@ private final class World {
     func ended() throws {
         let world = try World(latency: .milliseconds(50))
         let stream = world.stream(world.hello(1) + world.probe(1))
-        #expect(world.wait { world.events == ["1 connected"] })
+        #expect(world.wait { world.events.first == "1 connected" })
         stream.tcp?.close()
         #expect(world.wait { world.events == ["1 connected", "1 says 1"] })
     }

@@ -72,13 +72,18 @@ def test_of_two_starts_one_wins(cluster):
 
 
 def test_down_ends_what_is_just_starting(cluster):
+    def ended_starting():
+        """What a start says that was ended; None when it was quicker."""
+        start = detach(cluster)
+        wait_until(lambda: is_locked(cluster.cluster_directory), 20, "the start")
+        assert "stopped made-for-a-test" in cluster.atoll("down").stdout
+        said = start.communicate(timeout=20)[0]
+        assert not any(map(is_running, cluster.processes()))
+        return (start.returncode, said) if start.returncode else None
+
     cluster.stop()
-    directory = cluster.cluster_directory
-    start = detach(cluster)
-    wait_until(lambda: is_locked(directory), 20, "the start")
-    assert "stopped made-for-a-test" in cluster.atoll("down").stdout
-    assert "did not start" in start.communicate(timeout=20)[0] and start.returncode == 1
-    assert not any(map(is_running, cluster.processes()))
+    code, said = wait_until(ended_starting, 60, "a start that is under way")
+    assert code == 1 and "did not start" in said
 
 
 def test_a_start_in_the_background_that_is_interrupted_leaves_nothing(cluster):

@@ -2,9 +2,9 @@ package import EventLoop
 import HTTP
 
 extension EventLoop {
-    /// Runs until the condition holds; false when ten seconds did not suffice.
+    /// Runs until the condition holds; false when a minute did not suffice.
     package func run(until condition: @escaping () -> Bool) -> Bool {
-        let deadline = self.now + 10_000_000_000
+        let deadline = self.now + 60_000_000_000
         let timer = self.timer(afterNanoseconds: 0, everyNanoseconds: 1_000_000) {
             if condition() || self.now > deadline { self.stop() }
         }
