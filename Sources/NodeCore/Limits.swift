@@ -29,17 +29,12 @@ public enum NodeLimits {
     /// How long a request that was handed to another node may take.
     ///
     /// It ends sooner when that node is lost or no longer shows that it hears this one; a leader
-    /// that cannot commit steps down and says so long before.
+    /// that cannot commit steps down and says so long before. With `requestPatience` it is less
+    /// than the read time-outs of the AWS SDKs, which begin at 30 s: clients hear of an error.
     public static let forwardPatience: Nanoseconds = .milliseconds(5_000)
     /// How long another region may take to say whether it has a table, before another of its nodes
     /// is asked.
     public static let inquiryPatience: Nanoseconds = .milliseconds(1_500)
-    /// Every request is answered within this, if only with an error.
-    ///
-    /// The longest looked for a leader to the last moment and was handed over then. Clients wait
-    /// longer (the read time-outs of the AWS SDKs begin at 30 s), so that they hear of an error,
-    /// and repeat, instead of hanging.
-    public static let answerMax: Nanoseconds = requestPatience + forwardPatience
     /// Messages kept for groups that are about to be known here, and bytes of each.
     public static let earlyMax = 8_192
     public static let earlyBytesMax = 1_024
