@@ -3,8 +3,8 @@ public import Primitives
 /// A node and the turn of its host's loop: the one shape that every host gives its loop.
 ///
 /// A turn is: ``take(_:now:wall:)`` for every event that is ready, ``endTurn(now:wall:)``, one
-/// commit of the store by the host, then ``committed(into:)`` and the effects, in order. When the
-/// commit fails the host calls ``commitFailed()``: the turn is stalled, nothing is taken in and
+/// commit of the store by the host, then ``committed(now:into:)`` and the effects, in order. When
+/// the commit fails the host calls ``commitFailed()``: the turn is stalled, nothing is taken in and
 /// nothing leaves until a later commit succeeds. See ``Effect`` for why.
 public struct NodeLoop: ~Copyable {
     public var node: Node
@@ -61,12 +61,34 @@ public struct NodeLoop: ~Copyable {
 
     /// The turn's batch is as durable as it will be: hands over what is to be done now.
     ///
-    /// - Parameter performed: empty; what it held room for is used for the next turn.
-    public mutating func committed(into performed: inout [Effect]) {
+    /// - Parameters:
+    ///   - now: after the commit, which may have outlasted leases.
+    ///   - performed: empty; what it held room for is used for the next turn.
+    public mutating func committed(now: Instant, into performed: inout [Effect]) {
         self.isStalled = false
         self.node.turnCommitted()
+        if self.node.triggers.hasCalls { self.withdrawCalls(now: now) }
         swap(&self.effects, &performed)
         self.effects.clear()
+    }
+
+    /// Whether a call may begin now: its partition has no other leader, who would have told newer
+    /// changes meanwhile.
+    public func mayBegin(call: UInt64, now: Instant) -> Bool {
+        guard let partition = self.node.triggers.partition(ofCall: call) else { return true }
+        return self.node.answersAlone(for: partition, now: now)
+    }
+
+    private mutating func withdrawCalls(now: Instant) {
+        let bug = self.node.settings.bug
+        guard bug != .callWithoutLease, bug != .callAfterStall else { return }
+        for place in self.effects.indices.reversed() {
+            guard case .call(let call) = self.effects[place],
+                !self.mayBegin(call: call.id, now: now)
+            else { continue }
+            self.node.triggers.withdraw(call.id)
+            self.effects.remove(at: place)
+        }
     }
 
     /// The disk did not take the turn, which is kept to be committed later.

@@ -24,6 +24,7 @@ final class FunctionCaller {
         kinesis: UInt16?,
         directory: String?,
         environment: [String],
+        mayBegin: @escaping (UInt64) -> Bool,
         answered: @escaping (UInt64, FunctionAnswer) -> Void
     ) {
         self.loop = loop
@@ -31,7 +32,13 @@ final class FunctionCaller {
         self.files = directory.map { FunctionFiles($0) }
         self.commands = self.files.map {
             // Commands find their region by the environment.
-            FunctionCommands(loop, $0, environment: environment, answered: answered)
+            FunctionCommands(
+                loop,
+                $0,
+                environment: environment,
+                mayBegin: mayBegin,
+                answered: answered
+            )
         }
         self.answered = answered
     }

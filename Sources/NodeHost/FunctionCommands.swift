@@ -46,19 +46,24 @@ final class FunctionCommands {
     private let loop: EventLoop
     private let files: FunctionFiles
     private let environment: [String]
+    /// False while the call's partition may have another leader.
+    private let mayBegin: (UInt64) -> Bool
     private let answered: (UInt64, FunctionAnswer) -> Void
     private var running: [UInt64: Run] = [:]
     private var waiting: [Order] = []
+    private var nextLook: LoopTimer?
 
     init(
         _ loop: EventLoop,
         _ files: FunctionFiles,
         environment: [String],
+        mayBegin: @escaping (UInt64) -> Bool,
         answered: @escaping (UInt64, FunctionAnswer) -> Void
     ) {
         self.loop = loop
         self.files = files
         self.environment = environment
+        self.mayBegin = mayBegin
         self.answered = answered
     }
 
@@ -85,9 +90,20 @@ final class FunctionCommands {
         while self.running.count < Self.runsMax {
             var counts: [String: Int] = [:]
             for run in self.running.values { counts[run.order.function, default: 0] += 1 }
-            let place = self.waiting.firstIndex { counts[$0.function] ?? 0 < Self.runsOfOneMax }
-            guard let place else { return }
+            let place = self.waiting.firstIndex {
+                counts[$0.function] ?? 0 < Self.runsOfOneMax && self.mayBegin($0.call)
+            }
+            guard let place else { return self.lookLater() }
             self.start(self.waiting.remove(at: place))
+        }
+    }
+
+    /// Nobody tells when a lease is back.
+    private func lookLater() {
+        guard !self.waiting.isEmpty, self.nextLook == nil else { return }
+        self.nextLook = self.loop.timer(afterNanoseconds: 100_000_000) { [weak self] in
+            self?.nextLook = nil
+            self?.startNext()
         }
     }
 

@@ -305,8 +305,12 @@ public final class NodeHost {
             // Whoever defined the function says where its programs are.
             environment: ClientEnvironment.current.without("PATH")
                 .setting(["AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name])
-                .pointing(to: self.port(region.port), region: region.name).lines
-        ) { [unowned self] call, answer in self.take(.answered(call, answer)) }
+                .pointing(to: self.port(region.port), region: region.name).lines,
+            mayBegin: { [unowned self] call in
+                self.turns.mayBegin(call: call, now: Instant(nanoseconds: self.loop.now))
+            },
+            answered: { [unowned self] call, answer in self.take(.answered(call, answer)) }
+        )
     }
 
     private func makeNetwork() -> PeerNetwork {
@@ -436,8 +440,8 @@ public final class NodeHost {
         }
         var effects: [Effect] = []
         swap(&effects, &self.effects)
-        self.turns.committed(into: &effects)
         let sentAt = Instant(nanoseconds: self.loop.now)
+        self.turns.committed(now: sentAt, into: &effects)
         for effect in effects { self.perform(effect, sentAt) }
         effects.removeAll(keepingCapacity: true)
         swap(&effects, &self.effects)
@@ -485,6 +489,7 @@ public final class NodeHost {
         log("the disk takes writes again after \((self.loop.now - since) / 1_000_000) ms")
         self.stalledSince = nil
         self.stall = nil
+        // Before there are streams again: what the turn had to say to peers is old, and is dropped.
         self.finishTurn()
         self.network.resume()
     }

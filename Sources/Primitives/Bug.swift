@@ -94,6 +94,8 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case logDroppedBeforeShard
     case placeBeforeFunction
     case poisonKept
+    case callWithoutLease
+    case callAfterStall
     case openShardLost
 
     /// As `--bug` takes it.
@@ -478,6 +480,16 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "poison-kept",
             "A batch that always fails is tried again long after its shard is gone.",
             "triggers come to rest; changes that a function never takes"
+        ),
+        Entry(
+            "call-without-lease",
+            "A leader calls functions although another may lead by now.",
+            "functions are called by leaders in their order; a leader that freezes"
+        ),
+        Entry(
+            "call-after-stall",
+            "The calls of a turn are made after its commit, however long that took.",
+            "functions are called by leaders in their order; a leader whose disk is full"
         ),
         Entry(
             "open-shard-lost",

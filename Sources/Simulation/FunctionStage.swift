@@ -1,4 +1,6 @@
+import Consensus
 import DataModel
+import Groups
 import NodeCore
 import Primitives
 import Service
@@ -15,6 +17,8 @@ struct FunctionStage {
         var answer: FunctionAnswer
         fileprivate var changes: [StreamedChange]
         fileprivate var shard: Shard
+        /// Its node has ended it, or is gone.
+        fileprivate var isAbandoned = false
     }
 
     /// What a region's partition tells; places in its log name changes.
@@ -27,6 +31,8 @@ struct FunctionStage {
         var places: Set<UInt64> = []
         /// The last place of each item.
         var last: [[UInt8]: UInt64] = [:]
+        /// Of the latest leader that has called.
+        var term = Term.zero
     }
 
     /// The function that names what it fails at.
@@ -45,11 +51,9 @@ struct FunctionStage {
     init(seed: UInt64) { self.random = SplitMix64(seed: seed) }
 
     /// - Returns: the call's number, and how long it takes.
-    mutating func begin(
-        _ call: FunctionCall,
-        on machine: Int,
-        life: UInt32
-    ) -> (place: Int, delay: Nanoseconds) {
+    mutating func begin(_ call: FunctionCall, on machine: Machine) -> (
+        place: Int, delay: Nanoseconds
+    ) {
         guard case .changes(let changes, let name, _) = call.event else {
             preconditionFailure("nothing is given up here")
         }
@@ -64,22 +68,48 @@ struct FunctionStage {
         if changes.contains(where: self.isPoison) { answer = .failed("a change is poison") }
         let begun = Call(
             id: call.id,
-            machine: machine,
-            life: life,
+            machine: machine.index,
+            life: machine.life,
             answer: answer,
             changes: changes,
             shard: Shard(region: call.source.region, partition: name.partition)
         )
+        self.checkLeader(machine, of: begun.shard)
         let place = self.free.popLast() ?? self.calls.count
         if place == self.calls.count { self.calls.append(begun) } else { self.calls[place] = begun }
         let isSlow = self.random.chance(1, outOf: 20)
         return (place, self.random.below(isSlow ? .seconds(1) : .milliseconds(10)))
     }
 
+    /// Changes that come twice are in order only if their leaders are.
+    private mutating func checkLeader(_ machine: Machine, of shard: Shard) {
+        let group = machine.process?.loop.node.groupViews.first {
+            UInt32(truncatingIfNeeded: $0.id.number) == shard.partition
+        }
+        guard let term = group?.term else { return }
+        let latest = self.taken[shard]?.term ?? .zero
+        if term >= latest {
+            self.taken[shard, default: Taken()].term = term
+        } else if self.fault == nil {
+            self.fault =
+                "the stream's function in \(shard.region) is called by the leader of term "
+                + "\(term.value) after that of term \(latest.value)"
+        }
+    }
+
     private func isPoison(_ change: StreamedChange) -> Bool {
         guard let share = self.poisonsOneOf else { return false }
         var random = SplitMix64(seed: change.sequence)
         return random.chance(1, outOf: share)
+    }
+
+    /// The function goes on with a call that nobody waits for, or with all of a machine.
+    mutating func abandon(_ id: UInt64? = nil, on machine: Int) {
+        for place in self.calls.indices {
+            guard let call = self.calls[place], call.machine == machine, id ?? call.id == call.id
+            else { continue }
+            self.calls[place]?.isAbandoned = true
+        }
     }
 
     mutating func end(_ place: Int) -> Call {
@@ -96,7 +126,9 @@ struct FunctionStage {
         for change in changes {
             let isNew = self.taken[call.shard, default: Taken()].places
                 .insert(change.sequence).inserted
-            guard isNew else { continue }
+            // The next leader cannot wait for such a call. It tells the changes again first, unless
+            // their shard is no longer kept.
+            guard isNew, !call.isAbandoned else { continue }
             let last = self.taken[call.shard]!.last.updateValue(
                 change.sequence,
                 forKey: change.key.bytes

@@ -379,8 +379,10 @@ final class Run: WorldObserver {
         let load = self.scenario.workload
         // Items that expire would go on changing.
         guard load.wide.isOn, load.table.timeToLive == nil, !self.isBroken else { return }
+        // A page may hold a single item, and take some round trips between zones.
+        let patience = .seconds(20) + UInt64(load.keys) * .milliseconds(200)
         self.clients.survey { isDone in
-            self.wait(.seconds(20), every: .milliseconds(1), until: isDone)
+            self.wait(patience, every: .milliseconds(1), until: isDone)
         }
         if let text = self.clients.outrages.first { self.fail(.availability, text) }
     }
@@ -502,6 +504,7 @@ final class Run: WorldObserver {
         self.world.camera?.forget(machine)
         self.world.camera?.note(.dies, node: machine.index, at: self.world.now)
         self.checks.forget(machine)
+        self.world.functions.abandon(on: machine.index)
         self.clients.lost(machine)
         guard let failure = machine.failure else { return }
         if self.options.checksInvariants, !machine.disk.isRotten {

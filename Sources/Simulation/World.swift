@@ -287,7 +287,7 @@ final class World {
     private func finishTurn(_ machine: Machine, _ process: Machine.Process) {
         var effects: [Effect] = []
         swap(&effects, &self.effectScratch)
-        process.loop.committed(into: &effects)
+        process.loop.committed(now: self.uptime, into: &effects)
         self.observer?.committed(machine)
         self.trace.note(self.now, machine.index, .turn, UInt64(effects.count))
         for place in effects.indices {
@@ -360,11 +360,11 @@ final class World {
             self.adopt(incarnation, machine)
         case .call(let call):
             if let caller = self.caller { return caller(call, machine.index) }
-            let (place, delay) = self.functions.begin(call, on: machine.index, life: machine.life)
+            let (place, delay) = self.functions.begin(call, on: machine)
             self.agenda.plan(.functionEnds, place, at: self.now + delay)
         case .complaint(let text): self.refusals.append("\(self.name(machine.index)): \(text)")
-        // An address may go on with a call that nobody waits for.
-        case .probed, .endCall: break
+        case .endCall(let id): self.functions.abandon(id, on: machine.index)
+        case .probed: break
         }
     }
 

@@ -85,6 +85,8 @@ extension Swarm.Given {
         case .windowNotShared: Self(.backlog)
         case .waitsOnlyGrow: Self(.leaderless, rate: 1)
         case .poisonKept: Self(.poison)
+        case .callWithoutLease: Self(tables: .full, requests: .single, faults: [.freeze])
+        case .callAfterStall: Self(tables: .full, requests: .single, faults: [.fullDisk], rate: 500)
         case .scanEndsWithTable: Self(tables: .again, faults: [.stall], rate: 5)
         case .unprocessedThoughSent, .batchPartRepeated, .scanSkipsPartition, .emptyPageEndsQuery,
             .backwardPageLosesItem:

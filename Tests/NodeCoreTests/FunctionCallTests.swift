@@ -10,9 +10,11 @@ import Testing
 @Suite("Calls of functions") struct FunctionCallTests {
     private static let done = FunctionAnswer.done(failures: [], state: nil)
 
-    private func cluster() -> Cluster {
+    private func cluster(nodes: Int = 3, partitions: Int = 1) -> Cluster {
         var plan = Cluster.Plan(seed: 1)
-        plan.partitionsPerTable = 1
+        plan.nodesPerRegion = nodes
+        plan.replicationFactor = nodes
+        plan.partitionsPerTable = partitions
         plan.tune = {
             $0.hasKinesis = true
             $0.shards.ageMax = .seconds(3)
@@ -97,6 +99,31 @@ import Testing
             return calls["silent"] == 270
         }
         #expect(took != nil, "\(calls)")
+    }
+
+    @Test("reports that hang are bounded for a node, and hold up no trigger that makes none")
+    func manySilentDestinations() throws {
+        let cluster = self.cluster(nodes: 1, partitions: 4)
+        var calls: [String: Int] = [:]
+        cluster.takeCalls { [unowned cluster] call, node in
+            calls[call.function, default: 0] += 1
+            guard call.function != "silent" else { return }
+            cluster.put(.answered(call.id, .failed("it fails")), to: node)
+        }
+        for number in 0..<10 {
+            try self.trigger(
+                cluster,
+                [.function("f\(number)"), .batchSize(1), .retriesMax(0), .onFailure("silent")]
+            )
+        }
+        for number in 0..<200 {
+            cluster.insist(Requests.put("music", Requests.item("k\(number)", value: 1)), of: 0)
+        }
+        cluster.run(for: .milliseconds(500))
+        // Each of the 40 readers may add one with the call that it has under way.
+        #expect((512...552).contains(calls["silent", default: 0]), "\(calls)")
+        try self.trigger(cluster, [.function("other")])
+        #expect(cluster.run(within: .seconds(1)) { calls["other"] != nil } != nil)
     }
 
     @Test("a batch that fails for ever is given up when its shard is no longer kept")

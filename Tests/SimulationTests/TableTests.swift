@@ -57,6 +57,7 @@ import Testing
         arguments: [
             .streamMissesRemote, .streamForgottenByLeader, .streamMissesExpiry, .shardBeginsLate,
             .logDroppedBeforeShard, .placeBeforeFunction, .openShardLost,
+            .callWithoutLease, .callAfterStall,
         ] as [Primitives.Bug]
     )
     func streamMistakesAreFound(bug: Primitives.Bug) {

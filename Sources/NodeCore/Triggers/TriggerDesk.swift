@@ -150,9 +150,12 @@ struct TriggerDesk {
                 Self.note(error, &turn)
             }
             defer { self.record(place, group, catalog.version, &turn) }
-            guard !self.awaitsReports(self.readers[place]) else { continue }
-            let source = self.source(of: self.readers[place].trigger, table)
             let bug = turn.settings.bug
+            // A leader that was replaced would tell old changes after newer ones.
+            guard group.leadsAlone(turn.peers, now: turn.now) || bug == .callWithoutLease,
+                !self.awaitsReports(self.readers[place])
+            else { continue }
+            let source = self.source(of: self.readers[place].trigger, table)
             for event in self.readers[place].abandoned(wall: turn.wall, now: turn.now, bug) {
                 // Told once: whoever is to hear of it may not be there.
                 outbox.add(.call(self.call(event, place, source, now: turn.now)))
@@ -167,9 +170,10 @@ struct TriggerDesk {
     }
 
     /// Whether a reader has given up more than its destination has taken yet: then it waits, and
-    /// others do only when very many such reports are under way.
+    /// others that have a destination do only when very many such reports are under way.
     private func awaitsReports(_ reader: TriggerReader) -> Bool {
-        guard self.reportCount >= TriggerLimits.reportsMax else { return false }
+        guard self.reportCount >= TriggerLimits.reportsMax, reader.trigger.settings.onFailure != nil
+        else { return false }
         guard self.reportCount < TriggerLimits.allReportsMax else { return true }
         let own = self.calls.ids {
             $0.isReport && $0.trigger == reader.trigger.number && $0.partition == reader.partition
@@ -209,6 +213,20 @@ struct TriggerDesk {
             source: source,
             event: event
         )
+    }
+
+    var hasCalls: Bool { self.calls.count > 0 }
+
+    /// Whose changes a call tells; nil for one that tells of what was given up, in no order.
+    func partition(ofCall id: UInt64) -> PartitionID? {
+        self.calls[id].flatMap { $0.isReport ? nil : $0.partition }
+    }
+
+    /// Takes back a call with changes that has not left the node: they are due again.
+    mutating func withdraw(_ id: UInt64) {
+        guard let call = self.calls.remove(id), let place = self.place(call.trigger, call.partition)
+        else { return }
+        self.readers[place].withdraw(id)
     }
 
     /// A function's call has come to an end: what waited behind it is next.

@@ -131,6 +131,12 @@ public struct TriggerLane: Sendable {
         self.batches[0].calls += 1
     }
 
+    /// The call that is under way was never made.
+    mutating func withdraw() {
+        self.batches[0].state = .due(at: .zero)
+        self.batches[0].calls -= 1
+    }
+
     /// Takes out the changes at the front of the next batch that are too old.
     public mutating func takeOverdue(_ settings: TriggerSettings, wall: WallTime) -> Batch? {
         guard settings.ageMax >= 0, var batch = self.batches.first else { return nil }

@@ -189,6 +189,11 @@ public struct TriggerReader: Sendable {
         self.lanes[lane].called(call, now: now)
     }
 
+    mutating func withdraw(_ call: UInt64) {
+        guard let lane = self.lanes.firstIndex(where: { $0.call == call }) else { return }
+        self.lanes[lane].withdraw()
+    }
+
     /// What came of a call.
     public struct Outcome: Sendable {
         /// Changes that the function has taken.
