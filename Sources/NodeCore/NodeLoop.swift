@@ -1,3 +1,4 @@
+import Groups
 public import Primitives
 
 /// A node and the turn of its host's loop: the one shape that every host gives its loop.
@@ -75,8 +76,7 @@ public struct NodeLoop: ~Copyable {
     /// Whether a call may begin now: its partition has no other leader, who would have told newer
     /// changes meanwhile.
     public func mayBegin(call: UInt64, now: Instant) -> Bool {
-        guard let partition = self.node.triggers.partition(ofCall: call) else { return true }
-        return self.node.answersAlone(for: partition, now: now)
+        self.node.triggers.mayBegin(call, self.node.groups, self.node.turn.peers, now: now)
     }
 
     private mutating func withdrawCalls(now: Instant) {

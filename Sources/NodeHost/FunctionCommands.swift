@@ -1,14 +1,14 @@
-import EventLoop
+public import EventLoop
 import HTTP
 import NodeCore
-import Service
+public import Service
 
 /// The commands that triggers call: some run at once, the others wait for their turn.
 ///
 /// They belong to the node's own process group, which its supervisor ends with it.
-final class FunctionCommands {
+public final class FunctionCommands {
     /// One call of a command.
-    struct Order {
+    public struct Order {
         var call: UInt64
         /// The name that stands for the command.
         var function: String
@@ -16,6 +16,18 @@ final class FunctionCommands {
         var directory: String
         var path: String
         var event: [UInt8]
+
+        public init(
+            call: UInt64,
+            function: String,
+            words: [String],
+            directory: String,
+            path: String,
+            event: [UInt8]
+        ) {
+            (self.call, self.function, self.event) = (call, function, event)
+            (self.words, self.directory, self.path) = (words, directory, path)
+        }
     }
 
     private final class Run {
@@ -53,7 +65,7 @@ final class FunctionCommands {
     private var waiting: [Order] = []
     private var nextLook: LoopTimer?
 
-    init(
+    public init(
         _ loop: EventLoop,
         _ files: FunctionFiles,
         environment: [String],
@@ -67,7 +79,7 @@ final class FunctionCommands {
         self.answered = answered
     }
 
-    func take(_ order: Order) {
+    public func take(_ order: Order) {
         self.waiting.append(order)
         self.startNext()
     }

@@ -3,12 +3,12 @@ import HTTP
 import Topology
 
 /// The folder in which a cluster defines functions by name, and keeps what they print.
-struct FunctionFiles {
+public struct FunctionFiles {
     private static let logBytesMax = 4 << 20
 
     private let directory: String
 
-    init(_ directory: String) { self.directory = directory }
+    public init(_ directory: String) { self.directory = directory }
 
     func definition(of function: String) -> FunctionDefinition? {
         guard let name = FunctionDefinition.fileName(of: function) else { return nil }

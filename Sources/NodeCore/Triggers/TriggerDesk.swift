@@ -217,9 +217,10 @@ struct TriggerDesk {
 
     var hasCalls: Bool { self.calls.count > 0 }
 
-    /// Whose changes a call tells; nil for one that tells of what was given up, in no order.
-    func partition(ofCall id: UInt64) -> PartitionID? {
-        self.calls[id].flatMap { $0.isReport ? nil : $0.partition }
+    /// Whether a call is still wanted, and in order; what tells of batches given up has no order.
+    func mayBegin(_ id: UInt64, _ groups: GroupTable, _ peers: Peers, now: Instant) -> Bool {
+        guard let call = self.calls[id] else { return false }
+        return call.isReport || groups[call.partition]?.leadsAlone(peers, now: now) == true
     }
 
     /// Takes back a call with changes that has not left the node: they are due again.
