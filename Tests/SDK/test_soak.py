@@ -74,6 +74,8 @@ def test_a_minute_finds_nothing(tmp_path):
     assert judged["nothing-lost"] > 250 and judged["linearizability"] > 0
     assert report["latencies"] and judged["transactions"] > 0
     assert len(report["samples"]) == 11  # Processes.
+    last = samples.Sample(*report["samples"]["us-east-1-a"][-1][-1])
+    assert 0 < last.stored < last.disk  # Segments are made with all their space.
 
 
 def test_a_difference_is_found_and_the_cluster_kept(tmp_path):

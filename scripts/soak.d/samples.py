@@ -74,7 +74,8 @@ def sample(process):
     elif process.port:
         caches, logs = node_bytes(process.port)
     if process.path:
-        disk, journal = directory_bytes(process.path), directory_bytes(process.path / "journal")
+        disk = directory_bytes(process.path)
+        journal = directory_bytes(process.path / "data" / "journal")
     memory = anonymous_bytes(process.pid)
     return Sample(
         at=time.monotonic(), memory=memory, kept=memory - caches,
