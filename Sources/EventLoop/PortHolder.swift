@@ -52,15 +52,19 @@ func portInUseMessage(_ port: UInt16) -> String {
 /// Columns of `/proc/net/tcp`: number, local address:port, remote, state (0A = listening) … inode.
 private func listeningInodes(_ port: UInt16) -> [Substring] {
     var inodes: [Substring] = []
-    for file in ["/proc/net/tcp", "/proc/net/tcp6"] {
-        guard let bytes = fileBytes(file) else { continue }
-        for line in String(decoding: bytes, as: UTF8.self).split(separator: "\n").dropFirst() {
-            let columns = line.split(separator: " ", omittingEmptySubsequences: true)
-            guard columns.count > 9, columns[3] == "0A",
-                let digits = columns[1].split(separator: ":").last,
-                UInt16(digits, radix: 16) == port
-            else { continue }
-            inodes.append(columns[9])
+    var line = [CChar](repeating: 0, count: 512)
+    for path in ["/proc/net/tcp", "/proc/net/tcp6"] {
+        guard let file = fopen(path, "re") else { continue }
+        defer { fclose(file) }
+        while fgets(&line, Int32(line.count), file) != nil {
+            let bytes = line.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }
+            let columns = String(decoding: bytes, as: UTF8.self).split(separator: " ")
+            guard columns.count > 9, columns[0] != "sl" else { continue }
+            // The kernel lists listeners first; behind them may come tens of thousands of
+            // connections, which take seconds to read.
+            guard columns[3] == "0A" else { break }
+            let digits = columns[1].split(separator: ":").last ?? ""
+            if UInt16(digits, radix: 16) == port { inodes.append(columns[9]) }
         }
     }
     return inodes

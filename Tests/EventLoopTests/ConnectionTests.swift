@@ -297,6 +297,28 @@ struct ConnectionTests {
         #expect(holder?.command.isEmpty == false)
     }
 
+    @Test("a port's listener is found among connections, and their ports have none")
+    func listenersAmongConnections() throws {
+        let loop = try EventLoop()
+        var connections: [TCPConnection] = []
+        let first = try loop.listen(port: 0) {
+            connections.append($0)
+            if connections.count == 2 * 50 { loop.stop() }
+        }
+        for _ in 0..<50 {
+            loop.connect(port: first.port) { result in
+                if let client = try? result.get() { connections.append(client) }
+                if connections.count == 2 * 50 { loop.stop() }
+            }
+        }
+        run(loop)
+        let later = try (0..<50).map { _ in try loop.listen(port: 0) { _ in } }
+        for listener in later { #expect(isHeld(port: listener.port)) }
+        let port = first.port
+        first.close()
+        #expect(!isHeld(port: port), "its connections are there still")
+    }
+
     @Test("a loop that is gone has closed its connections without calling back")
     func loopGone() throws {
         weak var dropped: TCPConnection?
