@@ -12,6 +12,8 @@ public final class TCPConnection: LoopHandle {
     /// The longest answer has to fit. Ten megabytes of items may be ninety as JSON: an empty text
     /// in a list counts one byte, and takes nine.
     public static let outboundBytesMaxDefault = 160 << 20
+    /// How many times their bound may wait for slow readers before nobody is given time any more.
+    private static let excessMax = 8
     private static let lingerNanoseconds: UInt64 = 1_000_000_000
     /// For a connection that is always busy; see ``retainedBytesMax``.
     public static let busyRetainedBytes = 256 << 10
@@ -241,7 +243,7 @@ public final class TCPConnection: LoopHandle {
     public func abort() { self.beginClose() }
 
     /// Bounds the output that waits in many connections together: aborts those whose peers have
-    /// read nothing of it for longest, but none before `patience` is over, unless eight times
+    /// read nothing of it for longest, but none before `patience` is over, unless `excessMax` times
     /// `bytesMax` waits.
     public static func shed(_ connections: [TCPConnection], beyond bytesMax: Int, patience: UInt64)
     {
@@ -253,7 +255,9 @@ public final class TCPConnection: LoopHandle {
         }
         var bytes = stuck.reduce(0) { $0 + $1.0.pendingBytes }
         for (connection, since) in stuck.sorted(by: { $0.since < $1.since }) {
-            guard bytes > (now - since >= patience ? bytesMax : 8 * bytesMax) else { return }
+            guard bytes > (now - since >= patience ? bytesMax : Self.excessMax * bytesMax) else {
+                return
+            }
             bytes -= connection.pendingBytes
             connection.abort()
         }

@@ -10,7 +10,8 @@ public struct FrontLimits: Sendable {
     public var pipelinedBytesMax = 1 << 20
     /// Bytes of answers that may wait for a slow client before its next request is taken.
     public var backlogBytesMax = 1 << 20
-    /// Bytes of answers that may wait for all clients together, once they have for so long.
+    /// Bytes of answers that may wait for all clients together, once they have for so long; eight
+    /// times as many until then.
     ///
     /// Long, since the client is mostly the gateway, which reads long answers in turn.
     public var unreadBytesMax = 128 << 20
