@@ -79,12 +79,10 @@ public struct EndpointLook: Equatable, Sendable {
 }
 
 extension Supervisor {
-    private static let silenceMilliseconds: UInt64 = 500
-
     /// `GET /` on a region's port, as a client would see it.
     func askEndpoint(_ region: Int) async -> EndpointLook {
         let effect = self.plan.endpoint(of: region)
-        let patience = Self.silenceMilliseconds + effect.latency / 1_000_000
+        let patience = Self.patience(forSilence: effect.isSilent) + effect.latency / 1_000_000
         let port = self.ports.regions[region]
         let request = HTTPClient.Request("GET", "/", port: port, timeoutMilliseconds: patience)
         return EndpointLook(await self.http.send(request), under: effect)

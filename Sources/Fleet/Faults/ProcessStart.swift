@@ -5,9 +5,17 @@ extension Supervisor {
     /// Asks nodes for their status, which a stopped process does not answer and a dead one refuses.
     func liveness(of nodes: [Int]) async -> [HTTPResult] {
         await self.http.gather(
-            nodes.map { .status(of: self.nodes[$0].port, timeoutMilliseconds: 400) }
+            nodes.map { self.nodes[$0] }.map {
+                .status(of: $0.port, timeoutMilliseconds: Self.patience(forSilence: $0.isStopped))
+            }
         )
     }
+
+    /// How many milliseconds a proof waits for an answer.
+    ///
+    /// Silence has to be waited out, so it is short; who should answer may be kept from the
+    /// processor for a while, and must not be called dead for that.
+    static func patience(forSilence isExpected: Bool) -> UInt64 { isExpected ? 400 : 3_000 }
 
     static func isAnswer(_ result: HTTPResult) -> Bool {
         if case .success = result { true } else { false }
