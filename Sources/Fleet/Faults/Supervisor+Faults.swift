@@ -121,6 +121,8 @@ extension Supervisor {
             }
             do throws(FaultError) {
                 active.measurements = try await active.fault.heal(active.id, in: self)
+                // What was measured of a cluster that ends proves nothing.
+                guard !self.isStopping else { break }
                 active.problem = nil
                 active.end = end
                 self.faults.removeAll { $0 === active }
