@@ -49,7 +49,8 @@ def test_a_stopped_supervisor_is_told_of_and_can_be_ended(cluster):
     pids = cluster.processes()
     cluster.process.send_signal(signal.SIGSTOP)
     try:
-        told = cluster.atoll("status", check=False, timeout=5)
+        wait_until(lambda: process_state(cluster.process.pid) == "T")
+        told = cluster.atoll("status", check=False, timeout=20)
         assert told.returncode == 1 and f"kill -CONT {cluster.process.pid}" in told.stderr
         assert "stopped made-for-a-test" in cluster.atoll("down").stdout
     finally:
@@ -86,6 +87,13 @@ def test_down_ends_what_is_just_starting(cluster):
     assert code == 1 and "did not start" in said
 
 
+def is_pending(number, pid):
+    """Whether a signal waits for a process that stands still."""
+    with open(f"/proc/{pid}/status") as status:
+        mask = next(line for line in status if line.startswith("ShdPnd")).split()[1]
+    return int(mask, 16) >> (number - 1) & 1
+
+
 def test_a_start_in_the_background_that_is_interrupted_leaves_nothing(cluster):
     def caught_starting():
         """A start whose supervisor stands still before it is ready; None when it was quicker."""
@@ -106,8 +114,9 @@ def test_a_start_in_the_background_that_is_interrupted_leaves_nothing(cluster):
     start = wait_until(caught_starting, 60, "a start that is under way")
     supervisor = cluster.state["pid"]
     start.terminate()
-    os.kill(supervisor, signal.SIGCONT)
     try:
+        wait_until(lambda: is_pending(signal.SIGTERM, supervisor), 20, "the signal's arrival")
+        os.kill(supervisor, signal.SIGCONT)
         start.communicate(timeout=20)
         assert start.returncode == 1 and not any(map(is_running, cluster.processes()))
     finally:

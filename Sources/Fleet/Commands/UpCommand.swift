@@ -266,20 +266,21 @@ public enum Detachment {
         _ directory: ClusterDirectory,
         _ loop: EventLoop
     ) async -> ClusterState? {
-        var hasEnded = false
-        guard let child = try? loop.spawn(command, onExit: { _, _ in hasEnded = true }) else {
-            return nil
-        }
-        // Who interrupts a start wants no cluster, and would not learn that there is one.
+        // Who interrupts a start wants no cluster, and would not learn that there is one: signals
+        // are listened for before there is.
         var isWanted = true
+        var child: ChildProcess?
         for number in Inheritance.stopSignals {
             _ = try? loop.onSignal(number) {
                 isWanted = false
-                try? child.kill(SIGTERM)
+                try? child?.kill(SIGTERM)
             }
         }
+        var hasEnded = false
+        child = try? loop.spawn(command, onExit: { _, _ in hasEnded = true })
+        guard let pid = child?.pid else { return nil }
         while !hasEnded {
-            if isWanted, let state = ClusterState.read(from: directory), state.pid == child.pid,
+            if isWanted, let state = ClusterState.read(from: directory), state.pid == pid,
                 state.phase == .ready
             {
                 return state
