@@ -291,6 +291,21 @@ import Testing
         #expect(lags.quantile(perMille: 500) > .seconds(3))
     }
 
+    @Test("a leader that is cut off speaks for no index's backlog") func cutOff() throws {
+        let cluster = Cluster(Cluster.Plan(seed: 3))
+        cluster.insist(self.create("music"), of: 0)
+        cluster.run(for: .seconds(2))
+        let former = try #require(cluster.leader(of: "music", partition: 0))
+        func led() -> Int? {
+            cluster.machines[former].process?.loop.node.indexLag(lastSeconds: 10, now: cluster.now)
+                .first?.partitionsLed
+        }
+        #expect(led() ?? 0 > 0)
+        cluster.isolate(former)
+        cluster.run(for: .seconds(3))
+        #expect(led() == 0)
+    }
+
     @Test("each region of a global table keeps its own index") func regions() {
         var plan = Cluster.Plan(seed: 3)
         plan.regions = 2

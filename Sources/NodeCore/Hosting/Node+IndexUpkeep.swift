@@ -131,9 +131,12 @@ extension Node {
         for table in self.catalog.tables {
             for index in table.options.globals {
                 let meter = self.turn.indexLag.entries.first { $0.id == index.id }?.meter
-                let progress = self.catalog.partitions(of: table.id).compactMap { partition in
-                    self.groups[partition.id]?.indexProgress.first { $0.id == index.id }
+                // A leader that is cut off does not know what its successor has to send.
+                let progress = self.catalog.partitions(of: table.id).compactMap {
+                    self.groups[$0.id]
                 }
+                .filter { $0.leads(self.turn.peers, now: now) }
+                .compactMap { $0.indexProgress.first { $0.id == index.id } }
                 var lag = IndexLag(
                     table: table.name,
                     index: index.name,
