@@ -303,18 +303,22 @@ def check_lag(cluster):
     eventually(lambda: cluster.lag(EU, "--indexes")["count"], len(history.writes) - 6)
 
 
-def check_backlog(cluster, source, times):
-    """`times` are those of the writes that wait, as their client saw them."""
+def check_backlog(cluster, source, times, made):
+    """`times` are those of the writes that wait, as their client saw them; `made` the table's."""
     eventually(lambda: cluster.lag(source)["backlogChanges"], len(times))
     before = time.monotonic_ns()
-    shown = wait_until(lambda: cluster.lag(source)["watermarkAgeUs"])
+    shown = wait_until(lambda: (lag := cluster.lag(source))["watermarkAgeUsMax"] and lag)
     began, acknowledged = times[0]
-    assert before - acknowledged <= (shown + 1) * 1000 <= time.monotonic_ns() - began + 1000
+    # A new leader lacks the receipts of the former one's last second: then it tells a bound.
+    earliest = made if shown["watermarkAgeUs"] is None else began
+    age = (shown["watermarkAgeUsMax"] + 1) * 1000
+    assert before - acknowledged <= age <= time.monotonic_ns() - earliest + 1000
 
 
 def test_commands_tell_what_clients_did(recorded):
     cluster = recorded(nodes=3)
     cluster.make_table()
+    made = time.monotonic_ns()
     cluster.atoll("trigger", "add", "things", "--exec", "cat")
     items = {f"k{n}": {"pk": f"k{n}", "g": "x"} for n in range(20)}
     for key in items:
@@ -339,14 +343,15 @@ def test_commands_tell_what_clients_did(recorded):
     items.update({f"k{n}": {"pk": f"k{n}", "g": "eu" if n < 4 else "us"} for n in range(9)})
     cluster.fault("kill", cluster.leaders("things", US).popitem()[1])
     for region in (US, EU):
-        check_backlog(cluster, region, waiting[region])
+        check_backlog(cluster, region, waiting[region], made)
         cluster.get("things", region, "k0", consistent=False)
     difference = cluster.json("diff", "things", check=False)
     assert (difference["backlogChanges"], difference["tables"][0]["differencesFound"]) == (13, 9)
     eventually(lambda: cluster.moments()[-1]["behind"], [9, 4])
     assert "13 writes not yet replicated" in " ".join(cluster.atoll("top", "--once").stdout.split())
     compared = cluster.atoll("sql", r"\regions SELECT * FROM things", check=False).stdout
-    for text in (f"4 to come from {EU}", f"9 to come from {US}", f"9 of {len(items)} items differ"):
+    for text in (f"4 to come from {EU} since ", f"9 to come from {US} since ",
+                 f"9 of {len(items)} items differ"):
         assert text in compared
     assert cluster.lag(EU)["isWhole"] is False, "what the dead node had measured is gone"
 

@@ -7,8 +7,9 @@ struct RegionLags {
         var source: String
         /// Changes that are still to come.
         var changes: Measured
-        /// The age of the oldest of them, and the longest that others took; nanoseconds.
-        var oldest: UInt64?
+        /// The age of the oldest of them, in microseconds.
+        var age: Measured
+        /// The longest that others took, in nanoseconds.
         var longest: UInt64?
     }
 
@@ -30,7 +31,7 @@ struct RegionLags {
                 Lag(
                     source: source,
                     changes: Measured("backlogChanges", of: entry),
-                    oldest: entry["watermarkAgeUs"]?.uint64.map { $0 * 1_000 },
+                    age: Measured("watermarkAgeUs", of: entry),
                     longest: entry["maxUs"]?.uint64.map { $0 * 1_000 }
                 )
             )
@@ -48,7 +49,8 @@ struct RegionLags {
                 guard lag.changes != .atLeast(0), lag.changes != .unknown else {
                     return "not known from \(lag.source)"
                 }
-                let age = lag.oldest.map { " since \(Figures.duration($0))" } ?? ""
+                let since = " since " + lag.age.text { Figures.duration($0 * 1_000) }
+                let age = lag.age == .unknown ? "" : since
                 return "\(lag.changes.text()) to come from \(lag.source)\(age)"
             }.joined(separator: "; ")
         }
