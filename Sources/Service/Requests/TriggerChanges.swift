@@ -75,7 +75,7 @@ enum FunctionName {
         }
         // A name, a part of an ARN or all of it, perhaps with an alias.
         let parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
-        let place = parts.firstIndex(of: "function").map { $0 + 1 } ?? 0
+        let place = parts.dropLast().firstIndex(of: "function").map { $0 + 1 } ?? 0
         let isName = place > 0 || parts.count == 1
         guard isName, place < parts.count, PlainName.isOne(parts[place])
         else {
