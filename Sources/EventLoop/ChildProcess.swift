@@ -72,6 +72,30 @@ public final class ChildProcess: LoopHandle {
         try check(uv_process_kill(process, signal), "signal process \(self.pid)")
     }
 
+    /// Kills the child and all that it has started, as far as they are its descendants still.
+    public func killWithDescendants() {
+        // Who stands still starts nobody while his children are listed.
+        guard (try? self.kill(SIGSTOP)) != nil else { return }
+        var found = Self.children(of: self.pid)
+        var place = 0
+        while place < found.count {
+            _ = Glibc.kill(found[place], SIGSTOP)
+            found += Self.children(of: found[place])
+            place += 1
+        }
+        for pid in found { _ = Glibc.kill(pid, SIGKILL) }
+        try? self.kill(SIGKILL)
+    }
+
+    private static func children(of pid: Int32) -> [Int32] {
+        directoryEntries("/proc/\(pid)/task").flatMap { thread in
+            let list = fileBytes("/proc/\(pid)/task/\(thread)/children") ?? []
+            return list.split(separator: 0x20).compactMap {
+                Int32(String(decoding: $0, as: UTF8.self))
+            }
+        }
+    }
+
     fileprivate func start(_ command: Command, _ input: ChildInput) -> Int32 {
         guard let process = self.pointer(as: uv_process_t.self),
             let inputStream = input.pointer(as: uv_stream_t.self)

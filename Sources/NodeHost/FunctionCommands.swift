@@ -89,13 +89,13 @@ public final class FunctionCommands {
         self.waiting.removeAll { $0.call == call }
         guard let run = self.running[call] else { return }
         run.isAbandoned = true
-        try? run.child.kill(9)
+        run.child.killWithDescendants()
     }
 
     /// Ends all of them, with the node.
     func close() {
         self.waiting = []
-        for run in self.running.values { try? run.child.kill(9) }
+        for run in self.running.values { run.child.killWithDescendants() }
     }
 
     private func startNext() {
@@ -157,7 +157,7 @@ public final class FunctionCommands {
         } else {
             return
         }
-        try? run.child.kill(9)
+        run.child.killWithDescendants()
     }
 
     private func ended(_ call: UInt64, _ status: Int64, _ signal: Int32) {
