@@ -39,7 +39,7 @@ struct IdentityRecord: Equatable {
     static let fileName = "identity"
     /// Of all that a node stores; raised with every change after which another program could not
     /// read it.
-    static let format = 8
+    static let format = 9
 
     /// `creating` until the database has been opened once: a `ready` directory without a database
     /// has lost it.

@@ -85,7 +85,10 @@ struct DirectoryTests {
         #expect(names == ["letter.txt"])
     }
 
-    @Test("another format is refused by its number alone", arguments: [(1, "older"), (9, "newer")])
+    @Test(
+        "another format is refused by its number alone",
+        arguments: [(1, "older"), (99, "newer")]
+    )
     func others(format: Int, word: String) throws {
         let workspace = Workspace()
         _ = try workspace.open()

@@ -21,6 +21,9 @@ public struct TriggerReader: Sendable {
     /// The same, but for entries of the log that tell of no change: what a reader puts on record is
     /// one of them, and must not give it more to record.
     private var seen: StreamPosition
+    /// A new reader passes over what is older than its trigger, up to this entry of the log: later
+    /// ones came after it, whatever the clocks say.
+    private var passesOverUntil: UInt64?
     /// The one that is being read.
     private(set) var shard: StreamShard?
     /// It is no longer kept: what fails of it is not tried again.
@@ -101,14 +104,23 @@ public struct TriggerReader: Sendable {
             )
             for record in page.records {
                 self.seen = record.position.next
-                guard record.at >= self.trigger.since else { continue }
+                guard self.wants(record) else { continue }
                 let images = shard.images.intersection(shown)
                 self.take(StreamedChange(record, images, table.schema, in: region), now: clocks.now)
             }
             let before = self.read
             self.read = page.next ?? StreamPosition(entry: shard.end ?? before.entry)
+            if self.read.entry > self.passesOverUntil ?? .max { self.passesOverUntil = nil }
             guard self.read > before else { return }
         }
+    }
+
+    private mutating func wants(_ record: StreamRecord) -> Bool {
+        if case .time(let time) = self.trigger.start { return record.at >= time }
+        guard let last = self.passesOverUntil else { return true }
+        if record.position.entry <= last, record.at < self.trigger.since { return false }
+        self.passesOverUntil = nil
+        return true
     }
 
     /// The shard to read from; the next one only once all of this one is done with.
@@ -260,7 +272,9 @@ public struct TriggerReader: Sendable {
         let first = bug == .placeBeforeFunction ? nil : self.first
         let position = first.map { StreamPosition(number: $0.sequence) } ?? self.seen
         let state = self.carried
-        guard position > self.recorded.position || state != self.recorded.state,
+        // Who goes on from a place on record passes over nothing.
+        guard self.passesOverUntil == nil,
+            position > self.recorded.position || state != self.recorded.state,
             now.since(self.recorded.at) >= TriggerLimits.recordInterval
         else { return nil }
         return ReaderPlace(self.trigger.number, position, state: state, catalog: catalog)
@@ -289,11 +303,12 @@ extension TriggerReader {
         // Older changes may follow, which the reader passes over.
         let place = try group.position(inShard: shard.start, at: time).position
         self.init(trigger, group.id, at: place, state: [])
+        self.passesOverUntil = group.partition?.settled.index
     }
 }
 
 extension Trigger {
-    /// Only changes from then on are of any concern.
+    /// Where a new reader looks for its start.
     fileprivate var since: WallTime {
         switch self.start {
         case .trimHorizon: WallTime(nanoseconds: 0)
@@ -307,14 +322,15 @@ extension Trigger {
     }
 }
 
-/// What the next leader's reader is to know beside the place: how much was taken so far, and the
-/// state that a function carries through a window.
+/// What the next leader's reader is to know beside the place: what was taken and missed so far, and
+/// the state that a function carries through a window.
 extension TriggerReader {
     fileprivate var carried: [UInt8] {
         var writer = ByteWriter(reserving: 32 + (self.window?.state.count ?? 0))
         writer.varint(self.account.taken)
         writer.varint(self.account.abandoned)
         writer.varint(self.account.skipped)
+        writer.bool(self.account.hasMissed)
         guard let window else { return writer.bytes }
         writer.varint(window.start)
         writer.varint(window.end)
@@ -328,6 +344,7 @@ extension TriggerReader {
         account.taken = (try? reader.varint()) ?? 0
         account.abandoned = (try? reader.varint()) ?? 0
         account.skipped = (try? reader.varint()) ?? 0
+        account.hasMissed = (try? reader.bool()) ?? false
         guard let start = try? reader.varint(), let end = try? reader.varint(),
             let state = try? reader.raw(reader.remaining)
         else { return (account, nil) }
