@@ -38,7 +38,7 @@ public struct CatalogRounds {
     var confirmations = Confirmations()
     /// What is ready of tables and indexes that are being made.
     var readiness = Readiness()
-    /// What partitions reported of regions that join or leave.
+    /// What partitions reported of regions that join or leave, and of exports that begin.
     private var reports: [TableID: [PartitionReport]] = [:]
     /// Since when a table or index has been in a state that passes.
     private var passingSince: [Passing: Instant] = [:]
@@ -151,6 +151,9 @@ public struct CatalogRounds {
             // What was reported of a departure that did not come about counts for no later one.
             self.reports[table.id]?.removeAll { $0.progress == .passedOn }
         }
+        if table.beginningExport == nil {
+            self.reports[table.id]?.removeAll { $0.progress == .exported }
+        }
         guard !self.passingSince.isEmpty else { return }
         if table.status == .active { self.hasPassed(table.id, .table) }
         switch table.options.timeToLive?.status {
@@ -201,6 +204,7 @@ public struct CatalogRounds {
         }
         self.advanceIndexes(of: &next, catalog)
         self.advanceOptions(of: &next)
+        self.advanceExport(of: &next, catalog)
         guard let global = table.global else {
             return next == table ? [] : [.propose(self.change(table, to: next))]
         }
@@ -278,6 +282,17 @@ public struct CatalogRounds {
         case .disabling where self.isDue(table.id, .timeToLive): table.options.timeToLive = nil
         case .enabling, .disabling, .enabled, .disabled, nil: break
         }
+    }
+
+    /// An export is active once no partition can take a write and leave it out.
+    private func advanceExport(of table: inout TableRecord, _ catalog: Catalog) {
+        guard let place = table.options.kinesis.firstIndex(where: { $0.status == .enabling })
+        else { return }
+        let (export, reports) = (table.options.kinesis[place], self.reports[table.id] ?? [])
+        let isKept = catalog.partitions(of: table.id).allSatisfy {
+            reports.contains(PartitionReport($0.id, exports: export, in: self.region))
+        }
+        if isKept { table.options.kinesis[place].status = .active }
     }
 
     /// Moves on what passes of a table's indexes: they become active, or go.

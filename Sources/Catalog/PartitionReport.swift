@@ -1,7 +1,8 @@
 public import Primitives
 public import Replication
+public import Service
 
-/// How far a partition is with another region of its table.
+/// How far a partition is with a region of its table.
 public struct PartitionReport: Equatable, Sendable {
     public enum Progress: UInt8, Sendable {
         /// The region has all that was there when it joined.
@@ -10,12 +11,14 @@ public struct PartitionReport: Equatable, Sendable {
         case passedOn
         /// Of the reporting region itself: the indexes of its new replica have all it was given.
         case indexed
+        /// Of the reporting region itself: whatever changes from now on is kept for Kinesis.
+        case exported
     }
 
     public var progress: Progress
     public var partition: PartitionID
     public var destination: RegionID
-    /// The change that added the region.
+    /// The change that added the region, or the export.
     public var joined: Stamp
 
     public init(
@@ -32,5 +35,10 @@ public struct PartitionReport: Equatable, Sendable {
 
     public init(_ progress: Progress, _ partition: PartitionID, _ replica: GlobalState.Replica) {
         self.init(progress, partition, to: replica.region, since: replica.joined)
+    }
+
+    public init(_ partition: PartitionID, exports export: KinesisDestination, in region: RegionID) {
+        let enabled = Stamp(time: export.enabledAt.nanoseconds, region: region)
+        self.init(.exported, partition, to: region, since: enabled)
     }
 }

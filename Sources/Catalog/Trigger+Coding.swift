@@ -80,7 +80,7 @@ extension TriggerSettings {
 extension KinesisDestination {
     func encode(into writer: inout ByteWriter) {
         writer.string(self.stream)
-        writer.bool(self.isActive)
+        writer.u8(self.status.rawValue)
         writer.u8(self.precision.rawValue)
         writer.varint(self.number)
         writer.u64(self.enabledAt.nanoseconds)
@@ -88,13 +88,14 @@ extension KinesisDestination {
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         let stream = try reader.string()
-        let isActive = try reader.bool()
-        guard let precision = Precision(rawValue: try reader.u8()) else {
+        guard let status = Status(rawValue: try reader.u8()),
+            let precision = Precision(rawValue: try reader.u8())
+        else {
             throw DecodingError(offset: reader.offset)
         }
         let number = try reader.varint()
         let enabledAt = WallTime(nanoseconds: try reader.u64())
         self.init(stream, precision, number: number, enabledAt: enabledAt)
-        self.isActive = isActive
+        self.status = status
     }
 }

@@ -111,7 +111,7 @@ import Testing
                     number: UInt64($0),
                     enabledAt: record.createdAt
                 )
-                former.isActive = false
+                former.status = .disabled
                 return former
             }
         }

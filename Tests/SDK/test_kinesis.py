@@ -73,6 +73,17 @@ def put(client, table, key, value):
     client.put_item(TableName=table, Item={"pk": {"S": key}, "v": {"N": str(value)}})
 
 
+def export(client, table, arn, **more):
+    """Returns when the destination is active."""
+    def status():
+        listed = client.describe_kinesis_streaming_destination(TableName=table)
+        return listed["KinesisDataStreamDestinations"][-1]["DestinationStatus"]
+
+    answer = client.enable_kinesis_streaming_destination(TableName=table, StreamArn=arn, **more)
+    assert answer["DestinationStatus"] == "ENABLING"
+    wait_until(lambda: status() == "ACTIVE", 20, "the destination")
+
+
 def values(records):
     return [int(record["dynamodb"]["NewImage"]["v"]["N"]) for record in records]
 
@@ -82,13 +93,8 @@ def test_a_table_is_exported(cluster, kinesis):
     table, stream = unique("exported"), unique("stream")
     client, arn = cluster.create_table(table), kinesis.stream(stream)
     put(client, table, "a", 0)
-    answer = client.enable_kinesis_streaming_destination(
-        TableName=table, StreamArn=arn, EnableKinesisStreamingConfiguration={
-            "ApproximateCreationDateTimePrecision": "MICROSECOND"})
-    assert answer["DestinationStatus"] == "ENABLING"
-    client.get_waiter("kinesis_streaming_destination_active").wait(TableName=table) \
-        if "kinesis_streaming_destination_active" in client.waiter_names else None
-    wait_until(lambda: cluster.json("triggers")["triggers"][0]["known"], 10, "its readers")
+    export(client, table, arn, EnableKinesisStreamingConfiguration={
+        "ApproximateCreationDateTimePrecision": "MICROSECOND"})
     put(client, table, "a", 1)
     client.delete_item(TableName=table, Key={"pk": {"S": "a"}})
     wait_until(lambda: len(kinesis.records(stream)) == 2, 15, "both changes")
@@ -117,7 +123,7 @@ def test_a_stream_shows_no_more_for_it(cluster, kinesis):
     client, arn = cluster.create_table(table), kinesis.stream(stream)
     client.update_table(TableName=table, StreamSpecification={
         "StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
-    client.enable_kinesis_streaming_destination(TableName=table, StreamArn=arn)
+    export(client, table, arn)
     put(client, table, "a", 1)
     wait_until(lambda: values(kinesis.records(stream)) == [1], 15, "the change")
     streams = cluster.client(US, service="dynamodbstreams")
@@ -135,7 +141,7 @@ def test_nothing_is_lost_while_kinesis_is_gone(cluster, kinesis):
     """What changes meanwhile waits, through a leader's death, and comes in order."""
     table, stream = unique("exported"), unique("stream")
     client, arn = cluster.create_table(table), kinesis.stream(stream)
-    client.enable_kinesis_streaming_destination(TableName=table, StreamArn=arn)
+    export(client, table, arn)
     put(client, table, "a", 1)
     wait_until(lambda: values(kinesis.records(stream)) == [1], 15, "the first change")
     kinesis.stop()
@@ -153,7 +159,7 @@ def test_the_last_changes_arrive_after_the_table_is_gone(cluster, kinesis):
     client = cluster.create_table(table)
     # The data stream is made later, so that the changes have to wait.
     arn = kinesis.stream(stream + "-other").removesuffix("-other")
-    client.enable_kinesis_streaming_destination(TableName=table, StreamArn=arn)
+    export(client, table, arn)
     put(client, table, "a", 1)
     client.delete_table(TableName=table)
     kinesis.stream(stream)

@@ -16,7 +16,7 @@ extension ControlPlane {
         let known = place.map { table.options.kinesis[$0] }
         switch change {
         case .enable(let precision):
-            guard table.options.kinesis.allSatisfy({ !$0.isActive }) else {
+            guard table.options.kinesis.allSatisfy({ !$0.isOn }) else {
                 throw .validation(
                     "Table is not in a valid state to enable Kinesis Streaming Destination: "
                         + "EnableKinesisStreamingDestination must be DISABLED or ENABLE_FAILED to "
@@ -40,7 +40,7 @@ extension ControlPlane {
             table.options.kinesis.append(destination)
             return .kinesisChanged(destination, table: table.name, .enabling)
         case .update(let precision):
-            guard let place, var destination = known, destination.isActive, let precision,
+            guard let place, var destination = known, destination.isOn, let precision,
                 precision != destination.precision
             else {
                 throw .validation(
@@ -52,14 +52,14 @@ extension ControlPlane {
             table.options.kinesis[place] = destination
             return .kinesisChanged(destination, table: table.name, .updating)
         case .disable:
-            guard let place, let destination = known, destination.isActive else {
+            guard let place, let destination = known, destination.isOn else {
                 throw .validation(
                     // The service's own slip.
                     "Table is not in a valid state to enable Kinesis Streaming Destination: "
                         + "KinesisStreamingDestination must be ACTIVE to perform DISABLE operation."
                 )
             }
-            table.options.kinesis[place].isActive = false
+            table.options.kinesis[place].status = .disabled
             return .kinesisChanged(destination, table: table.name, .disabling)
         }
     }
@@ -74,7 +74,7 @@ extension ControlPlane {
 extension TableRecord {
     /// All that keep a place in the table's streams here.
     public var streamReaders: [Trigger] {
-        self.options.triggers + self.options.kinesis.filter(\.isActive).map(\.reader)
+        self.options.triggers + self.options.kinesis.filter(\.isOn).map(\.reader)
     }
 
     /// Asked of thousands of tables, ten times a second.
@@ -82,8 +82,13 @@ extension TableRecord {
         !self.options.triggers.isEmpty || !self.options.kinesis.isEmpty
     }
 
+    /// The destination that waits for the table's partitions.
+    public var beginningExport: KinesisDestination? {
+        self.options.kinesis.first { $0.status == .enabling }
+    }
+
     /// Since when anything outside needs to know what items were, also where no stream shows it.
     public var exportsSince: WallTime? {
-        self.options.kinesis.first { $0.isActive }?.enabledAt
+        self.options.kinesis.first { $0.isOn }?.enabledAt
     }
 }

@@ -64,6 +64,12 @@ extension GroupReplica {
     /// What they take.
     public var shardBytes: UInt64 { self.partition?.shardBytes ?? 0 }
 
+    /// Whether the log has opened the shard that the catalog wants: it binds every later leader.
+    public var keepsWantedStream: Bool {
+        guard let open = self.partition?.streams.open else { return false }
+        return self.readers.stream == .init(open.stream, open.images)
+    }
+
     /// The table was deleted, as far as anybody has told this replica: its items are nobody's.
     public var isSealed: Bool {
         // Asked at every write: what a class holds is copied first to be asked.

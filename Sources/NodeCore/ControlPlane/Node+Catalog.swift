@@ -230,7 +230,7 @@ extension Node {
     }
 
     /// How far a partition that is led here is with the regions that join its table, and with all
-    /// others while this one leaves.
+    /// others while this one leaves, and with an export that begins.
     private func reports(of table: TableRecord, _ group: GroupReplica) -> [PartitionReport] {
         let replicas = table.global?.destinations ?? []
         var reports = replicas.filter {
@@ -243,6 +243,11 @@ extension Node {
             group.hasIndexed(indexes.map(\.id))
         {
             reports.append(PartitionReport(.indexed, group.id, own))
+        }
+        if let export = table.beginningExport, group.keepsWantedStream,
+            group.place(of: export.number) != nil
+        {
+            reports.append(PartitionReport(group.id, exports: export, in: self.settings.region))
         }
         // A leader that is cut off does not know what its successor has taken in.
         if table.global?.status(of: self.settings.region) == .deleting,

@@ -7,12 +7,13 @@ public struct KinesisDestination: Equatable, Sendable {
 
     /// `DestinationStatus`, as answers to requests and descriptions tell it.
     public enum Status: UInt8, Equatable, Sendable {
-        case enabling, active, disabling, disabled, updating
+        case disabled, active, enabling, disabling, updating
     }
 
     /// Its ARN.
     public var stream: String
-    public var isActive = true
+    /// It is `enabling` until every partition keeps its changes for it.
+    public var status = Status.enabling
     public var precision: Precision
     /// The reader's, as of a ``Trigger``.
     public var number: UInt64
@@ -29,6 +30,8 @@ public struct KinesisDestination: Equatable, Sendable {
         self.number = number
         self.enabledAt = enabledAt
     }
+
+    public var isOn: Bool { self.status != .disabled }
 
     /// The destination as a reader of the table's changes, whatever streams there are.
     public var reader: Trigger {

@@ -16,9 +16,8 @@ extension OperationResponse {
         .written { writer in
             writer.member("TableName", table)
             writer.objects("KinesisDataStreamDestinations", destinations) { writer, destination in
-                let status = destination.isActive ? KinesisDestination.Status.active : .disabled
                 writer.member("StreamArn", destination.stream)
-                writer.member("DestinationStatus", status.name)
+                writer.member("DestinationStatus", destination.status.name)
                 writer.write(destination.precision)
             }
         }
