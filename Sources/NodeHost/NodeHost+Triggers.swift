@@ -30,7 +30,11 @@ extension NodeHost {
                     ]
                 }
             ),
-            "readers": .array(self.turns.node.triggerReports.map(self.json)),
+            "readers": .array(
+                self.turns.node.triggerReports(now: Instant(nanoseconds: self.loop.now)).map(
+                    self.json
+                )
+            ),
         ]
     }
 
@@ -59,6 +63,7 @@ extension NodeHost {
             "skipped": .integer(account.skipped), "failedCalls": .integer(account.failedCalls),
             "hasMissed": .bool(account.hasMissed), "waiting": .integer(report.waiting),
             "isBehind": .bool(report.isBehind), "failures": .integer(report.failures),
+            "hasLease": .bool(report.hasLease),
             "lastError": account.lastError.map { .string($0) } ?? .null,
             "reportError": account.reportError.map { .string($0) } ?? .null,
             "oldestAgeNs": report.oldest.map {

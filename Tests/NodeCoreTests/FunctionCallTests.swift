@@ -60,15 +60,101 @@ import Testing
         #expect(cluster.violations == [])
     }
 
+    @Test("an export is not active before a leader that hears of it late keeps its changes")
+    func exportWaitsForPartitions() throws {
+        let cluster = self.cluster(partitions: 4)
+        var values: Set<Int?> = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            guard case .exported(let changes, _) = call.event else { return }
+            values.formUnion(changes.map(\.current?.value))
+            cluster.put(.answered(call.id, Self.done), to: node)
+        }
+        let first = try #require(cluster.catalogLeader(knownTo: 0))
+        let late = try #require(
+            cluster.leaders(of: "music", in: 0).values.filter { $0 != first }.min()
+        )
+        cluster.delay(first, late, .milliseconds(200))
+        cluster.insist(self.kinesis(.enable(nil), "stream"), of: first)
+        func says(_ status: String) -> Bool {
+            let answer = cluster.ask(.table(.option(.describeKinesis(table: "music"))), of: first)
+            guard case .written(let bytes)? = answer.response else { return false }
+            return String(decoding: bytes, as: UTF8.self).contains(status)
+        }
+        #expect(says("ENABLING"))
+        for _ in 0..<200 where !says("ACTIVE") { cluster.run(for: .milliseconds(10)) }
+        #expect(says("ACTIVE"))
+        for number in 0..<20 {
+            cluster.ask(Requests.put("music", Requests.item("k\(number)", value: number)), of: late)
+            {
+                #expect($0.isSuccess)
+            }
+        }
+        #expect(cluster.run(within: .seconds(5)) { values.count == 20 } != nil, "\(values)")
+        #expect(cluster.violations == [])
+    }
+
     // MARK: Triggers
 
-    private func trigger(_ cluster: Cluster, _ settings: [TriggerChange]) throws {
+    private func trigger(
+        _ cluster: Cluster,
+        _ settings: [TriggerChange],
+        from start: Trigger.Start = .trimHorizon
+    ) throws {
         var update = UpdateTableRequest(table: "music")
         update.stream = .enable(.newImage)
         _ = cluster.ask(.table(.update(update)), of: 0)
         let stream = try #require(StreamConsumer(cluster: cluster).list("music").first)
-        cluster.insist(.table(.trigger(.create(stream, .trimHorizon, settings))), of: 0)
+        cluster.insist(.table(.trigger(.create(stream, start, settings))), of: 0)
         cluster.run(for: .milliseconds(10))
+    }
+
+    @Test(
+        "who begins with the latest gets all later changes and no earlier one, whatever clocks do",
+        arguments: [true, false]
+    )
+    func latestAndClocks(isMadeAhead: Bool) throws {
+        let cluster = self.cluster()
+        var taken: [Int?] = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            if case .changes(let changes, _, _) = call.event, call.function == "late" {
+                taken += changes.map(\.current?.value)
+            }
+            cluster.put(.answered(call.id, Self.done), to: node)
+        }
+        try self.trigger(cluster, [.function("early")])
+        self.put(0..<3, cluster)
+        cluster.run(for: .seconds(1))
+        let ahead = isMadeAhead ? cluster.begin(.regionClock(region: 0, by: 1_000_000_000)) : nil
+        try self.trigger(cluster, [.function("late")], from: .latest)
+        cluster.run(for: .milliseconds(300))
+        if let ahead { cluster.heal(ahead) }
+        _ = cluster.begin(.regionClock(region: 0, by: -30_000_000_000))
+        self.put(3..<6, cluster)
+        cluster.run(for: .seconds(1))
+        #expect(taken == [3, 4, 5])
+    }
+
+    @Test("the next leader knows that changes were missed")
+    func missedIsCarried() throws {
+        let cluster = self.cluster()
+        var isFailing = true
+        cluster.takeCalls { [unowned cluster] call, node in
+            cluster.put(.answered(call.id, isFailing ? .failed("not yet") : Self.done), to: node)
+        }
+        func hasMissed() -> Bool {
+            cluster.machines.flatMap {
+                $0.process?.loop.node.triggerReports(now: cluster.now) ?? []
+            }.contains { $0.account.hasMissed }
+        }
+        try self.trigger(cluster, [.function("slow"), .batchSize(1)])
+        self.put(0..<20, cluster)
+        cluster.run(for: .seconds(25))
+        isFailing = false
+        #expect(cluster.run(within: .seconds(30), every: .milliseconds(100)) { hasMissed() } != nil)
+        cluster.run(for: .seconds(1))
+        cluster.crash(try #require(cluster.leader(of: "music", partition: 0)))
+        cluster.run(for: .seconds(3))
+        #expect(hasMissed())
     }
 
     @Test("a destination of failures that does not answer holds up its own trigger alone")
@@ -143,7 +229,9 @@ import Testing
         cluster.run(for: .seconds(1))
         #expect(taken == [])
         #expect(cluster.run(within: .seconds(12)) { taken == [1] } != nil)
-        let told = cluster.machines.flatMap { $0.process?.loop.node.triggerReports ?? [] }
+        let told = cluster.machines.flatMap {
+            $0.process?.loop.node.triggerReports(now: cluster.now) ?? []
+        }
         #expect(told.first?.account.abandoned == 1)
     }
 }

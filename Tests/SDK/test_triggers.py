@@ -97,10 +97,16 @@ class Source:
                 "StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"})
         self.arn = cluster.describe(self.table, region)["LatestStreamArn"]
         self.functions = cluster.client(region, service="lambda")
+        streams = cluster.client(region, service="dynamodbstreams")
+        wait_until(lambda: streams.describe_stream(
+            StreamArn=self.arn)["StreamDescription"]["StreamStatus"] == "ENABLED", 20, "the stream")
         if function:
-            self.mapping = self.functions.create_event_source_mapping(
-                EventSourceArn=self.arn, FunctionName=function.address,
-                StartingPosition="TRIM_HORIZON", **settings)["UUID"]
+            self.call(function, **settings)
+
+    def call(self, function, **settings):
+        self.mapping = self.functions.create_event_source_mapping(
+            EventSourceArn=self.arn, FunctionName=function.address,
+            StartingPosition="TRIM_HORIZON", **settings)["UUID"]
 
     def put(self, key, value):
         self.items.put_item(
@@ -237,10 +243,11 @@ def test_a_function_names_what_it_failed_at(cluster, function):
 
     function.handler = lambda event: process_partial_response(
         event=event, record_handler=take, processor=processor, context=Context())
-    source = Source(cluster, function, FunctionResponseTypes=["ReportBatchItemFailures"],
-                    MaximumBatchingWindowInSeconds=1)
+    source = Source(cluster)
     for value in range(1, 6):
         source.put("a", value)
+    source.call(function, FunctionResponseTypes=["ReportBatchItemFailures"],
+                MaximumBatchingWindowInSeconds=1)
     wait_until(lambda: taken.count(5) == 2, 15, "all changes")
     # What came before the failure is not repeated.
     assert taken == [1, 2, 4, 5, 3, 4, 5]
@@ -249,12 +256,13 @@ def test_a_function_names_what_it_failed_at(cluster, function):
 def test_what_is_given_up_is_told(cluster, function):
     function.handler = lambda event: 1 / 0
     lost = Function()
-    source = Source(
-        cluster, function, MaximumRetryAttempts=1, BisectBatchOnFunctionError=True,
-        MaximumBatchingWindowInSeconds=1,
-        DestinationConfig={"OnFailure": {"Destination": lost.address}})
+    source = Source(cluster)
     source.put("a", 1)
     source.put("a", 2)
+    source.call(
+        function, MaximumRetryAttempts=1, BisectBatchOnFunctionError=True,
+        MaximumBatchingWindowInSeconds=1,
+        DestinationConfig={"OnFailure": {"Destination": lost.address}})
     wait_until(lambda: len(lost.events) == 2, 15, "both changes")
     for event in lost.events:
         assert event["requestContext"]["condition"] == "RetryAttemptsExhausted"
@@ -312,10 +320,10 @@ def test_a_command_gets_events(cluster, tmp_path):
     source.put("a", 2)
     wait_until(lambda: seen.exists() and seen.read_text() == "1\n2\n", 20, "both changes")
     name = source.report["function"]
-    log = f"{cluster.cluster_directory}/functions/{name}.log"
-    assert f"called in {US}" in open(log).read()
+    log = cluster.cluster_directory / "functions" / f"{name}.log"
+    wait_until(lambda: log.exists() and f"called in {US}" in log.read_text(), 20, "its log")
     cluster.atoll("trigger", "remove", name)
-    assert name not in cluster.atoll("triggers").stdout
+    wait_until(lambda: name not in cluster.atoll("triggers").stdout, 20, "its end")
 
 
 def test_a_trigger_is_found_behind_a_page_of_others(cluster_factory):
@@ -354,6 +362,18 @@ def test_commands_end_with_whoever_waits_for_them(cluster, tmp_path):
             cluster.fault("restart", node)
         cluster.atoll("trigger", "remove", "hangs")
         wait_until(lambda: not processes(handler), 10, "the end with the trigger")
+
+
+def test_what_a_command_has_started_ends_with_it(cluster, tmp_path):
+    """Its name is also a word of ARNs."""
+    source = Source(cluster)
+    (tmp_path / "hangs.py").write_text("import time\ntime.sleep(3600)\n")
+    (tmp_path / "function.sh").write_text(f"({sys.executable} {tmp_path}/hangs.py; true); true\n")
+    cluster.atoll("trigger", "add", source.table, "--exec", f"sh {tmp_path}/function.sh")
+    source.put("a", 1)
+    wait_until(lambda: processes(tmp_path / "hangs.py"), 20, "the call")
+    cluster.atoll("trigger", "remove", "function")
+    wait_until(lambda: not processes(tmp_path), 20, "the end of all three")
 
 
 def test_commands_end_when_the_supervisor_is_killed(cluster_factory, tmp_path):
@@ -424,6 +444,33 @@ def test_nothing_is_left_out_when_leaders_die(cluster, function):
     for key in keys:
         firsts = list(dict.fromkeys(function.values(key)))
         assert firsts == wanted, key
+
+
+def test_a_leader_that_is_cut_off_is_not_believed(cluster, function):
+    """The last node to be asked is the one whose word is old."""
+    source = Source(cluster, function)
+    wait_until(lambda: "us-east-1-c" in cluster.leaders(source.table, US).values()
+               and source.report["known"], 30, "its readers")
+    cluster.fault("partition", "us-east-1-c", "rest")
+    try:
+        source.items = cluster.client(US, endpoint=cluster.node_endpoint("us-east-1-a"))
+        for number in range(30):
+            source.put(f"k{number}", 1)
+        wait_until(lambda: (report := source.report)["known"] and report["taken"] >= 30)
+    finally:
+        cluster.heal()
+
+
+def test_a_leader_without_a_lease_says_so(cluster, function):
+    source = Source(cluster, function)
+    wait_until(lambda: source.report["known"], 20, "its readers")
+    for node in ("us-east-1-a", "us-east-1-b"):
+        cluster.fault("slow", node, "rest", "--latency", "230ms")
+    try:
+        wait_until(lambda: "without a lease" in " ".join(cluster.atoll("triggers").stdout.split()))
+    finally:
+        cluster.heal()
+    wait_until(lambda: source.report["known"], 20, "the leases")
 
 
 def test_each_region_calls(cluster, function):

@@ -17,7 +17,10 @@ struct TriggerCensus {
         var readers: [Int: JSONValue] = [:]
 
         /// Whether all is known that there is to know.
-        var isWhole: Bool { !self.isEnabled || self.readers.count == self.partitions }
+        var isWhole: Bool { !self.isEnabled || self.partitionsRead == self.partitions }
+
+        /// A leader without a lease may have a successor, who knows more.
+        var partitionsRead: Int { self.readers.values.count(where: TriggerCensus.hasLease) }
 
         func sum(_ name: String) -> UInt64 {
             self.readers.values.reduce(0) { $0 + ($1[name]?.uint64 ?? 0) }
@@ -71,9 +74,13 @@ struct TriggerCensus {
             guard let id = reader["id"]?.string, let partition = reader["partition"]?.int else {
                 continue
             }
+            // A leader that is cut off still tells how it stood.
+            if self.triggers[id]?.readers[partition].map(Self.hasLease) == true { continue }
             self.triggers[id]?.readers[partition] = reader
         }
     }
+
+    private static func hasLease(_ reader: JSONValue) -> Bool { reader["hasLease"]?.bool != false }
 
     /// By table, region and id.
     var sorted: [(id: String, trigger: Trigger)] {
@@ -107,7 +114,9 @@ struct TriggerCensus {
             "command": command.map { .string($0) } ?? .null,
             "enabled": .bool(trigger.isEnabled), "ended": .bool(trigger.hasEnded),
             "deleted": .bool(trigger.isOrphaned),
-            "partitions": .integer(trigger.partitions), "partitionsRead": .integer(readers.count),
+            "partitions": .integer(trigger.partitions),
+            "partitionsRead": .integer(trigger.partitionsRead),
+            "partitionsWithoutLease": .integer(readers.count - trigger.partitionsRead),
             "known": .bool(trigger.isWhole),
             // Of changes that were read and are not taken; with nothing of them it is up to date.
             "oldestAgeNs": greatest("oldestAgeNs"), "callingNs": greatest("callingNs"),

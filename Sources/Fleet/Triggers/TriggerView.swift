@@ -85,12 +85,19 @@ struct TriggerView {
 
     private func states(of trigger: JSONValue) -> [String] {
         var lines: [String] = []
-        if trigger["known"]?.bool != true {
-            let all = trigger["partitions"]?.int ?? 0
-            let read = trigger["partitionsRead"]?.int ?? 0
+        let all = trigger["partitions"]?.int ?? 0
+        let held = trigger["partitionsWithoutLease"]?.int ?? 0
+        let unread = all - held - (trigger["partitionsRead"]?.int ?? 0)
+        if trigger["known"]?.bool != true, unread > 0 {
             lines.append(
-                "\(all - read) of \(all) partitions are read by nobody now: they have no leader "
+                "\(unread) of \(all) partitions are read by nobody now: they have no leader "
                     + "that answers, or their stream is not open yet"
+            )
+        }
+        if held > 0 {
+            lines.append(
+                "no call begins in \(Figures.count(held, "partition")): without a lease, a leader "
+                    + "cannot know that it is the only one; see atoll faults"
             )
         }
         if trigger["deleted"]?.bool == true {

@@ -158,7 +158,9 @@ extension Node {
 
     private static let longerThanRuns: Nanoseconds = .seconds(3_600)
 
-    public var triggerReports: [TriggerReport] { self.triggers.reports(self.catalog, self.groups) }
+    public func triggerReports(now: Instant) -> [TriggerReport] {
+        self.triggers.reports(self.catalog, self.groups, self.turn.peers, now: now)
+    }
 
     /// All triggers of this region, and in how many partitions each reads.
     public var triggersKnown: [KnownTrigger] { self.triggers.all(self.catalog) }

@@ -50,12 +50,15 @@ public struct TriggerReport: Sendable {
     public var failures: Int
     /// There is more that was not read yet.
     public var isBehind: Bool
+    /// Without it no call begins.
+    public var hasLease: Bool
 
     init(
         _ reader: TriggerReader,
         id: ResourceID,
         partition: Int,
-        isBehind: Bool
+        isBehind: Bool,
+        hasLease: Bool
     ) {
         self.id = id
         self.partition = partition
@@ -68,5 +71,6 @@ public struct TriggerReport: Sendable {
         self.callingSince = reader.lanes.compactMap(\.callingSince).min()
         self.failures = reader.lanes.compactMap(\.batches.first?.failures).max() ?? 0
         self.isBehind = isBehind
+        self.hasLease = hasLease
     }
 }

@@ -324,19 +324,22 @@ struct TriggerDesk {
         }
     }
 
-    func reports(_ catalog: Catalog, _ groups: GroupTable) -> [TriggerReport] {
+    func reports(_ catalog: Catalog, _ groups: GroupTable, _ peers: Peers, now: Instant)
+        -> [TriggerReport]
+    {
         self.readers.compactMap { reader in
             guard
                 let table = catalog.home(of: reader.partition).flatMap({ catalog.streamedTable($0) }
                 )
             else { return nil }
             let place = catalog.partitions(of: table.id).firstIndex { $0.id == reader.partition }
-            let settled = groups[reader.partition]?.partition?.settled.index ?? 0
+            let group = groups[reader.partition]
             return TriggerReport(
                 reader,
                 id: reader.trigger.id(in: self.region, table.id),
                 partition: (place ?? 0) + 1,
-                isBehind: reader.read.entry <= settled
+                isBehind: reader.read.entry <= group?.partition?.settled.index ?? 0,
+                hasLease: group?.leadsAlone(peers, now: now) == true
             )
         }
     }
