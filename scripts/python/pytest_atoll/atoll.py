@@ -24,8 +24,8 @@ class Atoll(Cluster):
         # Faults that last until the end of their `with`, which may be around several tests.
         self.held = set()
         # The beginning of the clock by which the cluster tells what happened.
-        uptime = self.json("status")["uptimeMs"] / 1000
-        self.born = time.time() - uptime
+        # An answer is older than it is read, never younger: the earliest is the nearest.
+        self.born = min(-self.json("status")["uptimeMs"] / 1000 + time.time() for _ in range(3))
         # When the running test began, for whatever tells of this test alone.
         self.since = time.time()
 
