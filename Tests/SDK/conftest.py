@@ -142,7 +142,8 @@ class Cluster:
     def is_up(self):
         if self.process.poll() is not None:
             raise AssertionError("atoll up ended")
-        return "AWS_ENDPOINT_URL_DYNAMODB" in self.output()
+        # The last words of its greeting, which comes line by line.
+        return "Ctrl-C stops it" in self.output() and self.state["phase"] != "starting"
 
     def output(self):
         """What the latest `atoll up` has printed."""
