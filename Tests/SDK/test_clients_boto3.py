@@ -131,8 +131,8 @@ def test_a_write_reaches_every_region(music, three_regions):
     near.Table(music[EU].name).update_item(
         Key=key, UpdateExpression="SET heard = :n REMOVE nested.#l[0]",
         ExpressionAttributeNames={"#l": "list"}, ExpressionAttributeValues={":n": 1})
-    wait_until(lambda: music[AP].get_item(Key=key)["Item"].get("heard") == 1, what="the update")
-    wait_until(lambda: music[US].get_item(Key=key)["Item"].get("heard") == 1, what="the update")
+    for table in (music[AP], music[US]):
+        wait_until(lambda: table.get_item(Key=key).get("Item", {}).get("heard") == 1, 30, "the update")
     changed = music[US].get_item(Key=key, ConsistentRead=True)["Item"]
     assert changed["nested"]["list"] == [False, {"deep": ["er"]}]
     music[AP].delete_item(Key=key)

@@ -401,9 +401,9 @@ def test_a_global_table(three_regions):
     three_regions.wait_for_replica(name, US, EU)
     near("1", text="hello").save()
     wait_until(lambda: [found.text for found in far.scan()] == ["hello"])
-    far.get("1").update(actions=[far.text.set("and back")])
+    far.get("1", consistent_read=True).update(actions=[far.text.set("and back")])
     wait_until(lambda: near.get("1").text == "and back")
-    far.get("1").delete()
+    far.get("1", consistent_read=True).delete()
     wait_until(lambda: near.count("1") == 0)
 
 

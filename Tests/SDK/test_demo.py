@@ -23,7 +23,8 @@ MEASURED = re.compile(r"\d\d:\d\d:\d\d\.\d+|\d+(?:\.\d+)? (?:µs|ms|s)\b")
 
 
 def shape(text):
-    """The text without what differs from run to run: measured times, and the blanks behind them."""
+    """The text without what differs from run to run: who leads, times, the blanks behind them."""
+    text = re.sub(r"\bus-east-1-[abc]\b", "NODE", text)
     return re.sub(" +", " ", MEASURED.sub("#", text))
 
 
@@ -51,19 +52,6 @@ def processes_of(folder):
 
 def leaves_nothing(folder):
     return not list(folder.iterdir()) and not processes_of(folder)
-
-
-@pytest.fixture(scope="module", autouse=True)
-def shows(tmp_path_factory):
-    """All of them at once, at a pace that nobody could read, while the first tests run."""
-    folders = {name: tmp_path_factory.mktemp(name) for name in NAMES}
-    started = {name: start(name, folders[name], "--auto", "--pace", "0", text=True,
-                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                           stderr=subprocess.STDOUT)
-               for name in NAMES}
-    yield {name: (started[name], folders[name]) for name in NAMES}
-    for process in started.values():
-        process.kill()
 
 
 # In a terminal
@@ -143,11 +131,16 @@ def test_it_ends_when_nobody_reads(tmp_path):
 # What they print
 
 @pytest.mark.parametrize("name", NAMES)
-def test_it_prints_what_the_fixture_says(shows, name):
-    process, folder = shows[name]
-    printed, _ = process.communicate(timeout=120)
+def test_it_prints_what_the_fixture_says(tmp_path, name):
+    """At a pace that nobody could read."""
+    process = start(name, tmp_path, "--auto", "--pace", "0", text=True, stdin=subprocess.DEVNULL,
+                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    try:
+        printed, _ = process.communicate(timeout=120)
+    finally:
+        process.kill()
     assert process.returncode == 0, printed
-    assert leaves_nothing(folder)
+    assert leaves_nothing(tmp_path)
     fixture = FIXTURES / f"{name}.txt"
     if os.environ.get("REWRITE"):
         page = ROOT / "docs" / "DEMOS.md"

@@ -611,7 +611,8 @@ def test_a_large_batch_of_binaries(table):
     keys = [{"pk": unique(), "sk": "1"} for _ in range(40)]
     for key in keys:
         table.put_item(Item={**key, "d": b"x" * 400_000})
-    answer = table.meta.client.batch_get_item(RequestItems={table.name: {"Keys": keys}})
+    answer = table.meta.client.batch_get_item(
+        RequestItems={table.name: {"Keys": keys, "ConsistentRead": True}})
     assert len(answer["Responses"][table.name]) == 40
 
 

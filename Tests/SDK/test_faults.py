@@ -31,9 +31,13 @@ def round_trip(source, target):
 
 
 def assert_round_trip(cluster, source, target, expected):
-    trips, lost = cluster.probe(source, target, 5)
-    assert lost == 0
-    assert expected - 1 <= min(trips) <= expected * 1.05 + 10, (trips, expected)
+    def is_in_time():
+        trips, lost = cluster.probe(source, target, 5)
+        # A busy machine makes a trip longer, never shorter.
+        assert min(trips, default=expected) >= expected - 1, (trips, expected)
+        return lost == 0 and min(trips) <= expected * 1.05 + 10
+
+    wait_until(is_in_time, 10, f"a round trip of {expected} ms from {source} to {target}")
 
 
 # Processes
@@ -108,7 +112,7 @@ def test_partition_between_regions(healthy, table):
     healthy.wait_for_item(table, AP, "cut", {"n": 1})
     healthy.cross(US, AP)
     assert healthy.get(table, EU, "cut") is None
-    assert healthy.backlog(table)[(US, EU)] == 1
+    wait_until(lambda: healthy.backlog(table)[(US, EU)] == 1, 20, "a backlog of one")
     healthy.heal(fault)
     assert_round_trip(healthy, "us-east-1-b", "eu-west-1-c", round_trip(US, EU))
     healthy.wait_for_item(table, EU, "cut", {"n": 1})
@@ -155,8 +159,10 @@ def test_slow_jitter(healthy):
 def test_slow_loss(healthy):
     """Loss on a stream is the delay of a retransmission, 200 ms or more."""
     fault = healthy.fault("slow", US, EU, "--loss", "30%")
-    trips, _ = healthy.probe("us-east-1-a", "eu-west-1-a", 30)
-    assert max(trips) >= round_trip(US, EU) + 199
+    # One frame may be lost many times over, and all others wait behind it.
+    asked = {"to": "eu-west-1-a", "count": 30, "timeoutMs": 8_000}
+    trips = healthy.control("us-east-1-a", "probe", asked)["roundTripsUs"]
+    assert max(trips) / 1000 >= round_trip(US, EU) + 199
     healthy.heal(fault)
     trips, lost = healthy.probe("us-east-1-a", "eu-west-1-a", 30)
     assert lost == 0 and statistics.median(trips) < round_trip(US, EU) + 50

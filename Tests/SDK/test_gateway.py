@@ -215,6 +215,10 @@ def test_pipelined_requests_are_answered_in_order(three_regions, table):
     for number in range(60):
         client.put_item(
             TableName=table, Item={"pk": {"S": f"pipe-{number}"}, "n": {"N": str(number)}})
+    for node in three_regions.nodes("us-east-1"):
+        for number in range(3, 60, 4):
+            read = {"TableName": table, "Key": {"pk": {"S": f"pipe-{number}"}}}
+            wait_until(lambda: "Item" in ask(node["port"], "GetItem", read).json, 20, "each copy")
 
     def nth(number):
         """Reads, writes, table operations and errors, each with an answer that tells its number."""

@@ -195,7 +195,8 @@ def test_scan_of_a_local_index(client, local_table):
         put(client, local_table, f"scan-{pk}", 2, mark="scan")
     found, start = [], {}
     while True:
-        answer = client.scan(TableName=local_table, IndexName="by-b", Limit=5, **start)
+        answer = client.scan(
+            TableName=local_table, IndexName="by-b", Limit=5, ConsistentRead=True, **start)
         found += [item["pk"]["S"] for item in answer["Items"]]
         if "LastEvaluatedKey" not in answer:
             break
@@ -262,8 +263,9 @@ def test_global_index_follows_every_write(client, global_table):
     values = {":g": {"S": "follow"}}
     items = [put(client, global_table, f"f{n}", n, g="follow", n={"N": str(-n)}) for n in range(9)]
     eventually(client, global_table, "by-g", "g = :g", values, items)
-    found, _ = query(client, global_table, "by-g", "g = :g", values)
-    assert [item["n"]["N"] for item in found] == [str(-n) for n in range(8, 0, -1)] + ["0"]
+    # Each question may meet another replica.
+    wait_until(lambda: query(client, global_table, "by-g", "g = :g", values)[0] == items[::-1],
+               15, "the index's order")
     key = {"pk": {"S": "f0"}, "sk": {"N": "0"}}
     client.update_item(
         TableName=global_table, Key=key, UpdateExpression="SET g = :g",
@@ -320,13 +322,16 @@ def test_keys_of_several_attributes(client, global_table):
     put(client, global_table, "other", 1, g="g", h="other", n={"N": "1"}, b={"B": b"b"})
     both = {":g": {"S": "g"}, ":h": {"S": "h"}}
     eventually(client, global_table, "many", "g = :g AND h = :h", both, wanted)
-    found, pages = query(client, global_table, "many", "g = :g AND h = :h", both, Limit=2)
-    assert found == wanted and pages >= 5
-    found, _ = query(
+
+    def is_paged():
+        found, pages = query(client, global_table, "many", "g = :g AND h = :h", both, Limit=2)
+        return found == wanted and pages >= 5
+
+    # Each question may meet another replica.
+    wait_until(is_paged, 15, "the pages")
+    wait_until(lambda: wanted[4:6] == query(
         client, global_table, "many", "g = :g AND h = :h AND n = :n AND b > :b",
-        {**both, ":n": {"N": "1"}, ":b": {"B": b"a"}},
-    )
-    assert found == wanted[4:6]
+        {**both, ":n": {"N": "1"}, ":b": {"B": b"a"}})[0], 15, "the range")
     assert error_of(
         client.query, TableName=global_table, IndexName="many", KeyConditionExpression="g = :g",
         ExpressionAttributeValues={":g": {"S": "g"}},
@@ -358,15 +363,18 @@ def test_scan_of_a_global_index(client, global_table):
         ):
             found += [item for item in page["Items"] if item["g"]["S"].startswith("scan-")]
         return found
-    wait_until(lambda: len(scanned()) == 15, 10, "the index holding the items")
-    assert canonical(scanned()) == canonical(shown)
-    parts = []
-    for segment in range(3):
-        answer = client.scan(
-            TableName=global_table, IndexName="keys", Segment=segment, TotalSegments=3
-        )
-        parts += [item for item in answer["Items"] if item["g"]["S"].startswith("scan-")]
-    assert canonical(parts) == canonical(shown)
+
+    def segments():
+        found = []
+        for segment in range(3):
+            answer = client.scan(
+                TableName=global_table, IndexName="keys", Segment=segment, TotalSegments=3
+            )
+            found += [item for item in answer["Items"] if item["g"]["S"].startswith("scan-")]
+        return found
+
+    for read in (scanned, segments):
+        wait_until(lambda: canonical(read()) == canonical(shown), 15, "the index holding the items")
 
 
 def test_online_creation_backfills(cluster, client):

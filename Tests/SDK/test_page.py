@@ -122,6 +122,8 @@ def test_the_sample_goes_when_somebody_has_tables(cluster, page):
 
 def test_a_cut_is_shown_before_it_is_proved(cluster):
     """A probe takes its time to say that nothing arrives: until then people see it, too."""
+    # The longer the line, the longer it takes.
+    cluster.fault("slow", US, EU, "--latency", "500ms")
     told = []
     with urllib.request.urlopen(f"{address(cluster)}v1/film/live", timeout=30) as stream:
         cutting = threading.Thread(target=lambda: told.append(cluster.fault("partition", US, EU)))

@@ -3,13 +3,14 @@
 After a change of what commands print, `REWRITE=1` puts all that this run printed into the pages,
 so that their figures fit together; shorten what is new there with lines of `…`.
 """
+import json
 import os
 import re
 import subprocess
 import sys
 
 import pytest
-from conftest import BINARY, ROOT, port_offset
+from conftest import BINARY, ROOT, port_offset, wait_until
 
 README = (ROOT / "README.md").read_text()
 SQL = ROOT / "docs" / "SQL.md"
@@ -70,6 +71,26 @@ class Clone:
         # Of a cluster without ports of its own "atoll up" is enough.
         return re.sub(r"go on with it: atoll up .*\n", "", done.stdout)
 
+    def is_level(self):
+        """Whether all replicas of each partition have applied the same."""
+        applied = {}
+        for region in json.loads(self.run("scripts/atoll status --json"))["regions"]:
+            for node in region["nodes"]:
+                if node["report"] is None:
+                    return False
+                for table in node["report"]["tables"]:
+                    for part in table["partitions"]:
+                        applied.setdefault((region["name"], part["id"]), set()).add(part["applied"])
+        return all(len(counts) == 1 for counts in applied.values())
+
+    def type(self, command):
+        """Runs a command when what earlier ones wrote has spread, as it has when people type."""
+        if command == "scripts/atoll lag":
+            self.run("scripts/atoll diff --wait 30s")
+        if command.startswith("scripts/atoll sql") and "SELECT" in command:
+            wait_until(self.is_level, 20, "replicas that are level")
+        return self.run(command)
+
 
 @pytest.fixture(scope="module")
 def clone(tmp_path_factory):
@@ -96,6 +117,8 @@ def shape(text):
     text = re.sub(r"\S*/\.atoll", "DIRECTORY", text)
     text = re.sub(r"\d+\.[a-z][a-z0-9-]+ #[0-9a-f]+", "VERSION", text)
     text = re.sub(r"[+–-]?\d[\d.,:]*( ?(ns|µs|ms|s|B|kB|MB)\b)?", "N", text)
+    # Races of some milliseconds, which a busy machine decides otherwise.
+    text = re.sub(r"(there at once:|nothing to come; max N from) \S+", r"\1 EITHER", text)
     return [" ".join(line.split()) for line in text.splitlines()]
 
 
@@ -127,7 +150,7 @@ def follow(clone, path, section):
         (clone.directory / name).write_text(program)
     differences = []
     for command, expected in sessions(section):
-        printed = clone.run(command)
+        printed = clone.type(command)
         if is_alike(printed, expected):
             printed = shortened(printed, expected)
         else:

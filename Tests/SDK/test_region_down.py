@@ -61,8 +61,8 @@ def test_a_shape(healthy, table, shape, seen_outside, seen_inside, state):
     assert inside(healthy) == seen_inside
     # However well its nodes are, nobody may take the cluster for ready.
     assert healthy.json("status")["phase"] == "degraded"
-    found = states(healthy)
-    assert {found[f"us-east-1-{zone}"] for zone in "abc"} == {state}
+    wait_until(lambda: {shown for name, shown in states(healthy).items() if US in name} == {state},
+               10, f"three nodes that are {state}")
     if seen_inside != "served":
         # What it has is unknown, and not left out.
         assert re.search(rf"^{table} +{US} +unknown", healthy.atoll("status").stdout, re.MULTILINE)
@@ -75,8 +75,12 @@ def test_a_shape(healthy, table, shape, seen_outside, seen_inside, state):
         if shape == "errors":
             healthy.wait_for_item(table, EU, shape + " us", {"by": "us"})
         else:
-            backlog = healthy.backlog(table)
-            assert (backlog[(US, EU)], backlog[(EU, US)]) == (1, 1)
+            def counted():
+                """Nothing while a partition changes its leader."""
+                pair = [*map(healthy.backlog(table).get, [(US, EU), (EU, US)])]
+                return None not in pair and pair
+
+            assert wait_until(counted, 20, "exact backlogs") == [1, 1]
     healed = healthy.heal(fault)
     assert all(m["ok"] for m in healed["healed"][0]["measurements"])
     assert (outside(healthy), inside(healthy)) == ("served", "served")

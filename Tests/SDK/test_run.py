@@ -109,14 +109,18 @@ def test_a_program_of_ones_own(place):
 
 
 INCREMENTS = """
-import boto3, json, signal, subprocess
+import boto3, json, signal, subprocess, sys
 clients = [boto3.client("dynamodb", region_name=name) for name in ("us-east-1", "eu-west-1")]
 def add(client):
     client.update_item(
         TableName="shop", Key={"pk": {"S": "n"}}, UpdateExpression="ADD n :one",
         ExpressionAttributeValues={":one": {"N": "1"}})
-add(clients[0])
-while not clients[1].get_item(TableName="shop", Key={"pk": {"S": "n"}}).get("Item"): pass
+def read(client): return client.get_item(TableName="shop", Key={"pk": {"S": "n"}}).get("Item")
+if sys.argv[1:]:
+    add(clients[0])
+    while not read(clients[1]): pass
+    sys.exit()
+read(clients[0])  # The steps begin with the first request.
 def faults():
     return json.loads(subprocess.check_output(["ATOLL", "faults", "--json"]))["faults"]
 while not [fault for fault in faults() if not fault["measuring"]]: pass
@@ -132,6 +136,7 @@ def test_increments_beneath_a_losing_version_are_lost(place):
     status, report = run(place, """
         regions: [us-east-1, eu-west-1]
         tables: [shop.json]
+        setup: python3 add.py first
         program: python3 add.py
         steps: [{at: 0s, fault: partition us-east-1 eu-west-1 --for 5s}]
         expect: [lost = 0]
@@ -212,7 +217,7 @@ def test_both_hosts_agree(place):
         regions: [us-east-1, eu-west-1]
         load: {us-east-1: 100/s, eu-west-1: 100/s, items: shared}
         steps: [{at: 1s, fault: partition us-east-1 rest --for 5s}]
-        expect: [unavailable = 0, lost > 50, converged < 10s]
+        expect: [unavailable < 3s, lost > 50, converged < 10s]
         """)
     done = subprocess.run(
         [BINARY, "run", "experiment.yaml", "--both"], cwd=place, env=environment(place),

@@ -157,7 +157,7 @@ def test_a_node_that_missed_a_start_is_let_in_and_a_former_disk_is_not(cluster_f
     cluster.stop()
     put_back(whole, cluster.data(B))
     cluster.start()
-    assert cluster.json("status")["phase"] == "ready"
+    wait_until(lambda: cluster.json("status")["phase"] == "ready", 20, "all three being ready")
     cluster.fault("restart", B, "--wipe")
     kill = cluster.fault("kill", B)
     put_back(whole, cluster.data(B))

@@ -44,6 +44,7 @@ def create(cluster, region=US, view="NEW_AND_OLD_IMAGES"):
         KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
         AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}],
         StreamSpecification={"StreamEnabled": True, "StreamViewType": view})
+    wait_until(lambda: cluster.status(name, region) == "ACTIVE", 20, "the table")
     wait_until(lambda: stream_of(cluster, name, region), 20, "the stream")
     return name, made["TableDescription"]["LatestStreamArn"]
 
@@ -251,8 +252,17 @@ def test_a_reader_that_comes_too_late_is_told(cluster_factory):
     cluster = cluster_factory(text=regions_text(US, shard_age="100ms", stream_retention="100ms"))
     table, arn = create(cluster)
     client = cluster.client(US, service="dynamodbstreams")
-    reader = StreamReader(client, arn, {})
-    list(reader.pages())
+
+    def begin():
+        """None when a shard went between its listing and its reading."""
+        reader = StreamReader(client, arn, {})
+        try:
+            list(reader.pages())
+        except (Missed, client.exceptions.ResourceNotFoundException):
+            return None
+        return reader
+
+    reader = wait_until(begin, 20, "a reader in open shards")
     left, iterators = dict(reader.places), list(reader.iterators.values())
 
     def is_history():

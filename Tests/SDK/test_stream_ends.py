@@ -38,7 +38,8 @@ def test_a_stream_outlives_its_table(cluster):
     # The name is free at once, and the next table has nothing of the first.
     next_one = Stream(cluster, table=former.table)
     next_one.put("new", 99)
-    assert next_one.items.scan(TableName=former.table)["Items"] == [item("new", 99)]
+    found = next_one.items.scan(TableName=former.table, ConsistentRead=True)
+    assert found["Items"] == [item("new", 99)]
     listed = former.streams.list_streams(TableName=former.table)["Streams"]
     assert [each["StreamArn"] for each in listed] == [former.arn, next_one.arn]
     assert values(former) == list(range(20)) and values(next_one) == [99]

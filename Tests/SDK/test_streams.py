@@ -35,6 +35,7 @@ class Stream:
             AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}],
             StreamSpecification={"StreamEnabled": True, "StreamViewType": view})
         self.arn = made["TableDescription"]["LatestStreamArn"]
+        wait_until(lambda: cluster.status(self.table, region) == "ACTIVE", 20, "the table")
         wait_until(lambda: self.describe()["StreamStatus"] == "ENABLED", 10, "the stream")
 
     def put(self, key, value):

@@ -84,18 +84,17 @@ def test_faults_of_endpoints_outlive_the_gateway(cluster):
 
 def test_a_gateway_that_does_not_last_is_started_later_and_later(cluster):
     def kill_again():
-        report = gateway(cluster)
+        status = cluster.json("status")
+        report = status["gateway"]
         if report["pid"]:
             try:
                 os.kill(report["pid"], signal.SIGKILL)
             except ProcessLookupError:
                 pass
-        return report["state"] == "dead" and (report["nextStartMs"] or 0) > 800 and report
+        return report["state"] == "dead" and (report["nextStartMs"] or 0) > 800 and status
 
-    report = wait_until(kill_again, 30, "a gateway that waits for its next start")
-    assert report["lastEnd"]["inARow"] >= 5
-    status = cluster.json("status")
-    assert status["gateway"]["state"] == "dead" and status["phase"] == "degraded"
+    status = wait_until(kill_again, 30, "a gateway that waits for its next start")
+    assert status["gateway"]["lastEnd"]["inARow"] >= 5 and status["phase"] == "degraded"
     assert " times in a row; it is started again in " in cluster.output()
     # Healing does not wait for that, and says "nothing is left" only when it serves.
     assert cluster.heal()["left"] == []

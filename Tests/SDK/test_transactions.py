@@ -293,18 +293,21 @@ def test_dyntastic(three_regions, monkeypatch):
         pk: str
         balance: int
 
+    def accounts():
+        return [Account.get(name, consistent_read=True) for name in "ab"]
+
     Account.create_table()
     with transaction():
         Account(pk="a", balance=10).save()
         Account(pk="b", balance=0).save()
-    first, second = Account.get("a"), Account.get("b")
+    first, second = accounts()
     with transaction():
         first.update(A.balance.set(A.balance - 4), condition=A.balance >= 4)
         second.update(A.balance.set(A.balance + 4))
-    assert [Account.get(name).balance for name in "ab"] == [6, 4]
-    first, second = Account.get("a"), Account.get("b")
+    assert [account.balance for account in accounts()] == [6, 4]
+    first, second = accounts()
     with pytest.raises(ClientError):
         with transaction():
             first.update(A.balance.set(A.balance - 40), condition=A.balance >= 40)
             second.update(A.balance.set(A.balance + 40))
-    assert [Account.get(name).balance for name in "ab"] == [6, 4]
+    assert [account.balance for account in accounts()] == [6, 4]

@@ -109,7 +109,7 @@ class SharedKeyLoad(Load):
 
     def acknowledged(self, region, since=0):
         return sum(
-            write.is_acknowledged and write.ended > since for write in list(self.writes)
+            write.is_acknowledged and (write.ended or 0) > since for write in list(self.writes)
             if write.region == region)
 
     def go_on(self, regions=None, count=40, seconds=60):
