@@ -127,6 +127,7 @@ extension NodeHost {
         ]
         let catalog: JSONValue = [
             "leader": self.name(report.catalogLeader), "term": .integer(report.catalogTerm),
+            "version": .integer(self.turns.node.catalogVersion),
         ]
         return [
             "node": .string(self.member.name),

@@ -82,6 +82,24 @@ private struct Region {
         #expect(report.partitions.first?.lead?["leader"] == "r-1")
     }
 
+    @Test("of tables and their partitions the latest catalog tells")
+    func oldCatalog() throws {
+        func node(version: Int, _ tables: [(name: String, partition: Int)]) -> JSONValue {
+            let tables = tables.map { name, id -> JSONValue in
+                let partition: JSONValue = [
+                    "id": .integer(id), "role": "leader", "items": .integer(id),
+                ]
+                return ["name": .string(name), "status": "ACTIVE", "partitions": [partition]]
+            }
+            return [
+                "report": ["catalog": ["version": .integer(version)], "tables": .array(tables)]
+            ]
+        }
+        let old = node(version: 5, [("again", 1), ("gone", 2)])
+        let reports = TableReport.all(in: ["nodes": [old, node(version: 8, [("again", 3)])]])
+        #expect(reports.map(\.name) == ["again"] && reports.map(\.items) == [.exact(3)])
+    }
+
     @Test("a disk is called well by its own node only")
     func disks() {
         let lines = Region(leads: [nil, nil, [:]], wiped: [1]).lines

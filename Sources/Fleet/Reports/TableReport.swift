@@ -14,38 +14,44 @@ public struct TableReport: Sendable {
         public var lead: JSONValue?
     }
 
-    public private(set) var name: String
-    private var status: String
+    public let name: String
+    private let status: String
     private var awaited: Set<String> = []
-    public private(set) var partitions: [Partition] = []
+    public private(set) var partitions: [Partition]
 
-    /// All that the nodes of a region tell of, by `GET /v1/status`, in the order of their words.
+    /// The tables of a region, by `GET /v1/status`, as the latest catalog has them: a node that is
+    /// cut off still tells of those that are gone.
     public static func all(in region: JSONValue) -> [TableReport] {
         let unled = Set(region.list("unled").compactMap(\.uint64))
-        var reports: [TableReport] = []
-        for node in region.list("nodes") {
-            for table in node["report"]?["tables"]?.array ?? [] {
-                guard let name = table["name"]?.string else { continue }
-                let place = reports.firstIndex { $0.name == name } ?? reports.count
-                if place == reports.count {
-                    reports.append(TableReport(name: name, status: table["status"]?.string ?? "?"))
-                }
-                reports[place].take(table, unled)
-            }
+        let nodes = region.list("nodes").compactMap { $0["report"] }.filter { $0 != .null }
+        func version(_ node: JSONValue) -> UInt64 { node["catalog"]?["version"]?.uint64 ?? 0 }
+        let latest = nodes.max { version($0) < version($1) }
+        var reports = latest?.list("tables").map(TableReport.init) ?? []
+        let places = Dictionary(zip(reports.map(\.name), reports.indices)) { first, _ in first }
+        for table in nodes.flatMap({ $0.list("tables") }) {
+            guard let place = table["name"]?.string.flatMap({ places[$0] }) else { continue }
+            reports[place].take(table, unled)
         }
         return reports
+    }
+
+    private init(_ table: JSONValue) {
+        self.name = table["name"]?.string ?? ""
+        self.status = table["status"]?.string ?? "?"
+        self.partitions = table.list("partitions").enumerated().map { position, partition in
+            Partition(
+                id: partition["id"]?.uint64 ?? 0,
+                place: partition["place"]?.int ?? position + 1
+            )
+        }
     }
 
     private mutating func take(_ table: JSONValue, _ unled: Set<UInt64>) {
         self.awaited.formUnion(table.texts("waitsFor"))
         for partition in table.list("partitions") {
-            guard let id = partition["id"]?.uint64 else { continue }
-            let place = self.partitions.firstIndex { $0.id == id } ?? self.partitions.count
-            if place == self.partitions.count {
-                self.partitions.append(
-                    Partition(id: id, place: partition["place"]?.int ?? place + 1)
-                )
-            }
+            guard let id = partition["id"]?.uint64,
+                let place = self.partitions.firstIndex(where: { $0.id == id })
+            else { continue }
             guard partition["role"]?.string == "leader", !unled.contains(id) else { continue }
             // A leader that was cut off may not know yet that there is another one.
             let former = self.partitions[place].lead?["term"]?.uint64
