@@ -95,11 +95,13 @@ extension Node {
                 guard let group, let partition = group.partition, !group.isInstalling,
                     partition.descriptor.isGlobal || partition.ledger.entries > 0
                 else { return nil }
+                // A leader that is cut off does not know what a successor has left unsent.
+                let leads = group.leads(self.turn.peers, now: now)
                 return .init(
                     partition: group.id,
                     changes: partition.totals.changes,
                     inbound: partition.inbound.entries,
-                    lead: group.serves ? Self.lead(of: group, partition.ledger) : nil
+                    lead: leads ? Self.lead(of: group, partition.ledger) : nil
                 )
             }
         )
