@@ -87,9 +87,10 @@ extension Partition {
         var deletion = WriteRequest(put: nil, at: key)
         deletion.isExpiry = true
         let decided = try self.evaluate(deletion, &clocks, store)
-        guard case .proposal(let proposal, let outcome) = decided, let stamp = outcome.stamp else {
-            return nil
-        }
+        // By raw clocks it may lose to the item, and would be one more conflict at every sweep.
+        guard case .proposal(let proposal, let outcome) = decided, let stamp = outcome.stamp,
+            !outcome.isLost
+        else { return nil }
         return ExpiredDeletion(proposal: proposal, stamp: stamp, item: latest.item)
     }
 }

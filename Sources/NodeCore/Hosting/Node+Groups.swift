@@ -173,7 +173,8 @@ extension Node {
 
     /// Time to live: leaders go through their partitions once a period and delete what has expired.
     mutating func sweepExpired() {
-        guard self.rhythm.isDue(every: 5) else { return }
+        // Who does not hear the catalog's leader cannot know that it is still switched on.
+        guard self.rhythm.isDue(every: 5), self.isReady else { return }
         var left = Self.expirySlotsMax
         // Thousands of tables are passed over here: of those without expiry nothing is copied.
         for position in self.catalog.tables.indices
