@@ -69,12 +69,12 @@ public struct Catalog: Sendable {
         self.map.partitions(of: table) ?? self.sealed.map.partitions(of: table) ?? []
     }
 
-    /// Positions of tables that are being made, begin an export, or that a region is joining or
-    /// leaving.
+    /// Positions of tables that are being made, begin a stream or an export, or that a region is
+    /// joining or leaving.
     public var unsettled: [Int] {
         self.tables.indices.filter { position in
             self.tables[position].status == .creating
-                || self.tables[position].beginningExport != nil
+                || self.tables[position].awaitsShards
                 || self.tables[position].global?.replicas.contains {
                     $0.status == .creating || $0.status == .deleting
                 } == true

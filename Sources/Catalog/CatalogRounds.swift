@@ -38,7 +38,8 @@ public struct CatalogRounds {
     var confirmations = Confirmations()
     /// What is ready of tables and indexes that are being made.
     var readiness = Readiness()
-    /// What partitions reported of regions that join or leave, and of exports that begin.
+    /// What partitions reported of regions that join or leave, and of streams and exports that
+    /// begin.
     private var reports: [TableID: [PartitionReport]] = [:]
     /// Since when a table or index has been in a state that passes.
     private var passingSince: [Passing: Instant] = [:]
@@ -151,8 +152,10 @@ public struct CatalogRounds {
             // What was reported of a departure that did not come about counts for no later one.
             self.reports[table.id]?.removeAll { $0.progress == .passedOn }
         }
-        if table.beginningExport == nil {
-            self.reports[table.id]?.removeAll { $0.progress == .exported }
+        if !table.awaitsShards {
+            self.reports[table.id]?.removeAll {
+                $0.progress == .exported || $0.progress == .streamed
+            }
         }
         guard !self.passingSince.isEmpty else { return }
         if table.status == .active { self.hasPassed(table.id, .table) }
@@ -204,7 +207,7 @@ public struct CatalogRounds {
         }
         self.advanceIndexes(of: &next, catalog)
         self.advanceOptions(of: &next)
-        self.advanceExport(of: &next, catalog)
+        self.advanceShards(of: &next, catalog)
         guard let global = table.global else {
             return next == table ? [] : [.propose(self.change(table, to: next))]
         }
@@ -284,15 +287,22 @@ public struct CatalogRounds {
         }
     }
 
-    /// An export is active once no partition can take a write and leave it out.
-    private func advanceExport(of table: inout TableRecord, _ catalog: Catalog) {
-        guard let place = table.options.kinesis.firstIndex(where: { $0.status == .enabling })
-        else { return }
-        let (export, reports) = (table.options.kinesis[place], self.reports[table.id] ?? [])
-        let isKept = catalog.partitions(of: table.id).allSatisfy {
-            reports.contains(PartitionReport($0.id, exports: export, in: self.region))
+    /// A stream or an export has begun once no partition can take a write and leave it out.
+    private func advanceShards(of table: inout TableRecord, _ catalog: Catalog) {
+        let (partitions, reports) = (catalog.partitions(of: table.id), self.reports[table.id] ?? [])
+        func isKept(_ progress: PartitionReport.Progress, since time: WallTime) -> Bool {
+            partitions.allSatisfy {
+                reports.contains(PartitionReport(progress, $0.id, in: self.region, at: time))
+            }
         }
-        if isKept { table.options.kinesis[place].status = .active }
+        if table.openingStream.map({ isKept(.streamed, since: $0.enabledAt) }) != false {
+            table.options.isStreamOpening = false
+        }
+        if let place = table.options.kinesis.firstIndex(where: { $0.status == .enabling }),
+            isKept(.exported, since: table.options.kinesis[place].enabledAt)
+        {
+            table.options.kinesis[place].status = .active
+        }
     }
 
     /// Moves on what passes of a table's indexes: they become active, or go.

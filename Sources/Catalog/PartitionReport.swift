@@ -1,6 +1,5 @@
 public import Primitives
 public import Replication
-public import Service
 
 /// How far a partition is with a region of its table.
 public struct PartitionReport: Equatable, Sendable {
@@ -13,12 +12,14 @@ public struct PartitionReport: Equatable, Sendable {
         case indexed
         /// Of the reporting region itself: whatever changes from now on is kept for Kinesis.
         case exported
+        /// The same for the table's stream.
+        case streamed
     }
 
     public var progress: Progress
     public var partition: PartitionID
     public var destination: RegionID
-    /// The change that added the region, or the export.
+    /// The change that added the region, the export or the stream.
     public var joined: Stamp
 
     public init(
@@ -37,8 +38,18 @@ public struct PartitionReport: Equatable, Sendable {
         self.init(progress, partition, to: replica.region, since: replica.joined)
     }
 
-    public init(_ partition: PartitionID, exports export: KinesisDestination, in region: RegionID) {
-        let enabled = Stamp(time: export.enabledAt.nanoseconds, region: region)
-        self.init(.exported, partition, to: region, since: enabled)
+    /// Of what was switched on in the reporting region at a time.
+    public init(
+        _ progress: Progress,
+        _ partition: PartitionID,
+        in region: RegionID,
+        at time: WallTime
+    ) {
+        self.init(
+            progress,
+            partition,
+            to: region,
+            since: Stamp(time: time.nanoseconds, region: region)
+        )
     }
 }

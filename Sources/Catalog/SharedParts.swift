@@ -220,6 +220,7 @@ extension TableRecord {
         var shared = self
         shared.settings.isDeletionProtected = false
         shared.options.tags = []
+        shared.options.isStreamOpening = false
         shared.options.streamTags = []
         shared.options.policy = nil
         shared.options.triggers = []

@@ -17,6 +17,7 @@ extension TableOptions {
         for time in self.classChanges { writer.u64(time.nanoseconds) }
         writer.optional(self.timeToLiveChangedAt) { $0.u64($1.nanoseconds) }
         writer.tags(self.tags)
+        writer.bool(self.isStreamOpening)
         writer.tags(self.streamTags)
         writer.varint(UInt64(self.formerStreams.count))
         for former in self.formerStreams {
@@ -47,6 +48,7 @@ extension TableOptions {
         self.restore(classChanges: classChanges)
         self.timeToLiveChangedAt = try reader.bool() ? WallTime(nanoseconds: try reader.u64()) : nil
         self.tags = try reader.tags()
+        self.isStreamOpening = try reader.bool()
         self.streamTags = try reader.tags()
         var formerStreams: [FormerStream] = []
         for _ in 0..<(try reader.count()) {

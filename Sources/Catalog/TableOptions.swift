@@ -18,6 +18,8 @@ public struct TableOptions: Equatable, Sendable {
     /// Of this region alone, as is the policy.
     public var tags: [Tag] = []
     public var policy: ResourcePolicy?
+    /// A stream was switched on, and not every partition of this region is known to keep it yet.
+    public var isStreamOpening = false
     /// Of the stream that is switched on.
     public var streamTags: [Tag] = []
     /// Functions that are called with what streams of this region tell, in the order of their

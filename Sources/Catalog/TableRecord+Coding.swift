@@ -5,7 +5,7 @@ import Replication
 import Service
 
 extension TableRecord {
-    private static let format: UInt8 = 4
+    private static let format: UInt8 = 5
 
     public func encode(into writer: inout ByteWriter) {
         writer.u8(Self.format)

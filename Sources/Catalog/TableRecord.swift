@@ -121,9 +121,17 @@ public struct TableRecord: Equatable, Sendable {
     /// True when other regions hold replicas, so deletes leave tombstones.
     public var isGlobal: Bool { (self.global?.replicas.count ?? 0) > 1 }
 
+    /// The stream that waits for the table's partitions.
+    public var openingStream: StreamDescription? {
+        self.options.isStreamOpening ? self.settings.stream : nil
+    }
+
+    /// Whether partitions have yet to say that they keep their changes for a stream or an export.
+    var awaitsShards: Bool { self.options.isStreamOpening || self.beginningExport != nil }
+
     /// Whether the catalog's leader has something to do about it, some time.
     var isPassing: Bool {
-        if self.status != .active || self.beginningExport != nil { return true }
+        if self.status != .active || self.awaitsShards { return true }
         if self.options.globals.contains(where: { $0.status != .active }) { return true }
         switch self.options.timeToLive?.status {
         case .enabling, .disabling: return true

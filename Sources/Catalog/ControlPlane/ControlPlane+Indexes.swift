@@ -32,6 +32,7 @@ extension ControlPlane {
                 at: self.wall
             )
         }
+        if request.stream != nil { next.options.isStreamOpening = next.settings.stream != nil }
         let isSwitched = next.settings.billingMode != table.settings.billingMode
         if isSwitched || self.rounds.delay > 0 && !request.isOfProtectionAlone && next != table {
             next.status = .updating

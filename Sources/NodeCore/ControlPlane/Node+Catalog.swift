@@ -211,7 +211,7 @@ extension Node {
                 if group.leadsAlone(self.turn.peers, now: self.turn.now) {
                     self.reportReady(group)
                 }
-                for report in self.reports(of: table, group) {
+                for report in self.reports(of: table, group) + self.shardReports(of: table, group) {
                     self.tellCatalog(.partitionReport(table.id, report))
                 }
             }
@@ -230,7 +230,7 @@ extension Node {
     }
 
     /// How far a partition that is led here is with the regions that join its table, and with all
-    /// others while this one leaves, and with an export that begins.
+    /// others while this one leaves.
     private func reports(of table: TableRecord, _ group: GroupReplica) -> [PartitionReport] {
         let replicas = table.global?.destinations ?? []
         var reports = replicas.filter {
@@ -244,11 +244,6 @@ extension Node {
         {
             reports.append(PartitionReport(.indexed, group.id, own))
         }
-        if let export = table.beginningExport, group.keepsWantedStream,
-            group.place(of: export.number) != nil
-        {
-            reports.append(PartitionReport(group.id, exports: export, in: self.settings.region))
-        }
         // A leader that is cut off does not know what its successor has taken in.
         if table.global?.status(of: self.settings.region) == .deleting,
             group.leadsAlone(self.turn.peers, now: self.turn.now)
@@ -256,6 +251,21 @@ extension Node {
             reports += replicas.filter { group.hasPassedOnAll(to: $0.region, $0.joined) }.map {
                 PartitionReport(.passedOn, group.id, $0)
             }
+        }
+        return reports
+    }
+
+    /// Whether a partition that is led here keeps its changes for a stream or an export that
+    /// begins.
+    private func shardReports(of table: TableRecord, _ group: GroupReplica) -> [PartitionReport] {
+        guard group.keepsWantedStream else { return [] }
+        let own = self.settings.region
+        var reports: [PartitionReport] = []
+        if let stream = table.openingStream {
+            reports.append(PartitionReport(.streamed, group.id, in: own, at: stream.enabledAt))
+        }
+        if let export = table.beginningExport, group.place(of: export.number) != nil {
+            reports.append(PartitionReport(.exported, group.id, in: own, at: export.enabledAt))
         }
         return reports
     }

@@ -62,6 +62,10 @@ extension Node {
     func description(of table: TableRecord) -> TableDescription {
         var description = self.controlPlane.description(of: table)
         description.accountID = self.settings.account
+        // For those who wait: it keeps no other change out.
+        if table.openingStream != nil, description.status == .active {
+            description.status = .updating
+        }
         for partition in self.catalog.partitions(of: table.id) {
             guard let local = self.groups[partition.id]?.partition else { continue }
             description.itemCount += local.itemCount
