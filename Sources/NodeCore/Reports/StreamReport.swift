@@ -69,8 +69,8 @@ extension Node {
             keptSince: own.first?.openedAt,
             bytes: partition.shardBytes(of: stream),
             bytesMax: self.turn.settings.shards.bytesMax,
-            // Only the oldest stream can have lost anything.
-            isShortened: isShortened == true && shards.first?.stream == stream
+            // Only the oldest stream that is kept can have lost anything, or one that has lost all.
+            isShortened: isShortened == true && (own.isEmpty || shards.first?.stream == stream)
         )
     }
 }
