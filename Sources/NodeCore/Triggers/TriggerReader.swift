@@ -292,6 +292,9 @@ extension TriggerReader {
             self.init(trigger, group.id, at: place.position, state: place.state)
             return
         }
+        // Begun in the shards of a former stream, an export would take the way to its own for a
+        // gap.
+        guard trigger.export == nil || group.keepsWantedStream || group.isSealed else { return nil }
         let shards = group.shards.filter { trigger.reads($0) }
         guard let first = shards.first else { return nil }
         guard trigger.start != .trimHorizon else {
@@ -303,7 +306,7 @@ extension TriggerReader {
         // Older changes may follow, which the reader passes over.
         let place = try group.position(inShard: shard.start, at: time).position
         self.init(trigger, group.id, at: place, state: [])
-        self.passesOverUntil = group.partition?.settled.index
+        if trigger.start == .latest { self.passesOverUntil = group.partition?.settled.index }
     }
 }
 
