@@ -59,7 +59,7 @@ public struct TransactionView {
     private var explanation: String {
         self.style.dim(
             """
-            committed, cancelled: as clients were told, reads only where cancelled; one over \
+            committed, cancelled: as coordinators answered, reads only where cancelled; one over \
             several tables counts in each
             conflicts: actions and single writes that met an item which a transaction held
             recovered: transactions that nobody had ended for two seconds, so that their \
