@@ -413,10 +413,14 @@ def test_online_creation_backfills(cluster, client):
         lambda: "GlobalSecondaryIndexes" not in cluster.describe(table, "us-east-1"), 10,
         "the index being gone",
     )
-    assert error_of(
-        client.query, TableName=table, IndexName="late", KeyConditionExpression="g = :g",
-        ExpressionAttributeValues={":g": {"S": "g0"}},
-    )[0] == "ValidationException"
+
+    def refusal():
+        """Nothing from a node that has not heard of it yet."""
+        try:
+            query(client, table, "late", "g = :g", {":g": {"S": "g0"}})
+        except ClientError as error:
+            return error.response["Error"]["Code"]
+    assert wait_until(refusal, 10, "a refusal") == "ValidationException"
 
 
 def test_rules_of_updates(cluster, client):

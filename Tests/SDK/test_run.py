@@ -217,7 +217,7 @@ def test_both_hosts_agree(place):
         regions: [us-east-1, eu-west-1]
         load: {us-east-1: 100/s, eu-west-1: 100/s, items: shared}
         steps: [{at: 1s, fault: partition us-east-1 rest --for 5s}]
-        expect: [unavailable < 3s, lost > 50, converged < 10s]
+        expect: [unavailable < 2s, lost > 50, converged < 10s]
         """)
     done = subprocess.run(
         [BINARY, "run", "experiment.yaml", "--both"], cwd=place, env=environment(place),
