@@ -10,6 +10,7 @@ extension NodeHost {
     func triggers() -> JSONValue {
         var json = self.triggerStanding
         json["region"] = .string(self.topology.region(self.member.region).name)
+        json["catalogVersion"] = .integer(self.turns.node.catalogVersion)
         json["calls"] = .array(self.turns.node.triggerJournal.entries.map(self.json))
         return json
     }
@@ -63,7 +64,7 @@ extension NodeHost {
             "skipped": .integer(account.skipped), "failedCalls": .integer(account.failedCalls),
             "hasMissed": .bool(account.hasMissed), "waiting": .integer(report.waiting),
             "isBehind": .bool(report.isBehind), "failures": .integer(report.failures),
-            "hasLease": .bool(report.hasLease),
+            "isCurrent": .bool(report.isCurrent),
             "lastError": account.lastError.map { .string($0) } ?? .null,
             "reportError": account.reportError.map { .string($0) } ?? .null,
             "oldestAgeNs": report.oldest.map {

@@ -134,6 +134,61 @@ import Testing
         #expect(taken == [3, 4, 5])
     }
 
+    @Test(
+        "the next leader repeats nothing of a stream that has ended",
+        arguments: [Trigger.Start.trimHorizon, .time(WallTime(nanoseconds: 1))]
+    )
+    func placeInEndedStream(start: Trigger.Start) throws {
+        let cluster = self.cluster()
+        var taken: [Int?] = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            if case .changes(let changes, _, _) = call.event, call.function == "late" {
+                taken += changes.map(\.current?.value)
+            }
+            cluster.after(.milliseconds(200)) {
+                cluster.put(.answered(call.id, Self.done), to: node)
+            }
+        }
+        try self.trigger(cluster, [.function("early")])
+        self.put(0..<9, cluster)
+        try self.trigger(cluster, [.function("late"), .batchSize(1)], from: start)
+        var update = UpdateTableRequest(table: "music")
+        update.stream = .disable
+        cluster.insist(.table(.update(update)), of: 0)
+        cluster.run(for: .seconds(3))
+        cluster.crash(try #require(cluster.leader(of: "music", partition: 0)))
+        cluster.run(for: .seconds(3))
+        #expect(taken == Array(0..<9))
+    }
+
+    @Test("who does not hear the catalog's leader calls nobody: the trigger may be gone")
+    func cutOffFromCatalog() throws {
+        let cluster = self.cluster(partitions: 4)
+        var callers: Set<Int> = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            callers.insert(node)
+            cluster.put(.answered(call.id, Self.done), to: node)
+        }
+        try self.trigger(cluster, [.function("any")])
+        cluster.run(for: .seconds(1))
+        let first = try #require(cluster.catalogLeader(knownTo: 0))
+        let late = try #require(
+            cluster.leaders(of: "music", in: 0).values.filter { $0 != first }.min()
+        )
+        cluster.cut([first], from: [late])
+        cluster.run(for: .seconds(2))
+        for number in 0..<20 {
+            cluster.insist(
+                Requests.put("music", Requests.item("k\(number)", value: 1)),
+                of: 3 - first - late
+            )
+        }
+        cluster.run(for: .seconds(1))
+        #expect(!callers.isEmpty && !callers.contains(late))
+        cluster.healAll()
+        #expect(cluster.run(within: .seconds(3)) { callers.contains(late) } != nil)
+    }
+
     @Test("the next leader knows that changes were missed")
     func missedIsCarried() throws {
         let cluster = self.cluster()

@@ -457,6 +457,9 @@ def test_a_leader_that_is_cut_off_is_not_believed(cluster, function):
         for number in range(30):
             source.put(f"k{number}", 1)
         wait_until(lambda: (report := source.report)["known"] and report["taken"] >= 30)
+        functions = cluster.client(US, cluster.node_endpoint("us-east-1-a"), service="lambda")
+        functions.delete_event_source_mapping(UUID=source.mapping)
+        wait_until(lambda: source.table not in cluster.atoll("triggers", "--json").stdout)
     finally:
         cluster.heal()
 

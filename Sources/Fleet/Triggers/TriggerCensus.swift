@@ -19,8 +19,8 @@ struct TriggerCensus {
         /// Whether all is known that there is to know.
         var isWhole: Bool { !self.isEnabled || self.partitionsRead == self.partitions }
 
-        /// A leader without a lease may have a successor, who knows more.
-        var partitionsRead: Int { self.readers.values.count(where: TriggerCensus.hasLease) }
+        /// A leader that is cut off may have a successor, who knows more.
+        var partitionsRead: Int { self.readers.values.count(where: TriggerCensus.isCurrent) }
 
         func sum(_ name: String) -> UInt64 {
             self.readers.values.reduce(0) { $0 + ($1[name]?.uint64 ?? 0) }
@@ -41,9 +41,9 @@ struct TriggerCensus {
     private var triggers: [String: Trigger] = [:]
     private var calls: [JSONValue] = []
 
+    /// Takes in a node's readers and calls.
     mutating func take(_ answer: JSONValue?, of region: String) {
         guard let answer else { return }
-        self.take(known: answer.list("triggers"), of: region)
         self.take(readers: answer.list("readers"))
         self.calls += answer.list("calls").map { call in
             var call = call
@@ -75,12 +75,14 @@ struct TriggerCensus {
                 continue
             }
             // A leader that is cut off still tells how it stood.
-            if self.triggers[id]?.readers[partition].map(Self.hasLease) == true { continue }
+            if self.triggers[id]?.readers[partition].map(Self.isCurrent) == true { continue }
             self.triggers[id]?.readers[partition] = reader
         }
     }
 
-    private static func hasLease(_ reader: JSONValue) -> Bool { reader["hasLease"]?.bool != false }
+    private static func isCurrent(_ reader: JSONValue) -> Bool {
+        reader["isCurrent"]?.bool != false
+    }
 
     /// By table, region and id.
     var sorted: [(id: String, trigger: Trigger)] {
@@ -116,7 +118,7 @@ struct TriggerCensus {
             "deleted": .bool(trigger.isOrphaned),
             "partitions": .integer(trigger.partitions),
             "partitionsRead": .integer(trigger.partitionsRead),
-            "partitionsWithoutLease": .integer(readers.count - trigger.partitionsRead),
+            "partitionsCutOff": .integer(readers.count - trigger.partitionsRead),
             "known": .bool(trigger.isWhole),
             // Of changes that were read and are not taken; with nothing of them it is up to date.
             "oldestAgeNs": greatest("oldestAgeNs"), "callingNs": greatest("callingNs"),
@@ -137,7 +139,15 @@ extension Supervisor {
     func triggers() async -> JSONValue {
         let answers = await self.askAll("/_atoll/triggers")
         var census = TriggerCensus()
-        for (node, answer) in zip(self.nodes, answers) { census.take(answer, of: node.region) }
+        // Of a region the latest catalog counts: who is cut off still knows what was removed.
+        let heard = zip(self.nodes, answers).map {
+            (region: $0.region, answer: $1, version: $1?["catalogVersion"]?.uint64 ?? 0)
+        }
+        for node in heard
+        where !heard.contains(where: { $0.region == node.region && $0.version > node.version }) {
+            census.take(known: node.answer?.list("triggers") ?? [], of: node.region)
+        }
+        for node in heard { census.take(node.answer, of: node.region) }
         // A region that does not answer has the triggers that it had.
         let silent = self.silent(answers)
         for account in self.changes.census.accounts

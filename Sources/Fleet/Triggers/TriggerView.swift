@@ -86,7 +86,7 @@ struct TriggerView {
     private func states(of trigger: JSONValue) -> [String] {
         var lines: [String] = []
         let all = trigger["partitions"]?.int ?? 0
-        let held = trigger["partitionsWithoutLease"]?.int ?? 0
+        let held = trigger["partitionsCutOff"]?.int ?? 0
         let unread = all - held - (trigger["partitionsRead"]?.int ?? 0)
         if trigger["known"]?.bool != true, unread > 0 {
             lines.append(
@@ -96,8 +96,8 @@ struct TriggerView {
         }
         if held > 0 {
             lines.append(
-                "no call begins in \(Figures.count(held, "partition")): without a lease, a leader "
-                    + "cannot know that it is the only one; see atoll faults"
+                "no call begins in \(Figures.count(held, "partition")): a leader without a lease, "
+                    + "or cut off from the catalog's, may be out of date; see atoll faults"
             )
         }
         if trigger["deleted"]?.bool == true {

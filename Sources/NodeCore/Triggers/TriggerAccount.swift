@@ -50,15 +50,15 @@ public struct TriggerReport: Sendable {
     public var failures: Int
     /// There is more that was not read yet.
     public var isBehind: Bool
-    /// Without it no call begins.
-    public var hasLease: Bool
+    /// Its leader holds the lease and hears the catalog's leader; else no call begins.
+    public var isCurrent: Bool
 
     init(
         _ reader: TriggerReader,
         id: ResourceID,
         partition: Int,
         isBehind: Bool,
-        hasLease: Bool
+        isCurrent: Bool
     ) {
         self.id = id
         self.partition = partition
@@ -71,6 +71,6 @@ public struct TriggerReport: Sendable {
         self.callingSince = reader.lanes.compactMap(\.callingSince).min()
         self.failures = reader.lanes.compactMap(\.batches.first?.failures).max() ?? 0
         self.isBehind = isBehind
-        self.hasLease = hasLease
+        self.isCurrent = isCurrent
     }
 }

@@ -151,8 +151,9 @@ struct TriggerDesk {
             }
             defer { self.record(place, group, catalog.version, &turn) }
             let bug = turn.settings.bug
-            // A leader that was replaced would tell old changes after newer ones.
-            guard group.leadsAlone(turn.peers, now: turn.now) || bug == .callWithoutLease,
+            guard
+                Self.isCurrent(partition, groups, turn.peers, now: turn.now)
+                    || bug == .callWithoutLease,
                 !self.awaitsReports(self.readers[place])
             else { continue }
             let source = self.source(of: self.readers[place].trigger, table)
@@ -167,6 +168,19 @@ struct TriggerDesk {
                 outbox.add(.call(call))
             }
         }
+    }
+
+    /// Whether calls may begin in a partition.
+    ///
+    /// A leader that was replaced would tell old changes after newer ones; one that does not hear
+    /// the catalog's leader would call a function that was removed.
+    private static func isCurrent(
+        _ partition: PartitionID,
+        _ groups: GroupTable,
+        _ peers: Peers,
+        now: Instant
+    ) -> Bool {
+        groups[partition]?.leadsAlone(peers, now: now) == true && groups[.catalog]?.leader != nil
     }
 
     /// Whether a reader has given up more than its destination has taken yet: then it waits, and
@@ -220,7 +234,7 @@ struct TriggerDesk {
     /// Whether a call is still wanted, and in order; what tells of batches given up has no order.
     func mayBegin(_ id: UInt64, _ groups: GroupTable, _ peers: Peers, now: Instant) -> Bool {
         guard let call = self.calls[id] else { return false }
-        return call.isReport || groups[call.partition]?.leadsAlone(peers, now: now) == true
+        return call.isReport || Self.isCurrent(call.partition, groups, peers, now: now)
     }
 
     /// Takes back a call with changes that has not left the node: they are due again.
@@ -339,7 +353,7 @@ struct TriggerDesk {
                 id: reader.trigger.id(in: self.region, table.id),
                 partition: (place ?? 0) + 1,
                 isBehind: reader.read.entry <= group?.partition?.settled.index ?? 0,
-                hasLease: group?.leadsAlone(peers, now: now) == true
+                isCurrent: Self.isCurrent(reader.partition, groups, peers, now: now)
             )
         }
     }
