@@ -447,17 +447,18 @@ def test_nothing_is_left_out_when_leaders_die(cluster, function):
 
 
 def test_a_leader_that_is_cut_off_is_not_believed(cluster, function):
-    """The last node to be asked is the one whose word is old."""
+    """The last leader to be asked is the one whose word is old."""
     source = Source(cluster, function)
-    wait_until(lambda: "us-east-1-c" in cluster.leaders(source.table, US).values()
-               and source.report["known"], 30, "its readers")
-    cluster.fault("partition", "us-east-1-c", "rest")
+    wait_until(lambda: source.report["known"], 30, "its readers")
+    former = max(wait_until(lambda: cluster.leaders(source.table, US)).values())
+    other = cluster.node_endpoint(next(n["name"] for n in cluster.nodes(US) if n["name"] != former))
+    cluster.fault("partition", former, "rest")
     try:
-        source.items = cluster.client(US, endpoint=cluster.node_endpoint("us-east-1-a"))
+        source.items = cluster.client(US, other)
         for number in range(30):
             source.put(f"k{number}", 1)
         wait_until(lambda: (report := source.report)["known"] and report["taken"] >= 30)
-        functions = cluster.client(US, cluster.node_endpoint("us-east-1-a"), service="lambda")
+        functions = cluster.client(US, other, service="lambda")
         functions.delete_event_source_mapping(UUID=source.mapping)
         wait_until(lambda: source.table not in cluster.atoll("triggers", "--json").stdout)
     finally:
