@@ -460,7 +460,8 @@ def test_a_leader_that_is_cut_off_is_not_believed(cluster, function):
         wait_until(lambda: (report := source.report)["known"] and report["taken"] >= 30)
         functions = cluster.client(US, other, service="lambda")
         functions.delete_event_source_mapping(UUID=source.mapping)
-        wait_until(lambda: source.table not in cluster.atoll("triggers", "--json").stdout)
+        wait_until(lambda: all(
+            trigger["table"] != source.table for trigger in cluster.json("triggers")["triggers"]))
     finally:
         cluster.heal()
 
