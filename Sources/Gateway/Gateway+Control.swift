@@ -1,12 +1,13 @@
 import HTTP
 
 /// The gateway's own endpoints, on the shared port only: `GET /_atoll/status`,
-/// `POST /_atoll/endpoint` and `POST /_atoll/remark`.
+/// `POST /_atoll/endpoint`, `POST /_atoll/drain` and `POST /_atoll/remark`.
 extension Gateway {
     func control(_ client: ClientConnection) {
         switch (client.method, client.path) {
         case (.get, "/_atoll/status"): self.reply(client, 200, self.status())
         case (.post, "/_atoll/endpoint") where !client.isControl,
+            (.post, "/_atoll/drain") where !client.isControl,
             (.post, "/_atoll/remark") where !client.isControl:
             // Only a program sends this header; a page in a browser cannot.
             self.reply(client, 403, ["error": "POST needs the header x-atoll-control: 1"])
@@ -17,11 +18,36 @@ extension Gateway {
             } catch {
                 self.reply(client, 400, ["error": .string(error.message)])
             }
+        case (.post, "/_atoll/drain"): self.drain(client)
         case (.post, "/_atoll/remark"): self.remark(client)
         default:
-            let known = "known are /_atoll/status, /_atoll/endpoint and /_atoll/remark"
+            let known =
+                "known are /_atoll/status, /_atoll/endpoint, /_atoll/drain and /_atoll/remark"
             self.reply(client, 404, ["error": .string(known)])
         }
+    }
+
+    /// `{"node", "ms"}`: for so long a node gets no new requests, as long as another one serves.
+    ///
+    /// The answer tells how many it has yet to answer.
+    private func drain(_ client: ClientConnection) {
+        let json = try? JSONValue(parsing: client.body)
+        guard let name = json?["node"]?.string, let span = json?["ms"]?.uint64,
+            span <= self.limits.drainMax / 1_000_000
+        else {
+            let form = "the body must be {\"node\", \"ms\"}, for an hour at most"
+            return self.reply(client, 400, ["error": .string(form)])
+        }
+        for region in self.regions {
+            guard let node = region.nodes.first(where: { $0.name == name }) else { continue }
+            node.drain(for: span * 1_000_000)
+            let answer: JSONValue = [
+                "asked": .integer(node.askedCount), "used": .bool(region.uses(node)),
+                "health": .string(node.health.rawValue),
+            ]
+            return self.reply(client, 200, answer)
+        }
+        self.reply(client, 404, ["error": .string("no node \(name)")])
     }
 
     /// `{"type": "fault" | "heal" | "note", "text", "at"}`: a line for people in the history.
@@ -68,6 +94,7 @@ extension Gateway {
             [
                 "node": .string(node.name), "health": .string(node.health.rawValue),
                 "connections": .integer(node.connectionCount), "asked": .integer(node.askedCount),
+                "draining": .bool(node.isDraining),
             ]
         }
         return [

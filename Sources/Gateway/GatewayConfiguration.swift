@@ -96,6 +96,8 @@ public struct GatewayLimits: Sendable {
     /// A node without an answer for so long is given up, and what it was asked is answered with
     /// 500.
     public var downAfter: UInt64 = 3_000_000_000
+    /// For so long a node may be drained by one order.
+    public var drainMax: UInt64 = 3_600_000_000_000
 
     public init() {}
 }

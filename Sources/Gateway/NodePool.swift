@@ -30,9 +30,12 @@ final class NodePool {
     private var connecting = 0
     private var check: HealthCheck?
     private var thinning: LoopTimer?
+    /// Ends the draining.
+    private var draining: LoopTimer?
     /// Those in the middle of a long answer, the oldest first; only the first few are read.
     private var long: [NodeConnection] = []
 
+    var isDraining: Bool { self.draining != nil }
     var connectionCount: Int { self.all.count }
     /// Requests that it has not answered, whether or not their clients still wait.
     var askedCount: Int { self.all.count + self.connecting - self.idle.count }
@@ -63,6 +66,7 @@ final class NodePool {
     func stop() {
         self.check?.stop()
         self.thinning?.cancel()
+        self.draining?.cancel()
         for connection in self.all.values { connection.tcp.abort() }
     }
 
@@ -110,7 +114,7 @@ final class NodePool {
 
     /// A connection has its answer and may carry the next request.
     func release(_ connection: NodeConnection) {
-        if self.health == self.region.best, let client = self.region.nextWaiting() {
+        if self.region.uses(self), let client = self.region.nextWaiting() {
             connection.begin(client)
         } else {
             self.idle.append(connection)
@@ -159,6 +163,17 @@ final class NodePool {
     }
 
     // MARK: Health
+
+    /// Leaves new requests to the others for a time, so that the node can stop without failing
+    /// any; zero ends it.
+    ///
+    /// It ends by itself because whoever asked for it may be gone.
+    func drain(for span: UInt64) {
+        self.draining?.cancel()
+        self.draining =
+            span == 0 ? nil : self.loop.timer(afterNanoseconds: span) { self.drain(for: 0) }
+        self.region.redistribute()
+    }
 
     private func become(_ health: Health) {
         guard health != self.health else { return }

@@ -17,6 +17,8 @@ final class Region {
     private var turn = 0
     /// The best that any node is, if only a suspect; who is worse gets nothing.
     private(set) var best: NodePool.Health?
+    /// No other node serves, so that those which drain are asked all the same.
+    private var needsAll = true
     private let limits: GatewayLimits
 
     var traffic: Traffic
@@ -45,13 +47,18 @@ final class Region {
         self.listeners = []
     }
 
+    /// Whether a node is among those that get requests now.
+    func uses(_ node: NodePool) -> Bool {
+        node.health == self.best && (self.needsAll || !node.isDraining)
+    }
+
     /// Sends a client's request to the next node in turn, or queues it when all are busy.
     func dispatch(_ client: ClientConnection) {
         guard client.isWaiting else { return }
         for _ in self.nodes {
             self.turn = (self.turn + 1) % self.nodes.count
             let node = self.nodes[self.turn]
-            if node.health == self.best, node.take(client) { return }
+            if self.uses(node), node.take(client) { return }
         }
         // A gateway that has just started does not know yet.
         guard self.best != nil || self.nodes.contains(where: { $0.health == .unknown }) else {
@@ -64,7 +71,7 @@ final class Region {
 
     /// The gateway can open no more connections: a request goes on one of those that there are.
     func makeDo(_ client: ClientConnection) {
-        let nodes = self.nodes.filter { $0.health == self.best }
+        let nodes = self.nodes.filter(self.uses)
         guard !nodes.contains(where: { $0.takeOnIdle(client) }) else { return }
         // Those that are being made count, too.
         guard nodes.allSatisfy({ $0.askedCount == 0 }) else { return self.queue(client) }
@@ -105,8 +112,11 @@ final class Region {
 
     /// A node's health has changed: what waits is dispatched again, to the others or to an error.
     func redistribute() {
+        self.needsAll = !self.nodes.contains {
+            !$0.isDraining && ($0.health == .healthy || $0.health == .partial)
+        }
         self.best = [.healthy, .partial, .suspect].first { health in
-            self.nodes.contains { $0.health == health }
+            self.nodes.contains { $0.health == health && (self.needsAll || !$0.isDraining) }
         }
         for client in self.takeWaiting() { self.dispatch(client) }
     }
