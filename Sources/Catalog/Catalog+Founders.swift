@@ -8,9 +8,9 @@ extension Catalog {
     /// The first voters of a partition's group, the same in every copy of the catalog that is as
     /// late as the partition.
     ///
-    /// A node that has lost its disk since is listed with an incarnation that it never had, so that
-    /// it counts in the majority and never answers. A group founded with its new incarnation could
-    /// elect a leader that lacks what the others have acknowledged.
+    /// A node that has lost its disk since, or to which the partition has moved, is listed with an
+    /// incarnation that it never had, so that it counts in the majority and never answers. A group
+    /// founded with it could elect a leader that lacks what the others have acknowledged.
     public func founders(of partition: PlacedPartition) -> [ReplicaID] {
         partition.replicas.map { replica in
             self.isFounder(replica, of: partition.id)
@@ -19,9 +19,11 @@ extension Catalog {
     }
 
     /// Whether too few of its founders are left for a partition to have a leader, unless it had one
-    /// in time to take others in.
+    /// in time to take others in; nodes that went off the ring may be silent for good.
     public func isUnfounded(_ partition: PlacedPartition) -> Bool {
-        let left = partition.replicas.count { self.isFounder($0, of: partition.id) }
+        let left = partition.replicas.count {
+            self.isFounder($0, of: partition.id) && self.roster.isOnRing($0.node)
+        }
         return left <= partition.replicas.count / 2
     }
 

@@ -14,31 +14,29 @@ public struct Catalog: Sendable {
     public internal(set) var tables: [TableRecord] = []
     public internal(set) var map = PartitionMap()
     var sealed = SealedTables()
-    /// The current incarnation of every node of the region, in the order of the nodes.
-    public private(set) var replicas: [ReplicaID]
-    /// Which start of its process each of them was given to; zero for those of the beginning.
-    private var boots: [UInt64]
-    /// The first partition that was placed on each of them: earlier ones were founded with a former
-    /// incarnation, if at all.
-    private var firstPlaced: [PartitionID]
+    public internal(set) var roster: Roster
+    public internal(set) var moves = Moves()
 
     /// A mistake to be found; only simulations set it.
     public var bug: Bug?
     let region: RegionID
-    private let ring: HashRing
     private let replicationFactor: Int
     private var positionByName: [String: Int] = [:]
     /// The table that each global index belongs to.
     private var tableByIndex: [TableID: TableID] = [:]
 
+    /// `ring` is that of the region's founders.
     public init(region: RegionID, ring: HashRing, replicationFactor: Int) {
         self.region = region
-        self.ring = ring
+        self.roster = Roster(founders: ring, copies: replicationFactor)
         self.replicationFactor = replicationFactor
-        self.replicas = ring.members.map { ReplicaID(node: $0.node, incarnation: 1) }
-            .sorted()
-        self.boots = ring.members.map { _ in 0 }
-        self.firstPlaced = ring.members.map { _ in .catalog }
+    }
+
+    var ring: HashRing { self.roster.ring }
+
+    /// The current incarnation of every node that is not gone, in the order of the nodes.
+    public var replicas: [ReplicaID] {
+        self.roster.entries.filter { $0.phase != .gone }.map(\.replica)
     }
 
     public func position(named name: String) -> Int? { self.positionByName[name] }
@@ -83,21 +81,23 @@ public struct Catalog: Sendable {
 
     /// The replica that `node` would hold now.
     public func current(_ node: NodeID) -> ReplicaID {
-        self.replicas.first { $0.node == node } ?? ReplicaID(node: node, incarnation: 1)
+        self.roster[node]?.replica ?? ReplicaID(node: node, incarnation: 1)
+    }
+
+    /// Whether a replica lies on the disk that its node has now.
+    public func isCurrent(_ replica: ReplicaID) -> Bool {
+        replica.sharesDisk(with: self.current(replica.node))
     }
 
     /// Whether a replica was there when the partition was placed on its node.
     func isFounder(_ replica: ReplicaID, of partition: PartitionID) -> Bool {
-        guard let slot = self.replicas.firstIndex(of: replica) else { return false }
-        return partition >= self.firstPlaced[slot]
+        guard let entry = self.roster[replica.node] else { return false }
+        return entry.replica == replica && partition >= entry.firstPlaced
     }
 
     /// The incarnation that a process of `node` has already been given, whoever led then.
     public func incarnation(of node: NodeID, boot: UInt64) -> UInt32? {
-        guard let slot = self.replicas.firstIndex(where: { $0.node == node }),
-            self.boots[slot] == boot
-        else { return nil }
-        return self.replicas[slot].incarnation
+        self.roster[node].flatMap { $0.boot == boot ? $0.incarnation : nil }
     }
 
     /// Each node's share of the ring, in parts per million.
@@ -117,6 +117,8 @@ public struct Catalog: Sendable {
         case forgotten(partitions: [PartitionID])
         case changed(TableChange)
         case nodeReplaced(NodeID)
+        /// Nodes have other phases, or these partitions other holders or preferred leaders.
+        case ring([PartitionID])
     }
 
     /// What became of a table's places.
@@ -133,6 +135,7 @@ public struct Catalog: Sendable {
     public mutating func apply(_ command: CatalogCommand, at index: UInt64) -> Change {
         precondition(index > self.version, "catalog commands apply once and in order")
         self.version = index
+        defer { self.forgetOrphanedMoves() }
         switch command {
         case .createTable(let record):
             return self.create(record, at: index)
@@ -151,15 +154,13 @@ public struct Catalog: Sendable {
             guard self.tables[position].version == version else { return .stale(id) }
             return self.placeAnew(position, lost, at: index)
         case .registerNode(let replica, let boot):
-            guard let slot = self.replicas.firstIndex(where: { $0.node == replica.node }),
-                self.replicas[slot].incarnation < replica.incarnation
+            guard self.roster.register(replica, boot: boot, firstPlaced: self.map.nextPartition)
             else { return .none }
-            self.replicas[slot] = replica
-            self.boots[slot] = boot
-            self.firstPlaced[slot] = self.map.nextPartition
+            self.moves.replaceIncarnation(with: replica, at: index)
             _ = self.map.replaceIncarnation(with: replica)
             _ = self.sealed.map.replaceIncarnation(with: replica)
             return .nodeReplaced(replica.node)
+        case .ring(let command): return .ring(self.apply(command, at: index))
         }
     }
 
@@ -168,6 +169,7 @@ public struct Catalog: Sendable {
         var broken = BrokenInvariants()
         broken.add(self.map.checkInvariants(), of: "map")
         self.checkSealed(&broken)
+        self.checkMoves(&broken)
         broken.expect(self.tables.count <= TableLimits.tablesMax, "\(self.tables.count) tables")
         broken.expect(
             self.positionByName.count == self.tables.count,
@@ -192,14 +194,11 @@ public struct Catalog: Sendable {
             for partition in self.partitions(of: table.id) {
                 for replica in partition.replicas {
                     broken.expect(
-                        replica == self.current(replica.node),
+                        self.isCurrent(replica),
                         "partition \(partition.id.number) is placed on a former incarnation"
                     )
                 }
             }
-        }
-        for (left, right) in zip(self.replicas, self.replicas.dropFirst()) {
-            broken.expect(left.node < right.node, "nodes out of order")
         }
         for (left, right) in zip(self.tables, self.tables.dropFirst()) {
             broken.expect(left.id < right.id, "tables out of order")
@@ -273,12 +272,8 @@ extension Catalog {
         writer.varint(self.version)
         writer.varint(UInt64(self.tables.count))
         for table in self.tables { table.encode(into: &writer) }
-        writer.varint(UInt64(self.replicas.count))
-        for (slot, replica) in self.replicas.enumerated() {
-            writer.replica(replica)
-            writer.varint(self.boots[slot])
-            writer.varint(self.firstPlaced[slot].number)
-        }
+        self.roster.encode(into: &writer)
+        self.moves.encode(into: &writer)
         self.map.encode(into: &writer)
         writer.varint(UInt64(self.sealed.tables.count))
         for table in self.sealed.tables { table.encode(into: &writer) }
@@ -292,18 +287,9 @@ extension Catalog {
         let version = try reader.varint()
         var tables: [TableRecord] = []
         for _ in 0..<(try reader.count()) { tables.append(try TableRecord(decoding: &reader)) }
-        var replicas: [ReplicaID] = []
-        var boots: [UInt64] = []
-        var firstPlaced: [PartitionID] = []
-        for _ in 0..<(try reader.count()) {
-            replicas.append(try reader.replica())
-            boots.append(try reader.varint())
-            firstPlaced.append(PartitionID(try reader.varint()))
-        }
-        // What is placed from now on must find the nodes that the state knows.
-        guard replicas.map(\.node) == self.ring.members.map(\.node) else {
-            throw DecodingError(offset: reader.offset)
-        }
+        var roster = self.roster
+        try roster.restore(from: &reader)
+        let moves = try Moves(decoding: &reader)
         let map = try PartitionMap(from: &reader)
         var sealed = SealedTables()
         for _ in 0..<(try reader.count()) {
@@ -314,9 +300,8 @@ extension Catalog {
         self.sealed = sealed
         self.version = version
         self.tables = tables
-        self.replicas = replicas
-        self.boots = boots
-        self.firstPlaced = firstPlaced
+        self.roster = roster
+        self.moves = moves
         self.reindex()
         self.reindexIndexes()
     }
@@ -338,6 +323,7 @@ public enum CatalogCommand: Equatable, Sendable {
     /// A node came back with an empty disk and takes its former places with a new incarnation;
     /// `boot` is the start of the process that asked.
     case registerNode(ReplicaID, boot: UInt64)
+    case ring(RingCommand)
 
     public var encoded: [UInt8] {
         var writer = ByteWriter()
@@ -360,6 +346,9 @@ public enum CatalogCommand: Equatable, Sendable {
             writer.u8(5)
             writer.replica(replica)
             writer.varint(boot)
+        case .ring(let command):
+            writer.u8(20)
+            command.encode(into: &writer)
         case .placeAnew(let id, let lost, let version):
             writer.u8(6)
             writer.varint(id.number)
@@ -381,6 +370,7 @@ public enum CatalogCommand: Equatable, Sendable {
             self = .deleteTable(id, version: version, at: time)
         case 4: self = .changeTable(try TableRecord(decoding: &reader))
         case 5: self = .registerNode(try reader.replica(), boot: try reader.varint())
+        case 20: self = .ring(try RingCommand(decoding: &reader))
         case 6:
             let id = TableID(try reader.varint())
             var lost: [TableID] = []

@@ -26,7 +26,7 @@ public struct CatalogRounds {
 
     let region: RegionID
     /// Regions that are not in the cluster any more.
-    let former: [RegionID]
+    public var former: [RegionID]
     /// How long tables and indexes stay in states that pass.
     let delay: Nanoseconds
     /// How long a stream can be read that is off.

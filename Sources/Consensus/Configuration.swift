@@ -6,10 +6,13 @@ public import Primitives
 public struct Configuration: Hashable, Sendable {
     public var voters: [ReplicaID]
     public var learners: [ReplicaID]
+    /// The host's: how late its knowledge was when it chose them.
+    public var epoch: UInt64
 
-    public init(voters: [ReplicaID], learners: [ReplicaID] = []) {
+    public init(voters: [ReplicaID], learners: [ReplicaID] = [], epoch: UInt64 = 0) {
         self.voters = voters
         self.learners = learners
+        self.epoch = epoch
     }
 
     /// What a replica starts from that is yet to be told who its peers are; it never campaigns.
@@ -51,11 +54,13 @@ extension Configuration {
             writer.varint(UInt64(members.count))
             for member in members { writer.replica(member) }
         }
+        writer.varint(self.epoch)
     }
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
         let start = reader.offset
         self.init(voters: try Self.members(&reader), learners: try Self.members(&reader))
+        self.epoch = try reader.varint()
         guard self.isValid else { throw DecodingError(offset: start) }
     }
 

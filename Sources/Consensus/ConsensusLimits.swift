@@ -48,7 +48,7 @@ public enum ConsensusLimits {
 
     // MARK: Membership
 
-    public static let membersMax = 32
+    public static let membersMax = 128
     /// A learner may become a voter when it lacks no more than this many entries.
     public static let promotionLagMax = 64
 }

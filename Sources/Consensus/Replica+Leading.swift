@@ -298,7 +298,9 @@ extension Replica {
         guard case .leader(var leadership) = self.role, var transfer = leadership.transfer,
             !transfer.isSent,
             let peer = self.peers.first(where: { $0.peer == transfer.target }), !peer.isDown,
-            peer.match == self.log.last.index
+            peer.match == self.log.last.index,
+            // Of what is not committed by then, nobody here could tell whether it will be.
+            self.commitIndex == self.log.last.index
         else { return }
         transfer.isSent = true
         leadership.transfer = transfer

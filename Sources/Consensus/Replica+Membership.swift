@@ -19,7 +19,9 @@ extension Replica {
             throw .configurationInvalid
         }
         for voter in proposed.voters where !self.configuration.voters.contains(voter) {
-            guard self.isCaughtUp(voter) else { throw .learnerBehind(voter) }
+            guard self.isCaughtUp(voter) || self.bug == .votesBeforeLearning else {
+                throw .learnerBehind(voter)
+            }
         }
         let entry = self.appendOwn(.configuration, proposed.payload)
         self.adoptConfiguration(of: entry)

@@ -76,7 +76,7 @@ public struct Replica: Sendable {
 
     /// The latest in the log, committed or not (thesis §4.1).
     public internal(set) var configuration: Configuration
-    var configurationIndex: LogIndex
+    public internal(set) var configurationIndex: LogIndex
     /// What an uncommitted configuration replaced, oldest first; to return to if it is truncated.
     var formerConfigurations: [(index: LogIndex, configuration: Configuration)] = []
 

@@ -12,9 +12,12 @@ extension GroupReplica {
     /// Whom to ask; itself while it leads.
     public var leader: ReplicaID? { self.raft.leader }
     public var isLeader: Bool { self.raft.isLeader }
+    public var isVoter: Bool { self.members.voters.contains(self.replica) }
     public var committed: LogIndex { self.raft.commitIndex }
     public var applied: LogIndex { self.raft.appliedIndex }
     public var members: Configuration { self.raft.configuration }
+    /// The entry that named them.
+    public var membersIndex: LogIndex { self.raft.configurationIndex }
     public var waiterCount: Int { self.waiters.count }
     /// Its contents are on their way in a snapshot.
     public var isInstalling: Bool { self.incoming != nil }

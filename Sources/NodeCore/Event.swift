@@ -1,4 +1,5 @@
 public import Groups
+public import Placement
 public import Primitives
 public import Service
 
@@ -23,6 +24,8 @@ public enum Event: Sendable {
     case answered(UInt64, FunctionAnswer)
     /// An operator wants these shards to give way to the next.
     case rollShards([OpenShard])
+    /// Who is in the cluster from now on; one that is not later than the last changes nothing.
+    indirect case layout(ClusterLayout)
 }
 
 /// Who waits for the outcome of an operation.

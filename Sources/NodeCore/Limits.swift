@@ -40,6 +40,8 @@ public enum NodeLimits {
     public static let earlyBytesMax = 1_024
     /// Bytes of a snapshot chunk.
     public static let snapshotChunkBytes = 256 << 10
+    /// Of one for a replica that moves: no request waits long for it to be read or taken in.
+    public static let moveChunkBytes = 32 << 10
     /// Snapshot streams that one node sends at once.
     public static let snapshotStreamsMax = 4
     /// Batches of other regions that wait for a leader: bytes in all, and how long.

@@ -10,14 +10,18 @@ extension Node {
     mutating func take(_ event: Event) {
         switch event {
         case .operation(let operation, let origin): self.begin(operation, origin)
-        case .message(let message, let sender): self.receive(message, from: sender)
+        case .message(let message, let sender):
+            if self.outbox.lists(sender) { self.receive(message, from: sender) }
         case .connected(let node):
+            guard self.outbox.lists(node) else { return }
             self.turn.peers.connected(to: node)
             self.streamOpened(node)
         case .heard(let node):
+            guard self.outbox.lists(node) else { return }
             self.failCalls(to: node)
             self.streamOpened(node)
-        case .disconnected(let node): self.streamClosed(node)
+        case .disconnected(let node): if self.outbox.lists(node) { self.streamClosed(node) }
+        case .layout(let layout): self.take(layout)
         case .tick: self.tick()
         case .exactClock(let zero): self.turn.clocks.hybrid.setExact(zero: zero, now: self.turn.now)
         case .probe(let node, let id):
@@ -78,6 +82,9 @@ extension Node {
             guard self.catalog.table(table) != nil else { return }
             self.rounds.heardLost(partition, of: table, by: sender)
         case .partitionEnded(let partition): self.partitionEnded(partition)
+        case .moveReport(let partition, let since, let isDone):
+            guard let move = self.catalog.moves[partition], move.since == since else { return }
+            self.ringRounds.heard(of: move, isDone: isDone, now: self.turn.now)
         case .replicate(let batch): self.receive(batch)
         case .replicated(let answer): self.receive(answer)
         case .globalTable(let notice):
@@ -162,6 +169,7 @@ extension Node {
         self.recordTokens()
         self.expireCalls()
         self.expireSnapshots()
+        self.tendMoves()
         self.retryHeldBatches()
         self.tickFeeds()
         self.triggers.tick(self.rhythm, self.catalog, self.groups, &self.turn, &self.outbox)
@@ -169,6 +177,7 @@ extension Node {
         if self.rhythm.reconciles(now: self.turn.now) {
             if self.identity == nil { self.askToJoin() }
             self.reconcile()
+            self.reconcileRing()
             if self.rhythm.reconcilesMembers(now: self.turn.now) {
                 self.reconcileMembers()
                 self.sweepTombstones()

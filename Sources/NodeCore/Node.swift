@@ -12,7 +12,7 @@ public import Tables
 /// Raft replica of the region's catalog and of each partition placed on it, ships committed changes
 /// to other regions, and applies theirs. See ``Effect`` for the contract of a turn.
 public struct Node: ~Copyable {
-    public let settings: NodeSettings
+    public internal(set) var settings: NodeSettings
     /// This node's incarnation; nil while a node that lost its disk waits for a new one.
     var identity: ReplicaID?
     /// Tells this start of the process from others.
@@ -24,6 +24,9 @@ public struct Node: ~Copyable {
     var catalog: Catalog
     /// What comes next of its tables, while this node leads it.
     var rounds: CatalogRounds
+    /// And of its nodes.
+    var ringRounds = RingRounds()
+    var traffic = MoveTraffic()
 
     var requests: Requests
     var outgoingSnapshots: SlotTable<OutgoingSnapshot>
@@ -33,6 +36,8 @@ public struct Node: ~Copyable {
     var early: [EarlyMessage] = []
     /// The catalog was replaced by a snapshot, and the partitions here do not know it yet.
     var catalogJumped = false
+    /// Groups that this turn has erased; until it is committed the store still shows them.
+    var erased: [PartitionID] = []
 
     /// Restores the node from what it has stored; where that is nothing, incarnation 1 starts a new
     /// region.
@@ -72,10 +77,12 @@ public struct Node: ~Copyable {
             delay: settings.controlPlaneDelay,
             streamsKeptFor: settings.shards.keptFor
         )
+        self.outbox.follow(settings.layout)
         if settings.incarnation > 0 {
             self.identity = ReplicaID(node: settings.id, incarnation: settings.incarnation)
             try self.restoreGroups()
         }
+        self.followRoster()
     }
 
     /// A store that can no longer be read; the host stops the node.
@@ -113,6 +120,7 @@ public struct Node: ~Copyable {
     /// The turn's pending batch is durable: what was applied in it can be read from the store.
     public mutating func turnCommitted() {
         self.turn.schedule.committed()
+        if !self.erased.isEmpty { self.erased = [] }
         if !self.turn.schedule.installed.isEmpty { self.finishInstalling() }
     }
 }

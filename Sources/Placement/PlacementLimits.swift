@@ -8,7 +8,7 @@ public enum PlacementLimits {
     /// Points that a caller may ask for.
     public static let tokensPerNodeMax = 4_096
     /// Nodes of one ring.
-    public static let membersMax = 256
+    public static let membersMax = 4_096
     /// Partitions that one table may be split into.
     public static let partitionsPerTableMax = 1_024
     /// Replicas of one partition.

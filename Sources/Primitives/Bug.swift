@@ -45,6 +45,13 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case movedEntriesLost
     case newSegmentUnsynced
 
+    // Replicas that move between nodes.
+    case votesBeforeLearning
+    case oldCopyDroppedEarly
+    case demotedBeforePromoted
+    case staleLeaderRegroups
+    case nameUsedAgain
+
     // Secondary indexes and times to live.
     case indexEntryLeft
     case indexBackfillSkips
@@ -290,6 +297,31 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "new-segment-unsynced",
             "Turns are synced once their segment of the journal is half full.",
             "acknowledged entries are in the log; power that fails"
+        ),
+        Entry(
+            "votes-before-learning",
+            "A replica that moves to a node is made a voter before it holds anything.",
+            "never fewer whole copies; nodes that come and go"
+        ),
+        Entry(
+            "old-copy-dropped-early",
+            "A move counts as done, and the old copy is erased, while the new one still learns.",
+            "never fewer whole copies; nodes that come and go"
+        ),
+        Entry(
+            "demoted-before-promoted",
+            "The replica that leaves gives up its vote before the one that arrives has one.",
+            "never fewer whole copies; nodes that come and go"
+        ),
+        Entry(
+            "stale-leader-regroups",
+            "A leader whose copy of the catalog is late takes back what its predecessor moved.",
+            "members follow ever later catalogs; nodes that come and go, single links that are cut"
+        ),
+        Entry(
+            "name-used-again",
+            "A replica that returns to a node has the name of the one that was erased there.",
+            "an erased replica never returns; nodes that come and go again"
         ),
         Entry(
             "index-entry-left",

@@ -5,6 +5,14 @@ extension ByteWriter {
     public mutating func replica(_ id: ReplicaID) {
         self.u16(id.node.index)
         self.u32(id.incarnation)
+        self.u16(id.tenure)
+    }
+
+    /// A count, and so many values.
+    public mutating func list<Value>(_ values: [Value], _ write: (inout ByteWriter, Value) -> Void)
+    {
+        self.varint(UInt64(values.count))
+        for value in values { write(&self, value) }
     }
 
     /// A flag and, if there is one, the value.
@@ -24,7 +32,15 @@ extension ByteReader {
 
     public mutating func replica() throws(DecodingError) -> ReplicaID {
         let node = NodeID(try self.u16())
-        return ReplicaID(node: node, incarnation: try self.u32())
+        return ReplicaID(node: node, incarnation: try self.u32(), tenure: try self.u16())
+    }
+
+    public mutating func list<Value>(
+        _ read: (inout ByteReader) throws(DecodingError) -> Value
+    ) throws(DecodingError) -> [Value] {
+        var values: [Value] = []
+        for _ in 0..<(try self.count()) { values.append(try read(&self)) }
+        return values
     }
 
     public mutating func optionalBlock() throws(DecodingError) -> [UInt8]? {

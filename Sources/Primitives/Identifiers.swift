@@ -14,17 +14,30 @@ public struct NodeID: Hashable, Comparable, Sendable {
 
 /// One incarnation of a node: a node that lost its disk returns with the next incarnation, because
 /// the votes and entries that the former one promised are gone.
+///
+/// For the same reason a replica that moves to a node has a tenure of its own: the node may have
+/// had one of the group before, and erased it.
 public struct ReplicaID: Hashable, Comparable, Sendable {
     public var node: NodeID
+    /// Tells apart the moves of a region, and comes round after 65,535 of them; zero for a replica
+    /// that no move brought, and for the node itself.
+    public var tenure: UInt16
     public var incarnation: UInt32
 
-    public init(node: NodeID, incarnation: UInt32) {
+    public init(node: NodeID, incarnation: UInt32, tenure: UInt16 = 0) {
         self.node = node
+        self.tenure = tenure
         self.incarnation = incarnation
     }
 
     public static func < (lhs: Self, rhs: Self) -> Bool {
-        (lhs.node.index, lhs.incarnation) < (rhs.node.index, rhs.incarnation)
+        (lhs.node.index, lhs.incarnation, lhs.tenure)
+            < (rhs.node.index, rhs.incarnation, rhs.tenure)
+    }
+
+    /// Whether both lie on one disk.
+    public func sharesDisk(with other: ReplicaID) -> Bool {
+        self.node == other.node && self.incarnation == other.incarnation
     }
 }
 

@@ -54,6 +54,7 @@ final class Ambush {
             .raft(_, _, _, .timeoutNow):
             3
         case .snapshotChunk, .snapshotReceived, .globalTable, .globalTableAnswer, .catalogFenced: 8
+        case .moveReport(_, _, let isDone): isDone ? 6 : 24
         case .raft(_, _, _, .requestVote), .raft(_, _, _, .voteResponse): 24
         case .work(_, _, .transaction), .workDone(_, .transaction): 40
         case .work, .workDone, .replicate, .replicated: 200

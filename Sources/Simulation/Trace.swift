@@ -144,6 +144,7 @@ extension NodeCore.Message {
         case .partitionLost(_, let partition): return 23 &+ partition.number << 8
         case .ask(let call, _): return 24 &+ call << 8
         case .partitionEnded(let partition): return 25 &+ partition.number << 8
+        case .moveReport(_, let since, _): return 60 &+ since << 8
         }
     }
 
@@ -171,6 +172,8 @@ extension NodeCore.Message {
         case .partitionReady(_, let partition): return "group \(partition.number) ready"
         case .partitionLost(_, let partition): return "group \(partition.number) lost"
         case .partitionEnded(let partition): return "group \(partition.number) ended"
+        case .moveReport(let partition, _, let isDone):
+            return "group \(partition.number) \(isDone ? "has moved" : "moves")"
         case .partitionReport(_, let report):
             return "group \(report.partition.number) \(report.progress) to region "
                 + "\(report.destination.rank)"

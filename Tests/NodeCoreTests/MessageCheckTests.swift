@@ -93,10 +93,8 @@ import Testing
 
     @Test("nodes") func nodes() {
         let far = NodeID(4)
-        #expect(Self.fault(.workDone(call: 1, .notLeader(hint: far))) == .node)
-        #expect(Self.fault(.workDone(call: 1, .notLeader(hint: NodeID(3)))) == nil)
-        #expect(Self.fault(.workDone(call: 1, .notLeader(hint: nil))) == nil)
-        #expect(Self.fault(.operationAnswer(call: 1, .notLeader(hint: far))) == .node)
+        // Its layout may be on its way.
+        #expect(Self.fault(.workDone(call: 1, .notLeader(hint: far))) == nil)
         #expect(Self.fault(Self.answer(leader: 4, destination: 1)) == .node)
         #expect(Self.fault(Self.answer(leader: 3, destination: 2)) == .region)
         #expect(Self.fault(Self.answer(leader: 3, destination: 1)) == nil)
@@ -115,7 +113,7 @@ import Testing
         #expect(Self.fault(.globalTableAnswer(absent(9))) == .region)
     }
 
-    @Test("replicas speak for themselves, and groups have members of the topology")
+    @Test("replicas speak for themselves, and groups may have members that are new")
     func replicas() {
         func raft(_ from: UInt16, _ to: UInt16, _ voters: [UInt16]) -> NodeCore.Message {
             let entry = Entry(
@@ -142,7 +140,7 @@ import Testing
         #expect(Self.fault(raft(1, 0, [0, 1])) == nil)
         #expect(Self.fault(raft(0, 1, [0, 1])) == .sender)
         #expect(Self.fault(raft(1, 9, [0, 1])) == .node)
-        #expect(Self.fault(raft(1, 0, [0, 4])) == .node)
+        #expect(Self.fault(raft(1, 0, [0, 4])) == nil)
         let received = NodeCore.Message.snapshotReceived(
             Self.group,
             from: Self.replica(2),

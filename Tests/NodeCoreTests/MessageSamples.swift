@@ -129,6 +129,7 @@ enum MessageSamples {
         .partitionReady(TableID(4), Self.group),
         .partitionLost(TableID(4), Self.group),
         .partitionEnded(Self.group),
+        .moveReport(Self.group, since: 9, isDone: true),
         .ask(call: 7, request: [1, 2]),
         .partitionReport(
             TableID(4),

@@ -38,6 +38,8 @@ public struct Liveness {
         var goneAt: Instant?
         /// Since when it greets without a start or a loss between.
         public var greetedSince: Instant = .distantFuture
+        /// It comes or goes: nothing is amiss while it is silent.
+        var isPassing = false
     }
 
     /// How a node came back.
@@ -66,6 +68,18 @@ public struct Liveness {
     }
 
     public subscript(node: NodeID) -> Peer? { self.peers.first { $0.node == node } }
+
+    /// A node is new in the region.
+    mutating func add(_ node: NodeID, now: Instant) {
+        self.peers.append(Peer(node: node, heardAt: now, acknowledgedAt: now))
+    }
+
+    /// Says on which nodes the region rests; the others count only while they answer.
+    public mutating func rely(on isSettled: (NodeID) -> Bool) {
+        for place in self.peers.indices {
+            self.peers[place].isPassing = !isSettled(self.peers[place].node)
+        }
+    }
 
     /// True once per heartbeat interval.
     public mutating func greetingIsDue(now: Instant) -> Bool {
@@ -144,16 +158,16 @@ public struct Liveness {
         return now < peer.leaseUntil
     }
 
-    /// How many of the region's other nodes do not show that they hear this one.
+    /// How many of the region's other settled nodes do not show that they hear this one.
     public func unheardCount(now: Instant) -> Int {
-        self.peers.count { now.since($0.acknowledgedAt) > NodeTiming.silence }
+        self.peers.count { !$0.isPassing && now.since($0.acknowledgedAt) > NodeTiming.silence }
     }
 
     /// True while no majority of the region's nodes shows that it hears this one: nothing that
     /// needs the others can be done here, though it may look alive from outside.
     public func isIsolated(now: Instant) -> Bool {
-        let heard = self.peers.count - self.unheardCount(now: now)
-        return (heard + 1) * 2 <= self.peers.count + 1 && !self.peers.isEmpty
+        let heard = self.peers.count { now.since($0.acknowledgedAt) <= NodeTiming.silence }
+        return heard + 1 <= self.unheardCount(now: now)
     }
 
     /// Nodes that are lost since the last call: silent too long, or their connection broke and the

@@ -1,9 +1,11 @@
+public import Placement
 public import Primitives
 
 /// The nodes of the cluster as one of them sees them: whom it can reach, and who trusts whom.
 public struct Peers {
     /// By node.
-    private let regions: [RegionID]
+    private var regions: [RegionID]
+    private let own: NodeID
     /// The other nodes of the own region.
     public var liveness: Liveness
     private var connected: [Bool]
@@ -14,8 +16,21 @@ public struct Peers {
         let region = regions[Int(own.index)]
         let neighbours = regions.indices.filter { regions[$0] == region }.map { NodeID(UInt16($0)) }
         self.regions = regions
+        self.own = own
         self.liveness = Liveness(peers: neighbours.filter { $0 != own }, now: now, bug: bug)
         self.connected = regions.map { _ in false }
+    }
+
+    /// Takes in the nodes that a later layout adds.
+    ///
+    /// Those that are gone stay: what was promised to them binds until it runs out.
+    public mutating func follow(_ layout: ClusterLayout, now: Instant) {
+        for member in layout.members.dropFirst(self.regions.count) {
+            self.regions.append(member.region)
+            self.connected.append(false)
+            guard member.region == self.regions[Int(self.own.index)] else { continue }
+            self.liveness.add(member.id, now: now)
+        }
     }
 
     public mutating func connected(to node: NodeID) {
@@ -28,11 +43,14 @@ public struct Peers {
         self.liveness.disconnected(node, now: now)
     }
 
-    public func isConnected(to node: NodeID) -> Bool { self.connected[Int(node.index)] }
+    /// The catalog and other nodes may name one that the layout here does not have yet.
+    public func isConnected(to node: NodeID) -> Bool {
+        Int(node.index) < self.connected.count && self.connected[Int(node.index)]
+    }
 
     /// Whether a node can be asked, and will probably answer.
     public func isReachable(_ node: NodeID, now: Instant) -> Bool {
-        self.connected[Int(node.index)] && self.liveness.answers(node, now: now)
+        self.isConnected(to: node) && self.liveness.answers(node, now: now)
     }
 
     /// Whether any node of a region is connected.

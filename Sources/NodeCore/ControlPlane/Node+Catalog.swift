@@ -112,7 +112,7 @@ extension Node {
         switch change {
         case .tableExists:
             self.fail(request.origin, .tableAlreadyExists(request.table))
-        case .noSuchTable, .none, .nodeReplaced, .stale, .forgotten:
+        case .noSuchTable, .none, .nodeReplaced, .ring, .stale, .forgotten:
             self.fail(request.origin, .tableNotFound(request.table))
         case .deleted(var record, _):
             record.status = .deleting
@@ -143,6 +143,9 @@ extension Node {
                 self.foundPartitions(of: index.id)
             }
         case .changed(let change): self.follow(change)
+        case .ring(let partitions):
+            self.followRoster()
+            for partition in partitions { self.followPlace(of: partition) }
         case .deleted(let record, let partitions):
             for partition in partitions { self.drop(partition) }
             for id in [record.id] + record.options.globals.map(\.id) { self.forget(id) }
@@ -221,12 +224,10 @@ extension Node {
     /// Whether no leader can come of what this node, which is to have a copy, knows of a partition:
     /// it has none, or one whose group has lost a majority of its members.
     private func isHopeless(_ partition: PlacedPartition) -> Bool {
-        guard let identity = self.identity, partition.replicas.contains(identity) else {
-            return false
-        }
+        guard self.ownReplica(of: partition.id) != nil else { return false }
         guard let group = self.groups[partition.id] else { return true }
         let voters = group.members.voters
-        return voters.count { self.catalog.current($0.node) == $0 } <= voters.count / 2
+        return voters.count(where: self.catalog.isCurrent) <= voters.count / 2
     }
 
     /// How far a partition that is led here is with the regions that join its table, and with all

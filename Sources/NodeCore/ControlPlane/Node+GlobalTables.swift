@@ -71,6 +71,8 @@ extension Node {
             let answer = GlobalTableAnswer.present(call: call, record: record)
             self.outbox.send(.globalTableAnswer(answer), to: from)
         case .state(let from, let bytes):
+            // Who handed it on may have a later layout; the sender tells it again.
+            guard self.outbox.lists(from) else { return }
             guard let record = TableRecord(bytes), let global = record.global else { return }
             if let table = self.catalog.table(named: record.name), table.global?.id == global.id {
                 self.takeIn(record, global, from: from, into: table)

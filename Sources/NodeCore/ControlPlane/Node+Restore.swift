@@ -1,6 +1,7 @@
 import Catalog
 import Consensus
 import Groups
+import Journaling
 import Placement
 import Primitives
 import Replication
@@ -9,16 +10,31 @@ import Tables
 /// From a store's records to the catalog: at a start, and after a snapshot arrived.
 extension Node {
     static func emptyCatalog(_ settings: NodeSettings) -> Catalog {
-        let layout = settings.layout
-        let members = layout.nodes(in: settings.region).map { layout.member($0) }
-        let ring = HashRing(members.map { RingMember(node: $0.id, name: $0.name, zone: $0.zone) })
         var catalog = Catalog(
             region: settings.region,
-            ring: ring,
+            ring: settings.layout.founders(of: settings.region),
             replicationFactor: settings.replicationFactor
         )
         catalog.bug = settings.bug
         return catalog
+    }
+
+    /// Of a group that there never is.
+    private static let keptKey = PartitionKeys.foreign(PartitionID(.max - 1))
+
+    /// Puts the catalog aside when a snapshot erases what it was made of.
+    ///
+    /// After a restart it would otherwise begin earlier than it was, found again what has moved
+    /// away, and erase what has come back since.
+    func keepCatalog() { self.turn.storage.put(.meta, Self.keptKey, self.catalog.encoded) }
+
+    mutating func restoreKeptCatalog() throws(StoreError) {
+        guard let bytes = try self.turn.store.get(.meta, Self.keptKey) else { return }
+        do throws(DecodingError) {
+            try self.catalog.restore(bytes)
+        } catch {
+            throw .corrupt("the catalog of this node's data directory cannot be read")
+        }
     }
 
     /// Reads the last whole state and replays what was applied since.

@@ -18,8 +18,8 @@ extension Node {
         to: ReplicaID,
         _ message: RaftMessage
     ) {
-        guard to == self.identity else { return }
-        guard let group = self.groups[id] ?? self.joinGroup(id) else {
+        guard self.identity?.sharesDisk(with: to) == true else { return }
+        guard let group = self.group(id, called: to) else {
             // Who founds a new group may be a step ahead of this copy of the catalog.
             if message.isOfFounding, self.early.count < NodeLimits.earlyMax {
                 self.early.append(EarlyMessage(group: id, from: from, to: to, message: message))
@@ -30,6 +30,7 @@ extension Node {
         if group.awaitsSeal, case .append = message {
             self.outbox.send(.partitionEnded(id), to: from.node)
         }
+        if self.isArriving(to, in: group) { self.traffic.received(message.entryBytes) }
         // A replica that was given up is empty until it begins anew: it must not acknowledge.
         if group.receive(message, from: from, &self.turn) { self.settle(group) }
     }
@@ -40,7 +41,8 @@ extension Node {
         let waiting = self.early
         self.early.removeAll(keepingCapacity: true)
         for entry in waiting {
-            guard self.groups[entry.group] != nil else {
+            guard self.groups[entry.group] != nil || self.ownReplica(of: entry.group) == entry.to
+            else {
                 let isToCome = entry.group >= self.catalog.map.nextPartition
                 if isToCome { self.early.append(entry) }
                 continue
@@ -116,6 +118,7 @@ extension Node {
             swap(&output, &outputs[place])
             switch consume output {
             case .send(let message, let peer):
+                if self.isArriving(peer, in: group) { self.traffic.sent(message.entryBytes) }
                 let raft = Message.raft(group.id, from: group.replica, to: peer, message)
                 self.outbox.send(raft, to: peer.node)
             case .reached(let ticket): self.reached(ticket)
@@ -211,13 +214,17 @@ struct EarlyMessage {
 }
 
 extension RaftMessage {
+    fileprivate var entryBytes: Int {
+        guard case .append(let append) = self else { return 0 }
+        return append.entries.reduce(0) { $0 + $1.payload.count }
+    }
+
     /// Whether it may be the first that a replica is told: the candidate's request, or the first
     /// words of the leader, who repeats them only after a while.
     fileprivate var isOfFounding: Bool {
         switch self {
         case .requestVote: true
-        case .append(let append):
-            append.entries.reduce(0) { $0 + $1.payload.count } <= NodeLimits.earlyBytesMax
+        case .append: self.entryBytes <= NodeLimits.earlyBytesMax
         case .appendResponse, .voteResponse, .timeoutNow, .resigned: false
         }
     }

@@ -12,34 +12,40 @@ import Tables
 extension Node {
     /// Rebuilds every replica from the store; a new node of a new region founds the catalog.
     mutating func restoreGroups() throws(StoreError) {
+        guard let identity = self.identity else { return }
         guard StoredGroup(.catalog, self.turn.storage).facts != nil else {
-            // A later incarnation waits to be told by the catalog's leader who belongs to it.
-            let isFirst = self.settings.incarnation == 1
-            let members =
-                isFirst
-                ? Self.catalogMembers(self.settings.layout, self.settings.region) : .none
-            _ = self.found(.catalog, members)
+            // A later node or incarnation waits to be told by the catalog's leader who belongs.
+            let isFounder = self.settings.layout.member(identity.node).isFounder
+            let isFirst = isFounder && identity.incarnation == 1
+            _ = self.found(.catalog, isFirst ? MemberWish(ofCatalog: self.catalog).members : .none)
             return
         }
-        _ = try self.restoreGroup(.catalog)
-        guard let identity = self.identity else { return }
-        for table in self.catalog.hosted {
-            for partition in self.catalog.partitions(of: table)
-            where partition.replicas.contains(identity) {
-                if StoredGroup(partition.id, self.turn.storage).facts != nil {
-                    _ = try self.restoreGroup(partition.id)
-                } else {
-                    // The command that made it was applied, but not what it founded: the turn was
-                    // not committed. Founding again is the same as applying again.
-                    _ = self.foundPartition(partition)
-                }
+        try self.restoreKeptCatalog()
+        _ = try self.restoreGroup(.catalog, as: identity)
+        for (partition, _) in self.catalog.placed {
+            guard let replica = self.ownReplica(of: partition.id) else { continue }
+            if StoredGroup(partition.id, self.turn.storage).facts != nil {
+                _ = try self.restoreGroup(partition.id, as: replica)
+            } else {
+                // The command that made it was applied, but not what it founded: the turn was
+                // not committed. Founding again is the same as applying again.
+                _ = self.foundPartition(partition)
             }
         }
+        // The process may have died right after its catalog had jumped.
+        self.catalogJumped = self.turn.storage.journal.groups.contains { self.groups[$0] == nil }
+    }
+
+    /// What the replica of a group is called that this node is to keep, if any.
+    func ownReplica(of id: PartitionID) -> ReplicaID? {
+        self.identity.flatMap { self.catalog.replica(of: id, on: $0) }
     }
 
     /// Reads one replica back from the store; it must not be hosted yet.
-    private mutating func restoreGroup(_ id: PartitionID) throws(StoreError) -> GroupReplica? {
-        guard let identity = self.identity else { return nil }
+    private mutating func restoreGroup(
+        _ id: PartitionID,
+        as identity: ReplicaID
+    ) throws(StoreError) -> GroupReplica? {
         let stored = StoredGroup(id, self.turn.storage)
         let home = self.catalog.home(of: id)
         guard stored.facts?.isInstalling != true else {
@@ -72,10 +78,10 @@ extension Node {
     /// Founds a group's replica with an empty log, unless the store has anything of it: a replica
     /// must not forget its vote or what it acknowledged, whatever made the catalog forget it.
     mutating func found(_ id: PartitionID, _ members: Configuration) -> GroupReplica? {
-        guard let identity = self.identity else { return nil }
+        guard let identity = self.ownReplica(of: id), !self.erased.contains(id) else { return nil }
         let stored = StoredGroup(id, self.turn.storage)
         do throws(StoreError) {
-            if stored.facts != nil { return try self.restoreGroup(id) }
+            if stored.facts != nil { return try self.restoreGroup(id, as: identity) }
         } catch {
             self.turn.failure = error
             return nil
@@ -92,15 +98,13 @@ extension Node {
         )
     }
 
-    /// A group that names this node's incarnation as a member, but has no replica here yet: a
-    /// replica without members waits to be told by its leader.
-    mutating func joinGroup(_ id: PartitionID) -> GroupReplica? {
-        guard let identity = self.identity else { return nil }
-        guard id != .catalog else { return self.found(id, .none) }
-        guard self.catalog.place(of: id)?.replicas.contains(identity) == true else {
-            return nil
-        }
-        return self.found(id, .none)
+    /// The replica here that a message is for.
+    ///
+    /// One that the catalog places here and that is not hosted yet begins without members, and
+    /// waits to be told by its leader.
+    mutating func group(_ id: PartitionID, called name: ReplicaID) -> GroupReplica? {
+        if let group = self.groups[id] { return group.replica == name ? group : nil }
+        return self.ownReplica(of: id) == name ? self.found(id, .none) : nil
     }
 
     /// Founds a partition's group with the other founders, if this replica is one of them.
@@ -142,10 +146,20 @@ extension Node {
         }
         self.cancelSnapshots(of: id)
         StoredGroup(id, self.turn.storage).erase()
+        self.erased.append(id)
         guard let group = self.groups.remove(id) else { return }
-        self.tellEnd(of: group)
+        // One that has moved away goes on elsewhere.
+        if self.catalog.place(of: id) == nil { self.tellEnd(of: group) }
         group.loseWaiters(&self.turn)
         self.carryOut(group)
+    }
+
+    /// Drops the replica here if its partition is gone or has moved away, perhaps to return under
+    /// another name.
+    mutating func followPlace(of id: PartitionID) {
+        self.requests.leaderHints.forget(id)
+        guard let wanted = self.ownReplica(of: id) else { return self.drop(id) }
+        if let group = self.groups[id], group.replica != wanted { self.drop(id) }
     }
 
     /// Tells the leader that a group's table is gone.
@@ -174,7 +188,7 @@ extension Node {
         for id in installed {
             guard let former = self.groups.remove(id) else { continue }
             do throws(StoreError) {
-                try self.restoreGroup(id)?.succeed(former)
+                try self.restoreGroup(id, as: former.replica)?.succeed(former)
             } catch {
                 self.turn.failure = error
             }
@@ -190,9 +204,10 @@ extension Node {
         let stored = self.turn.storage.journal.groups
         let hosted = self.groups.slots.compactMap { $0?.id }
         for id in Set(stored).union(hosted).sorted(by: { $0.number < $1.number })
-        where id != .catalog && self.catalog.place(of: id) == nil {
-            self.drop(id)
+        where id != .catalog {
+            self.followPlace(of: id)
         }
+        self.followRoster()
         for table in self.catalog.sealedTables + self.catalog.tables { self.tableChanged(table.id) }
         for table in self.catalog.tables { self.rounds.changed(table) }
         for id in self.remembered.subtracting(self.catalog.homes) { self.forget(id) }

@@ -104,8 +104,7 @@ extension Node {
                 answer.outcome = .gap(have: have, sentAt: batch.sentAt)
                 self.outbox.send(.replicated(answer), to: message.sourceNode)
             case .malformed:
-                let layout = self.settings.layout
-                let source = layout.name(of: layout.member(message.sourceNode).region)
+                let source = self.settings.layout.name(of: batch.source)
                 let text = "changes of \(message.table) that \(source) sent cannot be taken in"
                 self.outbox.add(.complaint(text))
             case .proposal(let proposal, let counts):

@@ -5,32 +5,11 @@ import Placement
 import Primitives
 import Service
 
-/// A node that lost its disk: it comes back empty, gets a new incarnation from the catalog's
-/// leader, and takes its former places in every group as a learner that becomes a voter once
-/// caught up.
+/// Groups follow the members that the catalog names.
+///
+/// A node that lost its disk comes back empty, gets a new incarnation from the catalog's leader,
+/// and takes its former places in every group as a learner that becomes a voter once caught up.
 extension Node {
-    /// The members of the region's catalog: up to three voters in distinct zones, if there are as
-    /// many; all other nodes learn.
-    static func catalogMembers(_ layout: ClusterLayout, _ region: RegionID) -> Configuration {
-        let nodes = layout.nodes(in: region)
-        var voters: [NodeID] = []
-        var zones: [String] = []
-        for node in nodes where voters.count < 3 {
-            let zone = layout.member(node).zone
-            if !zones.contains(zone) {
-                voters.append(node)
-                zones.append(zone)
-            }
-        }
-        for node in nodes where voters.count < min(3, nodes.count) && !voters.contains(node) {
-            voters.append(node)
-        }
-        if voters.count == 2 { voters.removeLast() }
-        let learners = nodes.filter { !voters.contains($0) }
-        let first = { (node: NodeID) in ReplicaID(node: node, incarnation: 1) }
-        return Configuration(voters: voters.map(first), learners: learners.map(first))
-    }
-
     /// Asks every node of the region to be let in again; one of them leads the catalog.
     mutating func askToJoin() {
         for peer in self.turn.peers.liveness.peers where self.turn.peers.isConnected(to: peer.node)
@@ -70,91 +49,53 @@ extension Node {
 
     /// One step of every group led here towards the members that the catalog names.
     mutating func reconcileMembers() {
-        // Thousands of groups are passed over here: what is read of them is read in place.
         for case let group? in self.groups.slots where group.serves && !group.isChangingMembers {
-            guard let next = self.nextMembers(of: group), next != group.members else {
-                self.returnLeadership(group)
-                continue
-            }
-            group.propose(next, &self.turn)
-            self.settle(group)
+            guard let wish = MemberWish(of: group.id, self.catalog) else { continue }
+            if !self.regroup(group, wish) { self.returnLeadership(group, to: wish.voters[0]) }
         }
+    }
+
+    /// Takes the next step of a group that serves here and has no change of members under way.
+    ///
+    /// - Returns: whether there was one.
+    mutating func regroup(_ group: GroupReplica, _ wish: MemberWish) -> Bool {
+        guard !wish.isSettled(group.members) else { return false }
+        let step = wish.step(
+            from: group.members,
+            leader: group.replica,
+            whole: self.wholeMembers(of: group),
+            isCurrent: self.catalog.isCurrent
+        )
+        switch step {
+        case nil: return false
+        case .propose(let members): group.propose(members, &self.turn)
+        case .handOver(let successor): group.handOver(to: successor, &self.turn)
+        }
+        self.settle(group)
+        return true
+    }
+
+    /// The members that hold the log of a group which is led here, and answer.
+    func wholeMembers(of group: GroupReplica) -> [ReplicaID] {
+        let peers = group.peers.filter {
+            $0.isLevel && $0.isConfirmed && $0.match >= group.membersIndex
+                && self.turn.peers.isConnected(to: $0.peer.node)
+        }
+        return [group.replica] + peers.map(\.peer)
     }
 
     /// Hands leadership to the replica that the map prefers, once its node has been up for a while
     /// and holds the whole log: after a failure leaders would otherwise stay where they fled to.
-    private mutating func returnLeadership(_ group: GroupReplica) {
-        guard let preferred = self.wantedVoters(of: group).first, preferred != group.replica,
+    private mutating func returnLeadership(_ group: GroupReplica, to preferred: ReplicaID) {
+        guard preferred != group.replica,
             let peer = self.turn.peers.liveness[preferred.node], peer.isConnected, !peer.isLost,
             self.turn.now.since(peer.greetedSince) > NodeTiming.returnDelay,
+            // By an older catalog it would be handed back.
+            group.members.epoch <= self.catalog.version,
             let status = group.peers.first(where: { $0.peer == preferred }),
-            status.isVoter, status.isConfirmed, status.match == group.logEnds.last.index
+            status.isVoter, status.isConfirmed, status.match >= group.committed
         else { return }
         group.handOver(to: preferred, &self.turn)
         self.settle(group)
-    }
-
-    /// The configuration one change nearer to the wanted one, or nil when it is reached.
-    private func nextMembers(of group: GroupReplica) -> Configuration? {
-        let present = group.members
-        for member in present.voters + present.learners {
-            let current = self.catalog.current(member.node)
-            guard member != current else { continue }
-            // The former incarnation goes first: it can never vote again.
-            var next = present
-            if next.voters.count > 1 || !next.voters.contains(member) {
-                next.voters.removeAll { $0 == member }
-                next.learners.removeAll { $0 == member }
-                if !next.contains(current) { next.learners.append(current) }
-                return next
-            }
-        }
-        let wanted = self.wantedVoters(of: group)
-        for voter in wanted where !present.voters.contains(voter) {
-            guard present.learners.contains(voter) else {
-                var next = present
-                next.learners.append(voter)
-                return next
-            }
-            // One that was lost just now would count towards a majority, and never be part of it.
-            let level = group.peers.filter {
-                $0.isLevel && $0.isConfirmed
-                    && self.turn.peers.liveness[$0.peer.node]?.isConnected == true
-            }
-            if level.contains(where: { $0.peer == voter }) {
-                return present.promoting(voter, wanted)
-            }
-            // While one voter is refilled, another copy that is whole votes in its place: the next
-            // loss may come before that is done.
-            let isLacking = present.voters.count < wanted.count
-            let standIn = level.first { present.learners.contains($0.peer) }?.peer
-            return isLacking ? standIn.map { present.promoting($0, wanted) } : nil
-        }
-        guard let extra = present.voters.last(where: { !wanted.contains($0) }) else { return nil }
-        var next = present
-        next.voters.removeAll { $0 == extra }
-        next.learners.append(extra)
-        return next
-    }
-
-    func wantedVoters(of group: GroupReplica) -> [ReplicaID] {
-        if group.id == .catalog {
-            let founding = Self.catalogMembers(self.settings.layout, self.settings.region)
-            return founding.voters.map { self.catalog.current($0.node) }
-        }
-        return self.catalog.place(of: group.id)?.replicas ?? []
-    }
-}
-
-extension Configuration {
-    /// One learner more that votes; the voters that are wanted come first, in their order.
-    fileprivate func promoting(_ learner: ReplicaID, _ wanted: [ReplicaID]) -> Configuration {
-        var next = self
-        next.learners.removeAll { $0 == learner }
-        next.voters.append(learner)
-        next.voters.sort { left, right in
-            (wanted.firstIndex(of: left) ?? .max) < (wanted.firstIndex(of: right) ?? .max)
-        }
-        return next
     }
 }

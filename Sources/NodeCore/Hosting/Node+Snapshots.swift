@@ -1,3 +1,4 @@
+import Catalog
 import Consensus
 import DataModel
 import Groups
@@ -16,6 +17,10 @@ struct OutgoingSnapshot {
     /// Where the log began when the view was taken.
     let base: LogPosition
     let beginning: SnapshotBeginning
+    /// It fills a replica that moves, and so is in no hurry.
+    let isPaced: Bool
+    /// Its next part waits for ``MoveTraffic``.
+    var isHeld = false
     /// The last entry that was sent; the log goes as far as the items do.
     var sent: LogPosition
     /// The space and key after which to go on.
@@ -24,6 +29,17 @@ struct OutgoingSnapshot {
     var sequence: UInt64 = 0
     var isLastSent = false
     var deadline: Instant
+
+    func chunkBytes(_ settings: NodeSettings) -> Int {
+        min(settings.snapshotChunkBytes, self.isPaced ? NodeLimits.moveChunkBytes : .max)
+    }
+}
+
+extension SnapshotChunk {
+    fileprivate var bytes: Int {
+        self.entries.reduce(0) { $0 + $1.payload.count }
+            + self.records.reduce(0) { $0 + $1.key.count + $1.value.count }
+    }
 }
 
 extension Node {
@@ -52,6 +68,7 @@ extension Node {
                     members: facts.members,
                     membersIndex: facts.membersIndex
                 ),
+                isPaced: self.isArriving(peer, in: group),
                 sent: base,
                 space: Self.snapshotSpaces[0],
                 deadline: self.turn.now + GroupTiming.snapshotPatience
@@ -61,10 +78,15 @@ extension Node {
     }
 
     /// Sends the next records, about a chunk's worth: one bounded step.
-    private mutating func sendChunk(_ stream: UInt64) {
+    mutating func sendChunk(_ stream: UInt64) {
         guard var snapshot = self.outgoingSnapshots[stream],
-            let group = self.groups[snapshot.group], let identity = self.identity
+            let group = self.groups[snapshot.group]
         else { return self.endSnapshot(stream, succeeded: false) }
+        snapshot.isHeld = snapshot.isPaced && !self.traffic.hasRoom
+        if snapshot.isHeld {
+            self.outgoingSnapshots[stream] = snapshot
+            return
+        }
         let previous = snapshot.sent
         var entries: [Entry] = []
         var records: [SnapshotChunk.Record] = []
@@ -78,7 +100,7 @@ extension Node {
         snapshot.deadline = self.turn.now + GroupTiming.snapshotPatience
         let chunk = SnapshotChunk(
             group: snapshot.group,
-            from: identity,
+            from: group.replica,
             to: snapshot.peer,
             term: group.term.value,
             base: snapshot.base,
@@ -91,6 +113,7 @@ extension Node {
             records: records
         )
         self.outgoingSnapshots[stream] = snapshot
+        if snapshot.isPaced { self.traffic.sent(chunk.bytes) }
         self.outbox.send(.snapshotChunk(chunk), to: snapshot.peer.node)
     }
 
@@ -104,7 +127,7 @@ extension Node {
                 snapshot.beginning.applied,
                 snapshot.sent.index.advanced(by: ConsensusLimits.appendEntriesMax)
             ),
-            bytesMax: self.settings.snapshotChunkBytes
+            bytesMax: snapshot.chunkBytes(self.settings)
         )
         guard let entries, let last = entries.last else {
             throw .corrupt("the log of group \(snapshot.group.number) lacks entries that it has")
@@ -118,7 +141,7 @@ extension Node {
         into records: inout [SnapshotChunk.Record]
     ) throws(StoreError) {
         var bytes = 0
-        let bytesMax = self.settings.snapshotChunkBytes
+        let bytesMax = snapshot.chunkBytes(self.settings)
         let end = PartitionKeys.end(snapshot.group)
         while bytes < bytesMax {
             let space = snapshot.space
@@ -214,10 +237,11 @@ extension Node {
     // MARK: Receiving
 
     mutating func receive(_ chunk: SnapshotChunk) {
-        guard chunk.to == self.identity,
-            let group = self.groups[chunk.group] ?? self.joinGroup(chunk.group),
+        guard let group = self.group(chunk.group, called: chunk.to),
             group.receive(chunk, &self.turn)
         else { return }
+        if chunk.group == .catalog, chunk.beginning != nil { self.keepCatalog() }
+        if self.isArriving(chunk.to, in: group) { self.traffic.received(chunk.bytes) }
         self.outbox.send(
             .snapshotReceived(
                 chunk.group,

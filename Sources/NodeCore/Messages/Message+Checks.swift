@@ -95,11 +95,8 @@ private struct MessageCheck {
             try self.speaker(chunk.from)
             try self.node(chunk.to.node)
             try self.members(chunk.entries)
-            if let beginning = chunk.beginning { try self.members(beginning.members) }
             try self.records(chunk.records)
         case .snapshotReceived(_, let from, _, _): try self.speaker(from)
-        case .operationAnswer(_, .notLeader(let hint)), .workDone(_, .notLeader(let hint)):
-            if let hint { try self.node(hint) }
         case .work(_, _, let work): try self.work(work)
         case .workDone(_, .page(_, let next, _)):
             if let next { try self.key(next) }
@@ -119,7 +116,7 @@ private struct MessageCheck {
         case .globalTableAnswer(let answer): try self.answer(answer)
         case .greeting, .greetingAcknowledged, .join, .welcome, .operation, .operationAnswer,
             .ask, .workDone, .catalogFence, .catalogFenced, .partitionReady, .partitionLost,
-            .partitionEnded, .probe, .probeAnswer, .probeLoad:
+            .partitionEnded, .moveReport, .probe, .probeAnswer, .probeLoad:
             break
         }
     }
@@ -150,18 +147,11 @@ private struct MessageCheck {
         for other in version.others { try self.stamp(other) }
     }
 
+    /// Members, like hints, may name nodes of a layout that is yet to come here.
     private func members(_ entries: [Entry]) throws(MessageFault) {
         for entry in entries where entry.kind == .configuration {
-            guard let configuration = try? Configuration(payload: entry.payload) else {
-                throw .unreadable
-            }
-            try self.members(configuration)
+            guard (try? Configuration(payload: entry.payload)) != nil else { throw .unreadable }
         }
-    }
-
-    private func members(_ configuration: Configuration) throws(MessageFault) {
-        for member in configuration.voters { try self.node(member.node) }
-        for member in configuration.learners { try self.node(member.node) }
     }
 
     private func records(_ records: [SnapshotChunk.Record]) throws(MessageFault) {

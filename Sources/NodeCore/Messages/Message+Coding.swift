@@ -39,7 +39,8 @@ extension Message {
             writer.varint(sequence)
         case .operation, .operationAnswer, .work, .workDone, .catalogFence, .catalogFenced, .ask:
             self.encodeWork(into: &writer)
-        case .partitionReady, .partitionReport, .partitionLost, .partitionEnded, .replicate,
+        case .partitionReady, .partitionReport, .partitionLost, .partitionEnded, .moveReport,
+            .replicate,
             .replicated, .globalTable, .globalTableAnswer, .probe, .probeAnswer, .probeLoad:
             self.encodeReplication(into: &writer)
         }
@@ -97,6 +98,11 @@ extension Message {
         case .partitionEnded(let partition):
             writer.u8(25)
             writer.partition(partition)
+        case .moveReport(let partition, let since, let isDone):
+            writer.u8(60)
+            writer.partition(partition)
+            writer.varint(since)
+            writer.bool(isDone)
         case .replicate(let batch):
             writer.u8(16)
             batch.encode(into: &writer)
@@ -189,6 +195,9 @@ extension Message {
         case 18: self = .globalTable(try GlobalTableNotice(decoding: &reader))
         case 19: self = .globalTableAnswer(try GlobalTableAnswer(decoding: &reader))
         case 23: self = .partitionLost(TableID(try reader.varint()), try reader.partition())
+        case 60:
+            let partition = try reader.partition()
+            self = .moveReport(partition, since: try reader.varint(), isDone: try reader.bool())
         case 25: self = .partitionEnded(try reader.partition())
         case 20:
             self = .probe(id: try reader.u64(), sentAt: Instant(nanoseconds: try reader.u64()))

@@ -50,6 +50,8 @@ public enum Message: Sendable {
     case partitionLost(TableID, PartitionID)
     /// To a partition's leader: the sender's catalog says that its table or index is gone.
     case partitionEnded(PartitionID)
+    /// A group's leader works on the move of that command, or has committed its target.
+    case moveReport(PartitionID, since: UInt64, isDone: Bool)
 
     case replicate(ReplicationBatch)
     case replicated(ReplicationAnswer)

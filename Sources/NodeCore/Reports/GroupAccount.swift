@@ -85,14 +85,17 @@ extension Node {
             let partition = self.catalog.place(of: group.id)
             for place in refills.indices {
                 let replica = refills[place].replica
-                guard partition?.replicas.contains(replica) ?? (group.id == .catalog) else {
-                    continue
-                }
+                guard
+                    partition?.replicas.contains(where: replica.sharesDisk)
+                        ?? (group.id == .catalog)
+                else { continue }
                 if self.catalog.map.partition(group.id) == nil, group.id != .catalog {
                     refills[place].sealed += 1
                 }
                 refills[place].bytes += group.bytes
-                switch group.copies.first(where: { $0.replica == replica })?.condition {
+                switch group.copies.first(where: { $0.replica.sharesDisk(with: replica) })?
+                    .condition
+                {
                 case .whole:
                     refills[place].whole += 1
                     refills[place].bytesWhole += group.bytes

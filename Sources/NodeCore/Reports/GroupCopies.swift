@@ -1,3 +1,4 @@
+import Catalog
 import Consensus
 import Groups
 import Placement
@@ -39,6 +40,8 @@ public struct GroupCopies: Equatable, Sendable {
     public var bytes: UInt64
     /// Other members are proposed and not committed: which majority counts is open.
     public var isChanging: Bool
+    /// Votes are about to go to other nodes, perhaps before the leader has noticed a loss.
+    public var isMoving: Bool
     public var copies: [Copy]
 
     public init(
@@ -46,12 +49,14 @@ public struct GroupCopies: Equatable, Sendable {
         items: UInt64 = 0,
         bytes: UInt64 = 0,
         isChanging: Bool = false,
+        isMoving: Bool = false,
         copies: [Copy]
     ) {
         self.id = id
         self.items = items
         self.bytes = bytes
         self.isChanging = isChanging
+        self.isMoving = isMoving
         self.copies = copies
     }
 
@@ -68,6 +73,12 @@ public struct GroupCopies: Equatable, Sendable {
     /// Whether the group lives on when these nodes lose their disks.
     public func survives(losing nodes: [NodeID]) -> Bool {
         guard self.copies.contains(where: { nodes.contains($0.replica.node) }) else { return true }
+        // Any three of them may be the voters soon; a learner that is behind is not made one.
+        let doubtful = self.copies.count { copy in
+            nodes.contains(copy.replica.node)
+                || copy.condition != .whole && (copy.isVoter || copy.condition != .behind)
+        }
+        guard !self.isMoving || doubtful <= 1 else { return false }
         return !self.isChanging && self.whole(without: nodes) >= self.majority
     }
 
@@ -76,7 +87,8 @@ public struct GroupCopies: Equatable, Sendable {
     /// A disk that was lost just now may still count as whole here: its leader has not noticed.
     public func corrected(by lives: [ReplicaID]) -> GroupCopies {
         var group = self
-        for place in group.copies.indices where !lives.contains(group.copies[place].replica) {
+        for place in group.copies.indices
+        where !lives.contains(where: group.copies[place].replica.sharesDisk) {
             let node = group.copies[place].replica.node
             let isBack = lives.contains { $0.node == node }
             group.copies[place].condition = isBack ? .refilling : .silent
@@ -90,33 +102,46 @@ extension Node {
     public func groupCopies(now: Instant) -> [GroupCopies] {
         self.groups.slots.compactMap { group in
             guard let group, group.leadsAlone(self.turn.peers, now: now) else { return nil }
-            let wanted = self.wantedVoters(of: group)
-            let statuses = group.peers
-            let configuration = group.members
-            let members = configuration.voters + configuration.learners
-            // One that lost its disk is let in later.
-            let absent = wanted.filter { !members.contains($0) }
-            return GroupCopies(
-                id: group.id,
-                items: group.partition?.itemCount ?? 0,
-                bytes: group.partition?.sizeBytes ?? 0,
-                isChanging: group.isChangingMembers,
-                copies: (members + absent).map { member in
-                    if self.settings.bug == .copyCountedEarly, wanted.contains(member) {
-                        return .init(replica: member, isVoter: true, condition: .whole)
-                    }
-                    let isVoter = configuration.voters.contains(member)
-                    let isLate = wanted.contains(member) && !isVoter
-                    let condition: GroupCopies.Condition
-                    if let status = statuses.first(where: { $0.peer == member }) {
-                        condition = Self.condition(status, isLate: isLate)
-                    } else {
-                        condition = member == group.replica ? .whole : .refilling
-                    }
-                    return .init(replica: member, isVoter: isVoter, condition: condition)
-                }
-            )
+            return self.copies(of: group)
         }
+    }
+
+    private func copies(of group: GroupReplica) -> GroupCopies {
+        let wish = MemberWish(of: group.id, self.catalog)
+        let wanted = wish?.voters ?? []
+        let statuses = group.peers
+        let configuration = group.members
+        let members = configuration.voters + configuration.learners
+        let move = self.catalog.moves[group.id]
+        let isMoving =
+            group.id == .catalog
+            ? !self.catalog.roster.isAtRest && wish?.isMet(by: configuration) == false
+            : move != nil || configuration.epoch > self.catalog.version
+        // One that lost its disk is let in later.
+        let absent = wanted.filter { !members.contains($0) }
+        return GroupCopies(
+            id: group.id,
+            items: group.partition?.itemCount ?? 0,
+            bytes: group.partition?.sizeBytes ?? 0,
+            // Of one or two voters none can be spared, on the way there neither.
+            isChanging: group.isChangingMembers || isMoving && wanted.count < 3,
+            isMoving: isMoving,
+            copies: (members + absent).map { member in
+                if self.settings.bug == .copyCountedEarly, wanted.contains(member) {
+                    return .init(replica: member, isVoter: true, condition: .whole)
+                }
+                let isVoter = configuration.voters.contains(member)
+                let isArriving = !isVoter && move?.guests.contains(member) == true
+                let isLate = wanted.contains(member) && !isVoter && !isArriving
+                var condition: GroupCopies.Condition = member == group.replica ? .whole : .refilling
+                if let status = statuses.first(where: { $0.peer == member }) {
+                    condition = Self.condition(status, isLate: isLate)
+                }
+                // Nothing is missing without it.
+                if isArriving, condition == .refilling { condition = .behind }
+                return .init(replica: member, isVoter: isVoter, condition: condition)
+            }
+        )
     }
 
     /// How a follower's copy is; `isLate` is for one that is to vote and does not yet.

@@ -57,7 +57,7 @@ extension Node {
 
     private func check(_ group: GroupReplica, _ broken: inout BrokenInvariants) {
         var found = group.checkInvariants(self.turn)
-        if let identity = self.identity, group.replica != identity {
+        if let identity = self.identity, !group.replica.sharesDisk(with: identity) {
             found.append("a replica of another incarnation")
         }
         broken.add(found, of: "group \(group.id.number)")

@@ -134,9 +134,7 @@ extension Node {
         guard let group = self.groups.slots[slot], group.serves else { return false }
         let members = group.members
         return members.voters.count == replicas && !group.isChangingMembers
-            && (members.voters + members.learners).allSatisfy {
-                $0 == self.catalog.current($0.node)
-            }
+            && (members.voters + members.learners).allSatisfy(self.catalog.isCurrent)
             && group.peers.allSatisfy {
                 !$0.isDown && !$0.isRestoring && $0.match >= group.committed
             }

@@ -57,6 +57,7 @@ public struct NodeStatus: Sendable {
     public var leading: Int
     public var tables: [Table]
     public var ring: [(node: NodeID, partsPerMillion: UInt32)]
+    public var membership: RingStatus
     /// The greatest time of all versions here; of a hybrid clock, too, which counts on from there.
     public var greatestStamp: UInt64
 }
@@ -82,7 +83,8 @@ extension Node {
             catalogLeader: self.catalogLeader,
             catalogTerm: self.groups[.catalog]?.term.value ?? 0,
             paused: self.turn.peers.pausedRegions,
-            peers: self.turn.peers.liveness.peers.map { peer in
+            peers: self.turn.peers.liveness.peers.filter { self.outbox.lists($0.node) }.map {
+                peer in
                 .init(
                     node: peer.node,
                     isConnected: peer.isConnected,
@@ -103,6 +105,7 @@ extension Node {
                 )
             },
             ring: self.catalog.ownership,
+            membership: self.ringStatus(now: now),
             greatestStamp: self.greatestStamp
         )
     }

@@ -12,6 +12,8 @@ struct LeaderHints {
 
     subscript(partition: PartitionID) -> NodeID? { self.nodes[partition] }
 
+    mutating func forget(_ partition: PartitionID) { self.nodes[partition] = nil }
+
     /// `node` refused: the leader that it names is asked next, or else the one behind it of the
     /// `replicas` that can be reached.
     mutating func refused(

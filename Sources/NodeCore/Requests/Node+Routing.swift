@@ -198,7 +198,8 @@ extension Node {
 
     /// The node to ask for a partition's work when it cannot be done here.
     func workNode(for partition: PlacedPartition) -> NodeID? {
-        if let group = self.groups[partition.id] {
+        // A replica that arrives or leaves may not be told who leads.
+        if let group = self.groups[partition.id], group.leader != nil || group.isVoter {
             guard let leader = group.leader?.node, leader != self.settings.id,
                 self.turn.peers.isReachable(leader, now: self.turn.now)
             else { return nil }

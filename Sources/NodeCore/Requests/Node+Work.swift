@@ -94,7 +94,7 @@ extension Node {
         if case .notLeader(let leader) = result, leader != call.node,
             let partition = call.partition.flatMap({ self.catalog.place(of: $0) })
         {
-            let replicas = partition.replicas.map(\.node)
+            let replicas = self.catalog.holders(of: partition).map(\.node)
             self.requests.leaderHints.refused(
                 partition.id,
                 by: call.node,

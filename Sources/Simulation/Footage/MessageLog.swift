@@ -148,7 +148,8 @@ struct MessageLog {
         case .work: described.kind = .work
         case .workDone: described.kind = .workDone
         case .snapshotReceived, .join, .welcome, .catalogFence, .catalogFenced, .partitionReady,
-            .partitionReport, .partitionLost, .partitionEnded, .globalTable, .globalTableAnswer:
+            .partitionReport, .partitionLost, .partitionEnded, .moveReport, .globalTable,
+            .globalTableAnswer:
             described.kind = .catalog
         }
         return true
