@@ -66,6 +66,8 @@ public struct Replica: Sendable {
     public private(set) var leader: ReplicaID?
     /// From which applied index on it is ready, while it leads and has not invited a successor.
     public private(set) var readyAt: LogIndex?
+    /// It leads, and takes no proposals because another one is about to.
+    public private(set) var isHandingOver = false
 
     var log: Log
     /// Invariant: `applied ≤ delivered ≤ commit ≤ log.last`.
@@ -121,12 +123,14 @@ public struct Replica: Sendable {
         self.isLeader = false
         self.leader = nil
         self.readyAt = nil
+        self.isHandingOver = false
         switch self.role {
         case .follower(let leader, _): self.leader = leader
         case .preCandidate, .candidate: break
         case .leader(let leadership):
             self.isLeader = true
             self.leader = self.id
+            self.isHandingOver = leadership.transfer != nil
             if leadership.transfer?.isSent != true { self.readyAt = leadership.first }
         }
     }

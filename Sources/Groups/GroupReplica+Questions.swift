@@ -12,6 +12,8 @@ extension GroupReplica {
     /// Whom to ask; itself while it leads.
     public var leader: ReplicaID? { self.raft.leader }
     public var isLeader: Bool { self.raft.isLeader }
+    /// What would be proposed has to wait for the next leader.
+    public var isHandingOver: Bool { self.raft.isHandingOver }
     public var isVoter: Bool { self.members.voters.contains(self.replica) }
     public var committed: LogIndex { self.raft.commitIndex }
     public var applied: LogIndex { self.raft.appliedIndex }

@@ -30,6 +30,8 @@ public struct RingStatus: Equatable, Sendable {
     /// The layout that its catalog has adopted.
     public var adoptedVersion: UInt64
     public var catalogVersion: UInt64
+    /// No other copy of the catalog is later.
+    public var leadsCatalog: Bool
     public var members: [Member]
     /// Replicas that were filled since the region began, and those that were given up half way.
     public var movesDone: UInt64
@@ -72,6 +74,7 @@ extension Node {
             layoutVersion: self.settings.layout.version,
             adoptedVersion: roster.layoutVersion,
             catalogVersion: self.catalog.version,
+            leadsCatalog: self.leadsCatalog(now: now),
             members: self.ringMembers(voters: voters),
             movesDone: self.catalog.moves.done,
             movesUndone: self.catalog.moves.undone,

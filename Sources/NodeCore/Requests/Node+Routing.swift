@@ -37,7 +37,8 @@ extension Node {
         case .statement(let request):
             self.beginStatement(request, operation, origin, retryUntil)
         case .table(let request):
-            if self.leadsCatalog(now: self.turn.now) {
+            if self.leadsCatalog(now: self.turn.now), self.groups[.catalog]?.isHandingOver == false
+            {
                 self.decide(request, origin, retryUntil: retryUntil)
             } else {
                 self.send(operation, origin, to: self.catalogLeader, retryUntil: retryUntil)
@@ -191,6 +192,7 @@ extension Node {
     /// The replica here that leads a partition, or nil.
     func writable(_ partition: PartitionID) -> GroupReplica? {
         guard let group = self.groups[partition], group.partition != nil, group.serves,
+            !group.isHandingOver,
             !group.isSealed, !group.hasEnded
         else { return nil }
         return group
