@@ -176,7 +176,10 @@ let package = Package(
             "RocksStoreTests",
             ["RocksStore", "Journaling", "Tables", "Primitives", "EventLoop", "TestSupport"]
         ),
-        tests("JournalingTests", ["Journaling", "Consensus", "Tables", "Primitives"]),
+        tests(
+            "JournalingTests",
+            ["Journaling", "Consensus", "Tables", "Primitives", "TestSupport"]
+        ),
         tests("DataModelTests", ["DataModel", "Primitives"]),
         tests("ExpressionsTests", ["Expressions", "DataModel", "Primitives"]),
         tests("PartiQLTests", ["PartiQL", "Expressions", "DataModel", "Primitives"]),
@@ -184,7 +187,7 @@ let package = Package(
         tests("ReplicationTests", ["Replication", "Primitives"]),
         tests(
             "TablesTests",
-            ["Tables", "Replication", "Expressions", "DataModel", "Primitives"]
+            ["Tables", "Replication", "Expressions", "DataModel", "Primitives", "TestSupport"]
         ),
         tests(
             "GroupsTests",
@@ -199,6 +202,7 @@ let package = Package(
                 "Simulation", "NodeCore", "Groups", "Journaling", "Tables", "Replication",
                 "Consensus",
                 "Placement", "Expressions", "DataModel", "Primitives", "Service", "Catalog",
+                "TestSupport",
             ]
         ),
         tests("PlacementTests", ["Placement", "Primitives"]),

@@ -75,6 +75,8 @@ struct Recovery {
         var found: [Found] = []
         for number in numbers {
             let bytes = try self.files.read(number, at: 0, count: SegmentHead.blocksStart)
+            // First: blocks that cannot be read would pass for a turn that was cut short.
+            if SegmentHead.isOfOtherLayout(bytes) { throw .later("segment \(number) of the log") }
             if number == numbers.last, try !self.hasBlock(number) {
                 // The process died while it made the segment.
                 self.files.remove(number)

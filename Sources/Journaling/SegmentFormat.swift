@@ -8,6 +8,7 @@ import Primitives
 /// 1024 the first block, which has the facts of all groups; the turns' blocks; the contents
 /// ```
 struct SegmentHead {
+    /// `atolog01`: the last two letters name the layout of the segment and its blocks.
     static let magic: UInt64 = 0x3130_676F_6C6F_7461
     static let blocksStart = 1_024
     private static let headBytes = 40
@@ -28,6 +29,12 @@ struct SegmentHead {
             return nil
         }
         self.init(number: fields[1], owner: fields[2], firstTurn: fields[3])
+    }
+
+    /// Whether a segment is whole in its beginning, and of another layout.
+    static func isOfOtherLayout(_ bytes: [UInt8]) -> Bool {
+        guard let magic = Fields.read(bytes, at: 0, count: 4)?[0] else { return false }
+        return magic != self.magic && magic << 16 == self.magic << 16
     }
 
     /// As long as everything before the first block.

@@ -20,6 +20,8 @@ public enum Event: Sendable {
     /// An operator asks to measure the way to a node.
     case probe(NodeID, id: UInt64)
     case pauseReplication(to: [RegionID])
+    /// A node of the region, perhaps this one, is about to stop: until then it is to lead nothing.
+    case relieve(NodeID, until: Instant)
     /// How a function's call ended.
     case answered(UInt64, FunctionAnswer)
     /// An operator wants these shards to give way to the next.

@@ -27,6 +27,7 @@ extension Node {
         case .probe(let node, let id):
             self.outbox.send(.probe(id: id, sentAt: self.turn.now), to: node)
         case .pauseReplication(let regions): self.pauseReplication(to: regions)
+        case .relieve(let node, let until): self.relief.begin(of: node, until: until)
         case .answered(let call, let answer):
             self.triggers.answered(
                 call,
@@ -164,6 +165,9 @@ extension Node {
             self.nodeLost(node)
         }
         self.tickGroups()
+        if self.relief.covers(self.settings.id, now: self.turn.now) {
+            for group in self.relief.handOver(self.groups, &self.turn) { self.settle(group) }
+        }
         self.retryParked()
         self.retryCoordinators()
         self.recordTokens()

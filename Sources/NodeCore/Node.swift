@@ -32,6 +32,7 @@ public struct Node: ~Copyable {
     var outgoingSnapshots: SlotTable<OutgoingSnapshot>
     var triggers: TriggerDesk
     var rhythm = Rhythm()
+    var relief = Relief()
     /// What was said in groups that this copy of the catalog does not name yet.
     var early: [EarlyMessage] = []
     /// The catalog was replaced by a snapshot, and the partitions here do not know it yet.

@@ -18,6 +18,7 @@ final class InboundStream {
     }
 
     var sender: NodeID? { self.reader.sender }
+    var formats: Formats? { self.reader.formats }
 
     func append(_ bytes: UnsafeRawBufferPointer) { self.reader.append(bytes) }
 

@@ -1,4 +1,5 @@
 import Journaling
+import Primitives
 import RocksStore
 import Tables
 
@@ -8,7 +9,10 @@ struct NodeDisk {
     /// Nil of a node that has no incarnation, and so no disk.
     private let items: RocksStore?
     private let files: JournalDirectory?
+    private var path: String?
     private var start: StartNumber?
+    /// The binary's, with the latest that the directory may hold as the written one.
+    private(set) var formats = Formats.own
     /// The items on disk are of no turn yet, and so do not tell that there must be a journal.
     private var isBlank = false
 
@@ -26,6 +30,8 @@ struct NodeDisk {
         self.files = files
         self.storage = try NodeStorage(files, items, owner: identity.description)
         self.isBlank = try items.flushedTurn() == 0
+        self.path = path
+        try self.raise(to: self.formats.written)
         if let lastStart { self.start = try StartNumber(path, last: lastStart) }
     }
 
@@ -38,6 +44,12 @@ struct NodeDisk {
     /// Of a node that waits to be let in: what it has goes with its process.
     static var none: NodeDisk {
         get throws(StoreError) { NodeDisk(storage: try .inMemory()) }
+    }
+
+    /// Says that what is of a format may be here from now on.
+    mutating func raise(to format: UInt16) throws(StoreError) {
+        guard let path = self.path else { return self.formats.written = format }
+        self.formats.written = try StoreIdentity.raise(path, to: format)
     }
 
     /// Makes the turn durable; see ``NodeStorage/commit(sync:)``.

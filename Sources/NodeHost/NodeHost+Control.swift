@@ -33,7 +33,7 @@ extension NodeHost {
                 404,
                 "no such page; there are status, lag, changes, conflicts, transactions, streams, "
                     + "triggers, digest, arrivals, copies, links, clock, replication, shards, "
-                    + "probe, load and finals"
+                    + "relief, probe, load and finals"
             )
         }
     }
@@ -46,6 +46,7 @@ extension NodeHost {
         case "links": self.setLinks(request, body)
         case "clock": self.setClock(request, body)
         case "replication": self.setPaused(request, body)
+        case "relief": self.relieve(request, body)
         case "shards": self.rollShards(request, body)
         case "probe": self.probe(request, body)
         case "load": self.load(request, body)
@@ -143,6 +144,7 @@ extension NodeHost {
             "logBytes": .integer(self.disk.storage.journal.livingBytes),
             "cpuMicroseconds": .integer(usage.cpuNanoseconds / 1_000),
             "ready": .bool(report.isReady),
+            "program": self.program,
             "applyLogError": self.applyLog?.failure.map { .string($0) } ?? .null,
             "disk": .string(self.diskWord),
             "diskError": self.stall.map { .string($0.message) } ?? .null,

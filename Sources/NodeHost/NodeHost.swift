@@ -34,6 +34,8 @@ public struct NodeOptions: Sendable {
     public var functions: String?
     /// Data that count fewer starts and stops are a copy that was put back.
     public var lastStart: UInt32 = 0
+    /// Names this binary in reports.
+    public var build = ""
     /// Goes over what the topology says.
     public var replicationDelay: ReplicationDelay?
 
@@ -325,6 +327,9 @@ public final class NodeHost {
             loop: self.loop,
             selfID: self.member.id,
             clusterKey: key,
+            terms: FormatTerms(self.disk.formats) { [unowned self] format in
+                (try? self.disk.raise(to: format)) != nil
+            },
             ports: self.topology.nodes.map { $0.peerPort == 0 ? 0 : self.port($0.peerPort) },
             names: self.topology.nodes.map(\.name),
             links: links,
@@ -526,13 +531,14 @@ public final class NodeHost {
     /// A node that came back empty starts anew with the incarnation that its region gave it.
     private func adopt(_ incarnation: UInt32) {
         do throws(StoreError) {
-            let disk = try NodeDisk(
+            var disk = try NodeDisk(
                 self.options.data,
                 Self.identity(self.options, self.charter, incarnation),
                 create: true,
                 isSynced: self.isSynced,
                 lastStart: self.options.lastStart
             )
+            try disk.raise(to: self.disk.formats.written)
             let settings = Self.settings(
                 self.options,
                 self.charter,

@@ -27,7 +27,10 @@ public final class PeerNetwork {
 
     private let loop: EventLoop
     private let selfID: NodeID
-    private let hello: [UInt8]
+    private let clusterKey: UInt64
+    public private(set) var terms: FormatTerms
+    /// How often a stream of a known sender was closed for what came on it, and why last.
+    private(set) var refusals: (count: Int, last: String?) = (0, nil)
     private let ports: [UInt16]
     private let names: [String]
     private let fault: (Message, NodeID) -> MessageFault?
@@ -49,6 +52,8 @@ public final class PeerNetwork {
         var isDialling = false
         var isCut = false
         var hasDropped = false
+        /// What the other node has said of its formats so far.
+        var answer: [UInt8] = []
     }
 
     /// - Parameters:
@@ -56,6 +61,7 @@ public final class PeerNetwork {
     ///   - selfID: this node.
     ///   - clusterKey: must be equal on both ends of a stream: nodes of different clusters on one
     ///     machine refuse each other.
+    ///   - terms: which formats this node has, and others must have.
     ///   - ports: the peer port of every node, by its id; 0 for one that is not there any more.
     ///   - names: what every node is called, by its id.
     ///   - links: the inbound link from every node, by its id.
@@ -67,6 +73,7 @@ public final class PeerNetwork {
         loop: EventLoop,
         selfID: NodeID,
         clusterKey: UInt64,
+        terms: FormatTerms = FormatTerms(),
         ports: [UInt16],
         names: [String],
         links: [LinkSettings],
@@ -87,7 +94,12 @@ public final class PeerNetwork {
         self.links = links.enumerated().map { index, settings in
             Link(settings, seed: UInt64(selfID.index) << 32 | UInt64(index))
         }
-        self.hello = FrameFormat.hello(from: selfID, clusterKey: clusterKey)
+        self.clusterKey = clusterKey
+        self.terms = terms
+    }
+
+    private var hello: [UInt8] {
+        FrameFormat.hello(from: self.selfID, clusterKey: self.clusterKey, formats: self.terms.own)
     }
 
     /// The port that is listened on, once it is.
@@ -115,6 +127,11 @@ public final class PeerNetwork {
     // MARK: Sending
 
     func isConnected(to node: NodeID) -> Bool { self.outgoing[Int(node.index)].connection != nil }
+
+    /// The format that was agreed on for the stream to a node; nil until the node has taken it.
+    public func format(with node: NodeID) -> UInt16? {
+        self.terms.agreed(by: self.outgoing[Int(node.index)].answer)
+    }
 
     /// Bytes that wait to be sent to a node.
     func backlog(to node: NodeID) -> Int {
@@ -160,8 +177,12 @@ public final class PeerNetwork {
         self.outgoing[slot].connection = connection
         self.outgoing[slot].hasDropped = false
         connection.retainedBytesMax = TCPConnection.busyRetainedBytes
-        connection.onRead = { _ in }
+        connection.onRead = { [unowned self] bytes in
+            let lacking = FrameFormat.answerSize - self.outgoing[slot].answer.count
+            self.outgoing[slot].answer += bytes.prefix(lacking)
+        }
         connection.onClose = { [unowned self] _ in
+            self.outgoing[slot].answer = []
             self.outgoing[slot].connection = nil
             self.changed(.disconnected(node))
             self.dialLater(node)
@@ -218,10 +239,28 @@ public final class PeerNetwork {
         guard sender != self.selfID else {
             return self.refuse(stream, "its sender calls itself by this node's name")
         }
+        guard self.agree(with: stream) else { return }
         for other in self.incoming where other !== stream && other.sender == sender {
             self.close(other)
         }
         self.changed(.heard(sender))
+    }
+
+    /// Answers a hello, or refuses its stream for its formats.
+    private func agree(with stream: InboundStream) -> Bool {
+        guard let formats = stream.formats else { return false }
+        let before = self.terms.own
+        if let reason = self.terms.admit(formats) {
+            self.refuse(stream, reason)
+            return false
+        }
+        stream.connection.write(FrameFormat.answer(self.terms.own))
+        guard self.terms.own != before else { return true }
+        // Those that may not read what this node holds from now on get another hello.
+        for stream in self.outgoing where self.terms.agreed(by: stream.answer) == nil {
+            stream.connection?.abort()
+        }
+        return true
     }
 
     private func received(_ frame: ReceivedFrame, from stream: InboundStream) {
@@ -283,6 +322,7 @@ public final class PeerNetwork {
             return index < self.names.count ? self.names[index] : "a node of number \(index)"
         }
         let text = "closed a stream from \(sender ?? "a stranger"): \(reason)"
+        if sender != nil { self.refusals = (self.refusals.count + 1, text) }
         guard self.reported.count < Self.reportsMax, self.reported.insert(text).inserted else {
             return
         }

@@ -46,7 +46,8 @@ public final class RocksStore: ItemStore {
         settings: RocksSettings? = nil
     ) throws(StoreError) {
         let settings = settings ?? .staggered(identity.node)
-        let mayCreate = try IdentityRecord.admit(path, identity, create: create)
+        var record = try IdentityRecord.admit(path, identity, create: create)
+        let mayCreate = record.stage == .creating
         guard let writes = rocksdb_writeoptions_create(), let reads = rocksdb_readoptions_create(),
             let flushed = rocksdb_readoptions_create()
         else { throw .io("RocksDB made no options") }
@@ -60,7 +61,8 @@ public final class RocksStore: ItemStore {
         self.pointReads = reads
         self.flushedReads = flushed
         self.database = try Database(path, settings, create: mayCreate)
-        if mayCreate { try IdentityRecord(identity: identity, stage: .ready).write(path) }
+        record.stage = .ready
+        if mayCreate { try record.write(path) }
     }
 
     /// `kPersistedTier` in RocksDB's options.h.

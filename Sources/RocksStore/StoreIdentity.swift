@@ -32,14 +32,24 @@ public struct StoreIdentity: Equatable, Sendable, CustomStringConvertible {
     public static func read(from path: String) throws(StoreError) -> StoreIdentity? {
         try IdentityRecord.read(path)?.identity
     }
+
+    /// Has a data directory say that it may hold what is of a format, before it does.
+    ///
+    /// - Returns: the format that it names now, which may be a later one.
+    public static func raise(_ path: String, to format: UInt16) throws(StoreError) -> UInt16 {
+        guard var record = try IdentityRecord.read(path) else {
+            throw .io("\(path) has no file \(IdentityRecord.fileName)")
+        }
+        guard record.format < format else { return record.format }
+        record.format = format
+        try record.write(path)
+        return format
+    }
 }
 
 /// The identity file: lines of text, the last one a checksum of the lines above.
 struct IdentityRecord: Equatable {
     static let fileName = "identity"
-    /// Of all that a node stores; raised with every change after which another program could not
-    /// read it.
-    static let format = 9
 
     /// `creating` until the database has been opened once: a `ready` directory without a database
     /// has lost it.
@@ -47,6 +57,8 @@ struct IdentityRecord: Equatable {
 
     var identity: StoreIdentity
     var stage: Stage
+    /// The latest of which the directory may hold anything; it never falls.
+    var format = Formats.own.written
 
     static func read(_ path: String) throws(StoreError) -> IdentityRecord? {
         let file = "\(path)/\(self.fileName)"
@@ -67,7 +79,7 @@ struct IdentityRecord: Equatable {
     private func encoded() -> [UInt8] {
         var text = """
             atoll data directory
-            format \(Self.format)
+            format \(self.format)
             cluster \(self.identity.cluster)
             node \(self.identity.node)
             incarnation \(self.identity.incarnation)
@@ -86,14 +98,16 @@ struct IdentityRecord: Equatable {
             throw .corrupt("\(file) was not written by Atoll; \(refillAdvice)")
         }
         // The format comes first and is read alone: the lines of another one may be different.
-        if let format = value("format", lines[1]).flatMap({ Int($0) }), format != self.format {
-            let other = format > self.format ? "a newer" : "an older"
+        let format = value("format", lines[1]).flatMap { UInt16($0) }
+        if let format, !Formats.own.reads(Int(format)) {
+            let other = format > Formats.own.newest ? "a newer" : "an older"
             throw .io(
-                "\(file) is of \(other) Atoll (format \(format), this one reads \(self.format)); "
-                    + "start that one, or begin with empty tables: atoll up --fresh"
+                "\(file) is of \(other) Atoll (format \(format), this one reads "
+                    + "\(Formats.own.readText)); start that one, or begin with empty tables: "
+                    + "atoll up --fresh"
             )
         }
-        guard lines.count >= 8, lines.last?.isEmpty == true,
+        guard let format, lines.count >= 8, lines.last?.isEmpty == true,
             let cluster = value("cluster", lines[2]),
             let node = value("node", lines[3]),
             let incarnation = value("incarnation", lines[4]).flatMap({ UInt32($0) }),
@@ -112,7 +126,8 @@ struct IdentityRecord: Equatable {
                 incarnation: incarnation,
                 charter: charter.compactMap { $0 }.map { $0 + "\n" }.joined()
             ),
-            stage: stage
+            stage: stage,
+            format: format
         )
     }
 
@@ -124,12 +139,12 @@ struct IdentityRecord: Equatable {
 extension IdentityRecord {
     /// Checks a directory before RocksDB touches it, and marks an empty one as ours.
     ///
-    /// - Returns: whether RocksDB may create its database.
+    /// - Returns: what it says now; RocksDB may create its database while that is `creating`.
     static func admit(
         _ path: String,
         _ identity: StoreIdentity,
         create: Bool
-    ) throws(StoreError) -> Bool {
+    ) throws(StoreError) -> IdentityRecord {
         precondition(!identity.cluster.contains("\n") && !identity.node.contains("\n"))
         guard let found = try self.read(path) else {
             // Of a process that died while it made the directory.
@@ -144,8 +159,9 @@ extension IdentityRecord {
                 throw .io("\(path) holds no data of \(identity); create it, or correct the path")
             }
             try DataDirectory.make(path)
-            try IdentityRecord(identity: identity, stage: .creating).write(path)
-            return true
+            let record = IdentityRecord(identity: identity, stage: .creating)
+            try record.write(path)
+            return record
         }
         guard found.identity.isSameOwner(as: identity) else {
             throw .io(
@@ -157,9 +173,9 @@ extension IdentityRecord {
             throw .corrupt("\(path) has lost its database (db/CURRENT is missing); \(refillAdvice)")
         }
         // Its host knows that the new charter goes on from the old one.
-        if found.identity.charter != identity.charter {
-            try IdentityRecord(identity: identity, stage: found.stage).write(path)
-        }
-        return found.stage == .creating
+        var record = IdentityRecord(identity: identity, stage: found.stage)
+        record.format = max(record.format, found.format)
+        if record != found { try record.write(path) }
+        return record
     }
 }

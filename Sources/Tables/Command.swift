@@ -172,6 +172,9 @@ enum Command: Equatable {
             }
             guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
         } catch {
+            if let kind = payload.first, Kind(rawValue: kind) == nil {
+                throw .later("a log entry of kind \(kind)")
+            }
             throw .corrupt("command at byte \(error.offset)")
         }
     }

@@ -76,7 +76,8 @@ public struct ItemRecord: Equatable, Sendable {
         of record: UnsafeRawBufferPointer
     ) throws(StoreError) -> (item: Item, size: Int)? {
         guard record.count >= self.headerSize, record[0] <= self.flagsMax else {
-            throw .corrupt("an item record of \(record.count) bytes")
+            throw self.laterFormat(record.first)
+                ?? .corrupt("an item record of \(record.count) bytes")
         }
         let isTombstone = record[0] & self.tombstoneFlag != 0
         var start = self.headerSize
@@ -135,8 +136,13 @@ public struct ItemRecord: Equatable, Sendable {
             }
             self.bytes = bytes
         } catch {
-            throw .corrupt("item record at byte \(error.offset)")
+            throw Self.laterFormat(bytes.first) ?? .corrupt("item record at byte \(error.offset)")
         }
+    }
+
+    private static func laterFormat(_ flags: UInt8?) -> StoreError? {
+        guard let flags, flags > self.flagsMax else { return nil }
+        return .later("an item record with the flags \(flags)")
     }
 
     public init(_ buffer: UnsafeRawBufferPointer) throws(StoreError) {

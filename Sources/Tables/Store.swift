@@ -1,3 +1,5 @@
+import Primitives
+
 /// A family of keys in a node's store; its raw value is the first byte of every stored key.
 public enum Space: UInt8, CaseIterable, Sendable {
     /// Partitions' counters, cursors and digests.
@@ -22,6 +24,15 @@ public enum StoreError: Error, Equatable, Sendable {
         switch self {
         case .io(let text), .corrupt(let text), .noSpace(let text): text
         }
+    }
+
+    /// Something is whole by its checksum, and of a kind that this binary does not know.
+    ///
+    /// That is no damage: to begin the node anew would not help.
+    public static func later(_ what: String) -> StoreError {
+        .io(
+            "\(what) is of a newer Atoll (this one reads \(Formats.own.readText)); start that one"
+        )
     }
 }
 

@@ -131,7 +131,7 @@ import Testing
 
     @Test("another cluster's hello, or none, is foreign, wherever it differs")
     func foreignHello() {
-        for index in 0..<Self.hello.count - 2 {
+        for index in 0..<Self.hello.count - 2 - FrameFormat.answerSize {
             var stream = Self.stream
             stream[index] ^= 1
             let reading = Reading([stream[...]])

@@ -17,18 +17,24 @@ private final class World {
     final class Seen {
         var events: [String] = []
         var reports: [String] = []
+        /// The streams that node 0 has dialled, with what it has said on each.
+        var dialled: [(stream: TCPConnection, bytes: [UInt8])] = []
     }
 
     static let key: UInt64 = 0xC1
 
-    init(latency: Nanoseconds = 0) throws {
+    init(latency: Nanoseconds = 0, formats: Formats = .own) throws {
         let loop = try EventLoop()
         let seen = Seen()
         self.loop = loop
         self.seen = seen
         // Where node 0 finds the others: they take what it sends.
         self.listeners = try (0..<2).map { _ in
-            try loop.listen(port: 0) { $0.onRead = { _ in } }
+            try loop.listen(port: 0) { stream in
+                let place = seen.dialled.count
+                seen.dialled.append((stream, []))
+                stream.onRead = { seen.dialled[place].bytes += $0 }
+            }
         }
         let members = (0..<3).map { index in
             ClusterLayout.Member(
@@ -43,6 +49,10 @@ private final class World {
             loop: loop,
             selfID: NodeID(0),
             clusterKey: Self.key,
+            terms: FormatTerms(formats) { format in
+                seen.events.append("holds \(format)")
+                return format < 13
+            },
             ports: [0] + self.listeners.map(\.port),
             names: members.map(\.name),
             links: members.map { _ in LinkSettings(latency: latency) },
@@ -66,6 +76,7 @@ private final class World {
 
     var events: [String] { self.seen.events }
     var reports: [String] { self.seen.reports }
+    var dialled: [(stream: TCPConnection, bytes: [UInt8])] { self.seen.dialled }
 
     func wait(_ condition: @escaping () -> Bool) -> Bool { self.loop.run(until: condition) }
 
@@ -76,8 +87,8 @@ private final class World {
         return client
     }
 
-    func hello(_ node: UInt16) -> [UInt8] {
-        FrameFormat.hello(from: NodeID(node), clusterKey: Self.key)
+    func hello(_ node: UInt16, _ formats: Formats = .own) -> [UInt8] {
+        FrameFormat.hello(from: NodeID(node), clusterKey: Self.key, formats: formats)
     }
 
     func frame(_ message: Message, ahead: Nanoseconds = 0) -> [UInt8] {
@@ -167,6 +178,57 @@ private final class World {
         let browser = world.stream(Array("GET / HTTP/1.1\r\nHost: h\r\n\r\n".utf8))
         #expect(world.wait { other.isClosed && browser.isClosed })
         #expect(world.reports == ["closed a stream from a stranger: it is not of this cluster"])
+    }
+
+    @Test("who cannot read what this node holds, or holds what it cannot read, is refused by name")
+    func otherFormats() throws {
+        let world = try World(formats: Formats(oldest: 10, written: 11, newest: 11))
+        let others = [(10, 12, 12), (10, 10, 10)] as [(UInt16, UInt16, UInt16)]
+        for (oldest, written, newest) in others {
+            let formats = Formats(oldest: oldest, written: written, newest: newest)
+            let stream = world.stream(world.hello(1, formats) + world.probe(1))
+            #expect(world.wait { stream.isClosed })
+        }
+        #expect(world.events.isEmpty)
+        let own = "; this one reads formats 10 to 11, writes 11"
+        #expect(
+            world.reports == [
+                "closed a stream from node-1: it is a newer Atoll that reads formats 10 to 12, "
+                    + "writes 12" + own,
+                "closed a stream from node-1: it is an older Atoll that reads format 10, "
+                    + "writes 10" + own,
+            ]
+        )
+    }
+
+    @Test("the format of a stream is the latest that both have, once the other has answered")
+    func agreement() throws {
+        let world = try World(formats: Formats(oldest: 10, written: 10, newest: 12))
+        let agreed = { [1, 2].compactMap { world.network.format(with: NodeID($0)) }.sorted() }
+        #expect(world.wait { world.dialled.count == 2 } && agreed() == [])
+        for (dialled, newest) in zip(world.dialled, [11, 14] as [UInt16]) {
+            dialled.stream.write(
+                FrameFormat.answer(Formats(oldest: 10, written: 10, newest: newest))
+            )
+        }
+        #expect(world.wait { agreed() == [11, 12] })
+        world.dialled[0].stream.abort()
+        #expect(world.wait { agreed() == [12] })
+    }
+
+    @Test("a later format is on record before anything of it is taken, and others are told")
+    func laterEntries() throws {
+        let world = try World(formats: Formats(oldest: 10, written: 10, newest: 13))
+        let later = Formats(oldest: 10, written: 12, newest: 13)
+        _ = world.stream(world.hello(1, later) + world.probe(1))
+        #expect(world.wait { world.events.contains("1 says 1") })
+        #expect(world.events.prefix(2) == ["holds 12", "1 connected"])
+        #expect(world.wait { world.dialled.count { $0.bytes == world.hello(0, later) } == 2 })
+        // The test's disk takes no format beyond 12.
+        let latest = Formats(oldest: 10, written: 13, newest: 13)
+        let stream = world.stream(world.hello(2, latest) + world.probe(2))
+        #expect(world.wait { stream.isClosed })
+        #expect(!world.events.contains("2 says 2") && world.network.terms.own == later)
     }
 
     @Test("a message at fault breaks its stream, and what follows it is not delivered")

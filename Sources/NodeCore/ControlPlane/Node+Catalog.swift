@@ -97,9 +97,14 @@ extension Node {
             request = client
         }
         // After a snapshot that was cut short the log begins anew, and the catalog is ahead.
-        guard entry.entry.kind == .command, entry.entry.index.value > self.catalog.version,
-            let command = try? CatalogCommand(decoding: entry.entry.payload)
-        else { return request.map { ($0, true) } }
+        guard entry.entry.kind == .command, entry.entry.index.value > self.catalog.version else {
+            return request.map { ($0, true) }
+        }
+        guard let command = try? CatalogCommand(decoding: entry.entry.payload) else {
+            // Passed over, it would leave this copy of the catalog unlike those that read it.
+            self.turn.failure = .later("entry \(entry.entry.index.value) of the catalog")
+            return request.map { ($0, true) }
+        }
         let change = self.catalog.apply(command, at: entry.entry.index.value)
         self.follow(change)
         guard let request else { return nil }

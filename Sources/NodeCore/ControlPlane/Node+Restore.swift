@@ -59,7 +59,7 @@ extension Node {
             reached = entry.index
             guard entry.kind == .command else { return }
             guard let command = try? CatalogCommand(decoding: entry.payload) else {
-                throw .corrupt("entry \(entry.index.value) of the catalog cannot be read")
+                throw .later("entry \(entry.index.value) of the catalog")
             }
             _ = catalog.apply(command, at: entry.index.value)
         }

@@ -87,7 +87,7 @@ extension Node {
     /// Hands leadership to the replica that the map prefers, once its node has been up for a while
     /// and holds the whole log: after a failure leaders would otherwise stay where they fled to.
     private mutating func returnLeadership(_ group: GroupReplica, to preferred: ReplicaID) {
-        guard preferred != group.replica,
+        guard preferred != group.replica, !self.relief.covers(preferred.node, now: self.turn.now),
             let peer = self.turn.peers.liveness[preferred.node], peer.isConnected, !peer.isLost,
             self.turn.now.since(peer.greetedSince) > NodeTiming.returnDelay,
             // By an older catalog it would be handed back.

@@ -2,23 +2,40 @@ public import Primitives
 
 /// How messages lie on a stream between two nodes.
 ///
-/// A stream begins with a hello (magic u32, cluster key u64, sender u16) and goes on with frames:
-/// length u32, send time u64 (the machine's monotonic clock), message.
+/// A stream begins with a hello (magic u32, cluster key u64, sender u16, its ``Formats`` as three
+/// u16) and goes on with frames: length u32, send time u64 (the machine's monotonic clock),
+/// message. A node that takes the stream answers with its own formats, and says nothing more on it.
+/// Hello and answer are the same in all formats: they are how nodes learn each other's.
 public enum FrameFormat {
-    /// The first four bytes of a stream: "ATL1".
-    public static let magic: UInt32 = 0x314C_5441
-    public static let helloSize = 14
+    /// The first four bytes of a stream: "ATL2".
+    public static let magic: UInt32 = 0x324C_5441
+    public static let helloSize = 14 + Self.answerSize
+    public static let answerSize = 6
     public static let headerSize = 12
     /// The largest frame: a batch of items, or a chunk of a snapshot.
     public static let frameMax = 64 << 20
 
     /// The first bytes of every stream that `sender` dials.
-    public static func hello(from sender: NodeID, clusterKey: UInt64) -> [UInt8] {
+    public static func hello(from sender: NodeID, clusterKey: UInt64, formats: Formats = .own)
+        -> [UInt8]
+    {
         var writer = ByteWriter(reserving: self.helloSize)
         writer.u32(self.magic)
         writer.u64(clusterKey)
         writer.u16(sender.index)
+        return writer.bytes + self.answer(formats)
+    }
+
+    public static func answer(_ formats: Formats) -> [UInt8] {
+        var writer = ByteWriter(reserving: self.answerSize)
+        for format in [formats.oldest, formats.written, formats.newest] { writer.u16(format) }
         return writer.bytes
+    }
+
+    /// What an answer says; nil while it is not whole.
+    public static func formats(inAnswer bytes: [UInt8]) -> Formats? {
+        var reader = ByteReader(bytes)
+        return try? Formats(oldest: reader.u16(), written: reader.u16(), newest: reader.u16())
     }
 
     public static func append(_ message: Message, sentAt: Instant, to out: inout [UInt8]) {
@@ -55,12 +72,13 @@ public struct ReceivedFrame: Equatable, Sendable {
 
 /// Cuts a stream that another node dialled into frames, whatever pieces its bytes arrive in.
 public struct FrameReader: Sendable {
-    /// The hello that this node would send: all but the sender must be the same.
+    /// The hello that this node would send: what comes before the sender must be the same.
     private let ownHello: [UInt8]
     private var buffer: [UInt8] = []
     private var start = 0
     /// Who dialled; known once the hello has arrived.
     public private(set) var sender: NodeID?
+    public private(set) var formats: Formats?
 
     /// Room that a stream keeps between frames: as much as a busy one needs again and again.
     public static let keptCapacity = 1 << 20
@@ -115,15 +133,17 @@ public struct FrameReader: Sendable {
     }
 
     private mutating func readHello() throws(FrameError) -> Bool {
-        let size = FrameFormat.helloSize
-        guard self.buffer.count - self.start >= size else { return false }
+        let size = FrameFormat.helloSize - FrameFormat.answerSize
+        guard self.buffer.count - self.start >= FrameFormat.helloSize else { return false }
         guard self.buffer[self.start..<self.start + size - 2] == self.ownHello[..<(size - 2)] else {
             throw .foreign
         }
         let low = self.buffer[self.start + size - 2]
         let high = self.buffer[self.start + size - 1]
         self.sender = NodeID(UInt16(low) | UInt16(high) << 8)
-        self.start += size
+        let rest = self.start + size..<self.start + FrameFormat.helloSize
+        self.formats = FrameFormat.formats(inAnswer: Array(self.buffer[rest]))
+        self.start = rest.upperBound
         return true
     }
 }

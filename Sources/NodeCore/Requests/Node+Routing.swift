@@ -207,14 +207,17 @@ extension Node {
             else { return nil }
             return leader
         }
-        if let hint = self.requests.leaderHints[partition.id],
-            self.turn.peers.isReachable(hint, now: self.turn.now)
-        {
-            return hint
+        func isReachable(_ node: NodeID) -> Bool {
+            self.turn.peers.isReachable(node, now: self.turn.now)
         }
-        return partition.replicas.first {
-            self.turn.peers.isReachable($0.node, now: self.turn.now)
-        }?.node
+        // Of a write that is on its way to a node when that stops, nobody knows the fate.
+        func stays(_ node: NodeID) -> Bool {
+            isReachable(node) && !self.relief.covers(node, now: self.turn.now)
+        }
+        let hint = self.requests.leaderHints[partition.id]
+        if let hint, isReachable(hint) { return hint }
+        let replicas = partition.replicas
+        return (replicas.first { stays($0.node) } ?? replicas.first { isReachable($0.node) })?.node
     }
 
     // MARK: Answers

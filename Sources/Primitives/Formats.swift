@@ -1,0 +1,43 @@
+/// The formats that a binary knows: of frames, log entries and stored records together.
+///
+/// One number stands for all layouts at once, as a cluster version does in CockroachDB. What is
+/// kept is read by later processes and passed on to other nodes, so a binary may read a format
+/// before it writes it; `docs/HACKING.md` says how the numbers move.
+public struct Formats: Equatable, Sendable {
+    /// Those of this binary.
+    public static let own = Formats(oldest: 10, written: 10, newest: 10)
+
+    /// The earliest that it reads.
+    public var oldest: UInt16
+    /// The latest in its logs and stores.
+    ///
+    /// Of a node it is what its binary writes, or a later one that other nodes have given it.
+    public var written: UInt16
+    /// The latest that it reads, and speaks to a node that has it too.
+    public var newest: UInt16
+
+    public init(oldest: UInt16, written: UInt16, newest: UInt16) {
+        self.oldest = oldest
+        self.written = written
+        self.newest = newest
+    }
+
+    public func reads(_ format: Int) -> Bool {
+        Int(self.oldest) <= format && format <= Int(self.newest)
+    }
+
+    /// The format of the frames between two nodes; nil when one cannot read what the other keeps.
+    public func agreed(with other: Formats) -> UInt16? {
+        guard self.reads(Int(other.written)), other.reads(Int(self.written)) else { return nil }
+        return min(self.newest, other.newest)
+    }
+
+    /// `format 10`, or `formats 10 to 12`.
+    public var readText: String {
+        self.oldest == self.newest
+            ? "format \(self.newest)" : "formats \(self.oldest) to \(self.newest)"
+    }
+
+    /// `reads formats 10 to 11, writes 10`.
+    public var text: String { "reads \(self.readText), writes \(self.written)" }
+}

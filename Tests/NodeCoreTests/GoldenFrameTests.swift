@@ -1,0 +1,54 @@
+import Catalog
+import NodeCore
+import Primitives
+import TestSupport
+import Testing
+
+@Suite("Frames and the catalog keep their formats") struct GoldenFrameTests {
+    private let own = Formats.own
+
+    @Test("a hello is the same in every format") func hello() {
+        let formats = Formats(oldest: 10, written: 11, newest: 0x0102)
+        let hello = FrameFormat.hello(from: NodeID(3), clusterKey: 0xC1, formats: formats)
+        let answer: [UInt8] = [10, 0, 11, 0, 2, 1]
+        #expect(hello == Array("ATL2".utf8) + [0xC1, 0, 0, 0, 0, 0, 0, 0, 3, 0] + answer)
+        #expect(FrameFormat.formats(inAnswer: answer) == formats)
+        #expect(FrameFormat.formats(inAnswer: Array(answer.dropLast())) == nil)
+    }
+
+    @Test func messages() throws {
+        let golden = GoldenBytes("messages")
+        let samples = MessageSamples.all.map(CodecTests.encoded)
+        #expect(try golden.differences(samples, from: self.own.newest) == [])
+        for format in self.own.oldest...self.own.newest {
+            for bytes in try golden.lines(of: format) {
+                #expect(CodecTests.encoded(try CodecTests.message(bytes)) == bytes)
+            }
+        }
+    }
+
+    @Test func catalogCommands() throws {
+        let golden = GoldenBytes("catalog-commands")
+        let samples = CatalogSamples.commands.map(\.encoded)
+        #expect(try golden.differences(samples, from: self.own.written) == [])
+        for format in self.own.oldest...self.own.written {
+            for bytes in try golden.lines(of: format) { _ = try CatalogCommand(decoding: bytes) }
+        }
+    }
+
+    /// Every copy places partitions by itself, so where they go is part of the format.
+    @Test("the same commands make the same catalog") func catalog() throws {
+        var catalog = CatalogSamples.catalog(nodes: 5)
+        var states: [[UInt8]] = []
+        for (index, command) in CatalogSamples.commands.enumerated() {
+            _ = catalog.apply(command, at: UInt64(index + 1))
+            states.append(catalog.encoded)
+        }
+        let golden = GoldenBytes("catalog")
+        let kept = [states[CatalogSamples.records.count - 1], catalog.encoded]
+        #expect(try golden.differences(kept, from: self.own.written) == [])
+        for format in self.own.oldest...self.own.written {
+            for bytes in try golden.lines(of: format) { try catalog.restore(bytes) }
+        }
+    }
+}
