@@ -49,10 +49,10 @@ import Topology
             let isJSON = command.has("--json")
             return self.show(TopologyCommand.show(name, asJSON: isJSON), console)
         case "version":
-            let isJSON = command.has("--json")
-            console.print(
-                isJSON ? "{\"version\": \"\(self.version)\"}\n" : "atoll \(self.version)\n"
-            )
+            var json = Program.own.json
+            json["version"] = .string(self.version)
+            let text = "atoll \(self.version), \(Program.own.text)"
+            console.print((command.has("--json") ? json.pretty() : text) + "\n")
             return ExitCode.done
         case "operations":
             console.print(self.operations(asMarkdown: command.has("--markdown")))

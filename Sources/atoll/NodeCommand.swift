@@ -12,6 +12,7 @@ enum NodeCommand {
             data: try command.required("--data")
         )
         if let cluster = command.value("--cluster") { options.cluster = cluster }
+        options.build = Program.own.build
         options.bootstraps = command.has("--bootstrap")
         options.portOffset = try command.portOffset()
         options.diesWithParent = command.has("--die-with-parent")

@@ -106,7 +106,12 @@ def end_with_parent():
 class Cluster:
     """A cluster started by `atoll up`; ends with the test, and leaves no process behind."""
 
-    def __init__(self, topology="three-regions", text=None):
+    # What `atoll up` is, and is always told; commands are those of BINARY.
+    binary = BINARY
+    options = ()
+
+    def __init__(self, topology="three-regions", text=None, binary=BINARY, options=()):
+        self.binary, self.options = binary, options
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="atoll-test-"))
         self.offset = port_offset()
         self.environment = dict(os.environ, ATOLL_HOME=str(ROOT), NO_COLOR="1")
@@ -132,7 +137,8 @@ class Cluster:
 
     def spawn_up(self, *options, **redirections):
         """`atoll up` in a session of its own, so that signals can go to its whole group."""
-        command = [BINARY, "up", self.topology, "--port-offset", str(self.offset), *options]
+        command = [self.binary, "up", self.topology, "--port-offset", str(self.offset)]
+        command += [*self.options, *options]
         redirections = redirections or {"stdout": self.log, "stderr": subprocess.STDOUT}
         return subprocess.Popen(
             command, cwd=self.directory, env=self.environment, stdin=subprocess.DEVNULL,

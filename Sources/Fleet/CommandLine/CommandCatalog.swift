@@ -50,7 +50,17 @@ public enum CommandCatalog {
         --all: every cluster of this directory
         $ atoll down # stop the running cluster
 
-        version: print the version
+        upgrade: restart the nodes one by one with another binary, while they serve
+        --binary FILE: the Atoll that they are to run, a later or an earlier one; needed
+        --only TARGET: a region, a zone (us-east-1/a) or a node (default: all)
+        \(clusterAndJSON)
+        $ atoll upgrade --binary .build/release/atoll # after a build
+        $ atoll upgrade --binary new/atoll --only us-east-1-a # try it on one node first
+        $ atoll upgrade --binary old/atoll # go back
+        = they run it, and have caught up
+        = it was refused, or stopped at a doubt
+
+        version: print the version, the build, and the formats that it reads and writes
         \(json)
         $ atoll version # print the version
 

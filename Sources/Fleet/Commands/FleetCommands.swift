@@ -34,6 +34,7 @@ public struct FleetCommands {
                 view.choice = self.command.choice
                 return view.text
             }
+        case "upgrade": return try UpgradeCommand.run(self.command, self.console)
         case "lag": return try self.lag()
         case "conflicts": return try self.conflicts()
         case "transactions":

@@ -25,6 +25,7 @@ public struct StatusView {
             text += self.style.red("no leader: ") + (group["text"]?.string ?? "?") + "\n"
             if let hint = group["hint"]?.string { text += self.style.dim("  \(hint)\n") }
         }
+        text += ProgramView(self.json.list("programs")).notice(self.style)
         text += StrandedView.text(self.json, self.style)
         text += StreamTable.shortened(self.json.list("shortStreams"), self.style)
         if self.hasPartitions { text += "\n" + self.partitionTable }

@@ -195,7 +195,7 @@ public struct UpCommand {
         return name
     }
 
-    /// This binary: the nodes and the gateway must be of the same build.
+    /// This binary, with which the nodes and the gateway are started.
     public static var program: String {
         linkTarget("/proc/self/exe") ?? Files.absolute(CommandLine.arguments[0])
     }

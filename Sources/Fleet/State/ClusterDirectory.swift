@@ -14,6 +14,7 @@ import Glibc
 /// supervisor.log      what a detached supervisor printed
 /// gateway.log
 /// functions/          commands that triggers call by name, and what they printed
+/// programs/           copies of the binaries that `atoll upgrade` met
 /// nodes/<name>/data/  nodes/<name>/node.log
 /// ```
 public struct ClusterDirectory: Equatable, Sendable {
@@ -42,6 +43,7 @@ public struct ClusterDirectory: Equatable, Sendable {
 
     public var functions: String { self.path + "/functions" }
 
+    public var programs: String { self.path + "/programs" }
     public var nodesDirectory: String { self.path + "/nodes" }
     public func nodeDirectory(_ node: String) -> String { self.nodesDirectory + "/" + node }
     public func dataDirectory(_ node: String) -> String { self.nodeDirectory(node) + "/data" }

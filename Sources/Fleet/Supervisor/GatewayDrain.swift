@@ -33,6 +33,14 @@ import HTTP
     @discardableResult
     func end() async -> Bool { await self.order(0)?["health"]?.string == "healthy" }
 
+    /// The same, and waits a while for the gateway to find it so: the next one may be drained then.
+    func endWhenHealthy() async {
+        let deadline = self.loop.now + Self.patience
+        while await !self.end(), self.loop.now < deadline {
+            await self.loop.sleep(milliseconds: 10)
+        }
+    }
+
     private func order(_ span: UInt64) async -> JSONValue? {
         let body: JSONValue = ["node": .string(self.node), "ms": .integer(span)]
         let request = HTTPClient.Request("POST", "/_atoll/drain", port: self.port, body: body)

@@ -45,7 +45,8 @@ extension Supervisor {
                 "/v1/film/live?last=SECONDS&every=MS", "/v1/film/size", "/v1/moment?last=SECONDS",
             ],
             "POST": [
-                "/v1/faults", "/v1/heal", "/v1/streams/roll", "/v1/sample", "/v1/shutdown",
+                "/v1/faults", "/v1/heal", "/v1/streams/roll", "/v1/upgrade", "/v1/sample",
+                "/v1/shutdown",
             ],
             "PUT": ["/v1/sample", "/v1/experiment"],
             "DELETE": ["/v1/faults/ID", "/v1/faults"],
@@ -115,6 +116,7 @@ extension Supervisor {
                 return answer
             }
         case (.post, "/v1/streams/roll"): return await self.rollShards(body)
+        case (.post, "/v1/upgrade"): return await Upgrade(fleet: self).answer(body, for: request)
         case (.post, "/v1/heal"):
             guard let id = body["id"]?.string else { return await self.healAll() }
             return await self.heal(id: id)

@@ -42,7 +42,7 @@ extension Supervisor {
                 let json = JSONValue.array(faults).serialized()
                 arguments += ["--endpoints", String(decoding: json, as: UTF8.self)]
             }
-            let command = ChildProcess.Command(self.options.program, arguments, output: log)
+            let command = ChildProcess.Command(self.programs.path(of: .own), arguments, output: log)
             return try self.loop.spawn(command) { status, signal in
                 onExit(signal != 0 ? "killed by signal \(signal)" : "exit status \(status)")
             }

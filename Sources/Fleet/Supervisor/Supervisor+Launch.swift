@@ -122,7 +122,7 @@ extension Supervisor {
             self.wrongClocks.begin(clocks)
             self.wrongClocks.settle(clocks)
             try node.start(
-                ChildProcess.Command(self.options.program, arguments, output: log),
+                ChildProcess.Command(self.programs.path(of: node.name), arguments, output: log),
                 on: self.loop
             ) { self.exitedUnexpectedly($0) }
         } catch {

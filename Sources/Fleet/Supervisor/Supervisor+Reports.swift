@@ -61,6 +61,7 @@ extension Supervisor {
             "uptimeMs": .integer((now - self.startedAt) / 1_000_000),
             "gatewayPort": .integer(self.ports.gateway),
             "gateway": gateway, "regions": .array(regions),
+            "programs": self.programs.json(zip(self.nodes, answers).map { ($0.name, $1) }),
             "stranded": self.stranded(), "leaderless": self.json(told),
             "shortStreams": await streams.shortened,
             "faults": .array(self.inForce.map { $0.json(now: now) }),

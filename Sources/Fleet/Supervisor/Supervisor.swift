@@ -15,7 +15,7 @@ public struct SupervisorOptions: Sendable {
     /// The command that asked.
     public var start: StartCommand
     public var portOffset: Int
-    /// This binary, which the nodes and the gateway run too.
+    /// This binary, which the gateway runs too, and the nodes until they are upgraded.
     public var program: String
     /// Where all that happens is written down, absolute.
     public var recording: Recording?
@@ -41,6 +41,7 @@ public struct SupervisorOptions: Sendable {
     /// Under which numbers the data know regions and nodes.
     var charter: Charter
     var starts: StartLedger
+    var programs: ProgramChoice
     /// The topology's file as it was at the start.
     var topologyText: [UInt8] = []
     var isStateSaved = true
@@ -101,6 +102,7 @@ public struct SupervisorOptions: Sendable {
         self.ports = ports
         self.style = style
         self.directory = ClusterDirectory(cluster: options.cluster)
+        self.programs = ProgramChoice(self.directory, origin: options.program)
         self.http = HTTPClient(loop)
         self.startedAt = loop.now
         self.nodes = topology.nodes.enumerated().map { index, node in

@@ -1,0 +1,208 @@
+"""`atoll upgrade`, and today's binary beside that of an earlier commit."""
+import json
+import os
+import pathlib
+import signal
+import subprocess
+
+import pytest
+from conftest import BINARY, ROOT, is_running, regions_text, wait_until
+from workload import NamedLoad
+
+US, EU = "us-east-1", "eu-west-1"
+# What clients of shared keys meet in a cluster that is well.
+HARMLESS = {
+    "acknowledged", "ConditionalCheckFailedException", "TransactionCanceledException",
+    "TransactionConflictException",
+}
+
+
+def about(binary):
+    return json.loads(subprocess.check_output([binary, "version", "--json"]))
+
+
+@pytest.fixture(scope="module")
+def earlier():
+    """The binary of the commit that Tests/Formats/earlier-commit names."""
+    commit = (ROOT / "Tests" / "Formats" / "earlier-commit").read_text().strip()
+    built = ROOT / ".build" / "earlier" / commit / "atoll"
+    binary = pathlib.Path(os.environ.get("ATOLL_EARLIER_BINARY", built))
+    assert binary.exists(), f"{binary} is missing; scripts/earlier builds it"
+    assert about(binary)["build"] != about(BINARY)["build"]
+    return binary
+
+
+@pytest.fixture
+def twin(tmp_path):
+    """Today's binary under another build id."""
+    build = bytes.fromhex(about(BINARY)["build"])
+    path = tmp_path / "twin"
+    path.write_bytes(BINARY.read_bytes().replace(build, bytes(byte ^ 1 for byte in build), 1))
+    path.chmod(0o755)
+    return path
+
+
+def pretender(folder, formats=None, node="exit 1"):
+    """A script that says what Atoll would of its version, and is no node."""
+    told = {**about(BINARY), "build": "badbadbadbad", **({"formats": formats} if formats else {})}
+    path = folder / "pretender"
+    path.write_text(f"#!/bin/sh\n[ $1 = version ] && exec echo '{json.dumps(told)}'\n{node}\n")
+    path.chmod(0o755)
+    return path
+
+
+def running(cluster):
+    """The build of each node, as the file says that its process was started from."""
+    files = {node["name"]: os.readlink(f"/proc/{node['pid']}/exe") for node in cluster.nodes()}
+    builds = {file: about(file)["build"] for file in set(files.values())}
+    return {name: builds[file] for name, file in files.items()}
+
+
+def upgrade(cluster, binary, *options):
+    report = cluster.json("upgrade", "--binary", binary, *options, timeout=600)
+    assert report["done"] and report["program"]["build"] == about(binary)["build"], report
+    told = {node: entry["build"] for entry in report["programs"] for node in entry["nodes"]}
+    assert told == running(cluster)
+    return report
+
+
+def refusal(cluster, binary):
+    """What an upgrade says that touches nothing."""
+    before = cluster.processes()
+    done = cluster.atoll("upgrade", "--binary", binary, check=False)
+    assert done.returncode == 1 and cluster.processes() == before, done
+    return done.stderr
+
+
+def make_table(cluster, regions):
+    """With an index and a stream, so that entries of most kinds go round."""
+    cluster.client(US).create_table(
+        TableName="mixed", BillingMode="PAY_PER_REQUEST",
+        KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
+        AttributeDefinitions=[{"AttributeName": name, "AttributeType": "S"} for name in ("pk", "w")],
+        GlobalSecondaryIndexes=[{
+            "IndexName": "by-w", "KeySchema": [{"AttributeName": "w", "KeyType": "HASH"}],
+            "Projection": {"ProjectionType": "ALL"}}],
+        StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"})
+    wait_until(lambda: cluster.status("mixed", US) == "ACTIVE", 60, "the table being active")
+    for region in regions[1:]:
+        cluster.add_replica("mixed", US, region)
+
+
+def check_agreements(cluster):
+    """Every pair of nodes speaks the latest format that both have; those formats."""
+    def programs():
+        found = {name: report and report["program"] for name, report in cluster.reports().items()}
+        return all(p and len(p["agreed"]) == len(found) - 1 for p in found.values()) and found
+
+    found = wait_until(programs, 60, "every node having agreed with every other")
+    for program in found.values():
+        assert program["refusals"] == 0, program
+        for peer in program["agreed"]:
+            both = (program, found[peer["node"]])
+            assert peer["format"] == min(one["formats"]["newest"] for one in both)
+    return {peer["format"] for program in found.values() for peer in program["agreed"]}
+
+
+@pytest.mark.parametrize("starter, regions", [("earlier", [US, EU]), ("today", [US])])
+def test_two_versions_serve_side_by_side_there_and_back(cluster_factory, earlier, starter, regions):
+    first, second = (earlier, BINARY) if starter == "earlier" else (BINARY, earlier)
+    builds = [about(binary)["build"] for binary in (first, second)]
+    cluster = cluster_factory(
+        text=regions_text(*regions, nodes=3, partitions_per_table=3), binary=first,
+        options=["--record", "recording"])
+    make_table(cluster, regions)
+    with NamedLoad(cluster, "mixed", regions, rate=15) as load:
+        load.go_on(20)
+        steps = upgrade(cluster, second, "--only", f"{US}-a")["steps"]
+        assert [*running(cluster).values()] == [builds[1]] + [builds[0]] * (3 * len(regions) - 1)
+        assert "the nodes run different binaries" in cluster.atoll("status").stdout
+        check_agreements(cluster)
+        # The only node of its version is given everything by those of the other.
+        cluster.fault("restart", f"{US}-a", "--wipe", timeout=300)
+        load.go_on(20)
+        steps += upgrade(cluster, second)["steps"]
+        assert set(running(cluster).values()) == {builds[1]}
+        load.go_on(20)
+        steps += upgrade(cluster, first)["steps"]
+        assert set(running(cluster).values()) == {builds[0]}
+        load.go_on(20)
+    check_agreements(cluster)
+    assert len(steps) == 6 * len(regions) and sum(step["handedOver"] for step in steps) > 0
+    print(dict(load.outcomes), steps)
+    # The wipe is a crash, and a stalled machine loses leases; the upgrades fail none.
+    failed = sum(count for (_, outcome), count in load.outcomes.items() if outcome not in HARMLESS)
+    assert failed <= 0.1 * sum(load.outcomes.values()), load.outcomes
+    if len(regions) > 1:
+        cluster.converged("mixed")
+    expected = cluster.items("mixed", US)
+
+    def indexed():
+        entries = cluster.client(US).scan(TableName="mixed", IndexName="by-w")["Items"]
+        return {(entry["pk"]["S"], entry["w"]["S"]) for entry in entries}
+
+    wait_until(lambda: indexed() == {(key, item["w"]) for key, item in expected.items()}, 60)
+    cluster.stop()
+    assert json.loads(cluster.atoll("check", "recording", "--json").stdout)["finals"]
+    # The other one starts on what both have written.
+    cluster.binary, cluster.options = second, []
+    cluster.start()
+    assert cluster.items("mixed", US) == expected
+    assert set(running(cluster).values()) == {builds[1]}
+
+
+def test_the_choice_outlives_restarts_and_the_file(cluster_factory, twin):
+    cluster = cluster_factory(text=regions_text(US, nodes=3))
+    cluster.create_table("kept")
+    build = about(twin)["build"]
+    others = cluster.processes()[:2]
+    told = cluster.atoll("upgrade", "--binary", twin).stdout
+    assert told.count("✓") == 3 and "may have failed" not in told, told
+    assert f"build {build}" in told and ": all nodes\n" in told and ": gateway, supervisor\n" in told
+    assert cluster.processes()[:2] == others
+    assert upgrade(cluster, twin)["steps"] == []
+    twin.unlink()
+    cluster.fault("restart", f"{US}-a")
+    cluster.heal(cluster.fault("kill", f"{US}-b"))
+    os.kill(cluster.node(f"{US}-c")["pid"], signal.SIGKILL)
+    wait_until(lambda: cluster.node(f"{US}-c")["pid"] is None)
+    cluster.heal()
+    assert set(running(cluster).values()) == {build}
+
+
+def test_what_cannot_go_well_is_refused_before_anything_is_touched(cluster_factory, twin, tmp_path):
+    cluster = cluster_factory(text=regions_text(US, nodes=3))
+    own = about(BINARY)["formats"]
+    assert "there is no file" in refusal(cluster, tmp_path / "absent")
+    assert "does not answer \"version --json\" as Atoll does" in refusal(cluster, "/bin/true")
+    assert "cannot be used" in refusal(cluster, ROOT / "Tests" / "SDK" / "requirements.txt")
+    later = {**own, "written": 99, "newest": 99}
+    assert f"it writes format 99, and {US}-a reads" in refusal(cluster, pretender(tmp_path, later))
+    older = {"oldest": 1, "written": 1, "newest": 1}
+    told = refusal(cluster, pretender(tmp_path, older))
+    assert f"are of format {own['written']}, and it reads format 1" in told
+    fault = cluster.fault("kill", f"{US}-c")
+    assert "atoll heal --all" in refusal(cluster, twin)
+    cluster.heal(fault)
+    os.kill(cluster.node(f"{US}-c")["pid"], signal.SIGKILL)
+    wait_until(lambda: cluster.node(f"{US}-c")["pid"] is None)
+    assert f"{US}-c does not run: killed by signal 9" in refusal(cluster, twin)
+
+
+def test_it_stops_at_the_first_node_that_fails_and_names_the_way_back(cluster_factory, tmp_path):
+    cluster = cluster_factory(text=regions_text(US, nodes=3))
+    cluster.create_table("kept")
+    others = [cluster.node(f"{US}-{letter}")["pid"] for letter in "bc"]
+    broken = pretender(tmp_path, node="echo 'I am no node'; exit 1")
+    done = cluster.atoll("upgrade", "--binary", broken, "--json", check=False)
+    report = json.loads(done.stdout)
+    assert done.returncode == 1 and not report["done"] and report["steps"] == []
+    assert f"{US}-a ended while it started: exit status 1: I am no node" in done.stderr
+    assert [entry["nodes"] for entry in report["programs"]] == [[f"{US}-b", f"{US}-c"], [f"{US}-a"]]
+    assert all(map(is_running, others))
+    cluster.put("kept", US, "key", n=1)
+    assert f"{US}-a does not run" in refusal(cluster, broken)
+    way_back = report["hint"].partition("To go back: atoll upgrade --binary ")[2].split()[0]
+    assert [step["nodes"] for step in upgrade(cluster, way_back)["steps"]] == [[f"{US}-a"]]
+    assert set(running(cluster).values()) == {about(BINARY)["build"]}
+    assert cluster.get("kept", US, "key") == {"pk": "key", "n": 1}
