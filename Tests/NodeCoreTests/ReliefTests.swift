@@ -10,7 +10,7 @@ import Testing
 
     private func relieve(_ node: Int, for span: Nanoseconds, _ cluster: Cluster) {
         let event = Event.relieve(NodeID(UInt16(node)), until: cluster.now + span)
-        for told in 0..<3 { cluster.put(event, to: told) }
+        for told in cluster.machines.indices { cluster.put(event, to: told) }
     }
 
     @Test("leads nothing, and its end fails no write", arguments: 0..<3)
@@ -29,6 +29,24 @@ import Testing
         #expect(zip(clients, before).allSatisfy { $0.acknowledged > $1 })
         #expect(clients.map(\.unknown) == clients.map { _ in 0 })
         #expect(cluster.violations == [])
+    }
+
+    @Test("is not asked who leads by those that have no copy", arguments: 0..<5)
+    func notAsked(node: Int) {
+        var plan = Cluster.Plan(seed: 1)
+        plan.nodesPerRegion = 5
+        let cluster = Cluster.withTable("music", plan)
+        let others = (0..<5).filter { $0 != node }
+        let clients = (0..<32).map {
+            CounterClients(cluster, "music", "key-\($0)", targets: others)
+        }
+        self.relieve(node, for: .seconds(60), cluster)
+        #expect(cluster.run(within: .seconds(1)) { self.leads(node, cluster) == 0 } != nil)
+        for client in clients { client.start(writers: 1, readers: 0) }
+        cluster.run(for: .milliseconds(20))
+        cluster.crash(node)
+        cluster.run(for: .milliseconds(20))
+        #expect(clients.allSatisfy { $0.acknowledged > 0 && $0.unknown == 0 })
     }
 
     @Test("is given nothing back until that has ended by itself") func ends() {

@@ -17,6 +17,8 @@ import Views
     /// For so long a restarted node may go without one more copy becoming whole.
     private static let catchingUp: Nanoseconds = .seconds(60)
     private static let handingOver: Nanoseconds = .seconds(10)
+    /// For what others had passed on to a node before they heard that it leads no more.
+    private static let lingerMilliseconds: UInt64 = 100
     /// For so long gateway and nodes keep to an order that nobody takes back.
     private static let orderMilliseconds: UInt64 = 300_000
 
@@ -246,6 +248,7 @@ import Views
             }
             await self.fleet.loop.sleep(milliseconds: 20)
         } while self.fleet.loop.now < deadline
+        await self.fleet.loop.sleep(milliseconds: Self.lingerMilliseconds)
         return counts ?? (1, 1)
     }
 

@@ -214,8 +214,7 @@ extension Node {
         func stays(_ node: NodeID) -> Bool {
             isReachable(node) && !self.relief.covers(node, now: self.turn.now)
         }
-        let hint = self.requests.leaderHints[partition.id]
-        if let hint, isReachable(hint) { return hint }
+        if let hint = self.requests.leaderHints[partition.id], stays(hint) { return hint }
         let replicas = partition.replicas
         return (replicas.first { stays($0.node) } ?? replicas.first { isReachable($0.node) })?.node
     }
