@@ -159,7 +159,7 @@ extension Message {
                 sequence: try reader.varint()
             )
         case 8...13, 24: try self.init(decodingWork: kind, &reader)
-        case 14...23, 25: try self.init(decodingReplication: kind, &reader)
+        case 14...23, 25, 60: try self.init(decodingReplication: kind, &reader)
         default: throw DecodingError(offset: range.lowerBound)
         }
         guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
