@@ -58,6 +58,7 @@ extension Catalog {
         if sealed.options.formerStreams.isEmpty || removed.isBeingMade(in: self.region) {
             partitions += self.displace(removed.id)
         } else {
+            partitions += self.abandonSuccessions(of: removed.id, at: time)
             self.sealed.tables.append(sealed)
             self.sealed.map.moveTable(removed.id, from: &self.map)
             if self.sealed.tables.count > Self.sealedTablesMax {
@@ -81,6 +82,7 @@ extension Catalog {
     /// - Returns: the partitions that are gone with it.
     mutating func forgetSealed(_ id: TableID) -> [PartitionID] {
         self.sealed.tables.removeAll { $0.id == id }
+        self.lineage.forget(id)
         return self.sealed.map.removeTable(id).map(\.id)
     }
 
@@ -91,7 +93,7 @@ extension Catalog {
         for table in self.sealed.tables {
             broken.expect(self.table(table.id) == nil, "table \(table.name) is sealed and is not")
             broken.expect(
-                self.partitions(of: table.id).count == table.partitionCount,
+                !self.partitions(of: table.id).isEmpty,
                 "sealed table \(table.name) lacks partitions"
             )
         }

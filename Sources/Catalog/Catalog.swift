@@ -16,6 +16,7 @@ public struct Catalog: Sendable {
     var sealed = SealedTables()
     public internal(set) var roster: Roster
     public internal(set) var moves = Moves()
+    public internal(set) var lineage = Lineage()
 
     /// A mistake to be found; only simulations set it.
     public var bug: Bug?
@@ -65,6 +66,11 @@ public struct Catalog: Sendable {
     /// Also of a sealed table.
     public func partitions(of table: TableID) -> [PlacedPartition] {
         self.map.partitions(of: table) ?? self.sealed.map.partitions(of: table) ?? []
+    }
+
+    /// With heirs that are still filled, and parents that have retired: all that nodes host.
+    public func groups(of table: TableID) -> [PlacedPartition] {
+        self.map.groups(of: table) ?? self.sealed.map.groups(of: table) ?? []
     }
 
     /// Positions of tables that are being made, begin a stream or an export, or that a region is
@@ -119,6 +125,7 @@ public struct Catalog: Sendable {
         case nodeReplaced(NodeID)
         /// Nodes have other phases, or these partitions other holders or preferred leaders.
         case ring([PartitionID])
+        case reshaped(LineageChange)
     }
 
     /// What became of a table's places.
@@ -149,6 +156,7 @@ public struct Catalog: Sendable {
             guard self.tables[position].version == version else { return .stale(id) }
             return self.remove(position, at: time, version: index)
         case .forgetSealed(let id): return .forgotten(partitions: self.forgetSealed(id))
+        case .lineage(let command): return self.apply(command).map { .reshaped($0) } ?? .none
         case .placeAnew(let id, let lost, let version):
             guard let position = self.position(of: id) else { return .noSuchTable }
             guard self.tables[position].version == version else { return .stale(id) }
@@ -170,6 +178,7 @@ public struct Catalog: Sendable {
         broken.add(self.map.checkInvariants(), of: "map")
         self.checkSealed(&broken)
         self.checkMoves(&broken)
+        self.checkLineage(&broken)
         broken.expect(self.tables.count <= TableLimits.tablesMax, "\(self.tables.count) tables")
         broken.expect(
             self.positionByName.count == self.tables.count,
@@ -191,7 +200,7 @@ public struct Catalog: Sendable {
                     "index \(index.name) of table \(table.name) is not found"
                 )
             }
-            for partition in self.partitions(of: table.id) {
+            for partition in self.groups(of: table.id) {
                 for replica in partition.replicas {
                     broken.expect(
                         self.isCurrent(replica),
@@ -227,6 +236,7 @@ public struct Catalog: Sendable {
     /// Takes the places of a table or of a global index away.
     mutating func displace(_ id: TableID) -> [PartitionID] {
         self.tableByIndex[id] = nil
+        self.lineage.forget(id)
         return self.map.removeTable(id).map(\.id)
     }
 
@@ -238,6 +248,19 @@ public struct Catalog: Sendable {
             ring: self.ring,
             incarnations: self.replicas
         )
+    }
+
+    mutating func addHeirs(of id: TableID, _ ranges: [KeyRange], generation: UInt32)
+        -> [PartitionID]
+    {
+        self.map.addHeirs(
+            of: id,
+            ranges,
+            generation: generation,
+            replicaCount: self.replicationFactor,
+            ring: self.ring,
+            incarnations: self.replicas
+        ).map(\.id)
     }
 
     public func position(of id: TableID) -> Int? {
@@ -278,6 +301,7 @@ extension Catalog {
         writer.varint(UInt64(self.sealed.tables.count))
         for table in self.sealed.tables { table.encode(into: &writer) }
         self.sealed.map.encode(into: &writer)
+        self.lineage.encode(into: &writer)
         return writer.bytes
     }
 
@@ -296,6 +320,7 @@ extension Catalog {
             sealed.tables.append(try TableRecord(decoding: &reader))
         }
         sealed.map = try PartitionMap(from: &reader)
+        self.lineage = try Lineage(from: &reader)
         self.map = map
         self.sealed = sealed
         self.version = version
@@ -324,6 +349,8 @@ public enum CatalogCommand: Equatable, Sendable {
     /// `boot` is the start of the process that asked.
     case registerNode(ReplicaID, boot: UInt64)
     case ring(RingCommand)
+    /// Partitions are split or merged.
+    case lineage(LineageCommand)
 
     public var encoded: [UInt8] {
         var writer = ByteWriter()
@@ -336,6 +363,9 @@ public enum CatalogCommand: Equatable, Sendable {
             writer.varint(id.number)
             writer.varint(version)
             writer.u64(time.nanoseconds)
+        case .lineage(let command):
+            writer.u8(8)
+            command.encode(into: &writer)
         case .forgetSealed(let id):
             writer.u8(7)
             writer.varint(id.number)
@@ -376,6 +406,7 @@ public enum CatalogCommand: Equatable, Sendable {
             var lost: [TableID] = []
             for _ in 0..<(try reader.count()) { lost.append(TableID(try reader.varint())) }
             self = .placeAnew(id, lost: lost, version: try reader.varint())
+        case 8: self = .lineage(try LineageCommand(from: &reader))
         case 7: self = .forgetSealed(TableID(try reader.varint()))
         default: throw DecodingError(offset: 0)
         }

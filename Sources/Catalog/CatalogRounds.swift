@@ -115,9 +115,12 @@ public struct CatalogRounds {
         _ catalog: Catalog
     ) -> [RegionID] {
         let reports = self.reports[table] ?? []
-        let partitions = catalog.partitions(of: table).filter {
+        var partitions = catalog.partitions(of: table)
+        if progress == .passedOn {
             // What is gone can be waited for by nobody.
-            progress != .passedOn || !self.readiness.isGone(table, $0, now: self.now)
+            partitions = catalog.writers(of: table).filter {
+                !self.readiness.isGone(table, $0, now: self.now)
+            }
         }
         return global.destinations.filter { replica in
             partitions.allSatisfy { reports.contains(PartitionReport(progress, $0.id, replica)) }

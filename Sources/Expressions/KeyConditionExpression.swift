@@ -30,7 +30,7 @@ public struct KeyConditionExpression: Sendable {
     /// What the text asks of a key.
     ///
     /// - Throws: DynamoDB's message for a text that is no key condition, or not for this key.
-    public func resolved(schema: KeySchema) throws(ExpressionError) -> KeyRange {
+    public func resolved(schema: KeySchema) throws(ExpressionError) -> KeySelection {
         let parts = try self.parts()
         guard parts.count <= 2 else {
             throw ExpressionError(
@@ -44,17 +44,17 @@ public struct KeyConditionExpression: Sendable {
         try Self.check(partition.bounds.values, schema.partitionKey)
         guard case .equal(let value) = partition.bounds else { throw Self.unsupported }
         guard let other = parts.first(where: { $0.name != schema.partitionKey.name }) else {
-            return KeyRange(partition: value, sort: .all)
+            return KeySelection(partition: value, sort: .all)
         }
         guard let sortKey = schema.sortKey else { throw Self.unsupported }
         guard other.name == sortKey.name else { throw Self.missing(sortKey) }
         try Self.check(other.bounds.values, sortKey)
-        return KeyRange(partition: value, sort: other.bounds)
+        return KeySelection(partition: value, sort: other.bounds)
     }
 }
 
 /// The items a query reads: those of one partition key whose sort key lies within bounds.
-public struct KeyRange: Equatable, Sendable {
+public struct KeySelection: Equatable, Sendable {
     public var partition: AttributeValue
     public var sort: SortKeyBounds
 

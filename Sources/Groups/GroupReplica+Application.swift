@@ -14,6 +14,9 @@ extension GroupReplica {
     ) throws(ProposalError) -> LogIndex {
         // Behind the end of a table its log tells of nothing but streams.
         guard !self.isSealed || proposal.isOfStreams else { throw .notLeader(hint: nil) }
+        guard self.partition!.proposedStage == .open || self.partition!.admits(proposal) else {
+            throw .notLeader(hint: nil)
+        }
         let index = try self.raft.propose(proposal.payload)
         self.partition!.proposed(proposal, at: index.value)
         turn.schedule.markDirty(self)
@@ -152,8 +155,17 @@ extension GroupReplica {
     /// The replica serves: it decides from now on, and its changes are followed.
     public func beginLeading(_ turn: inout Turn) {
         self.partition?.becameLeader()
+        self.openReaders(&turn)
+        if self.isInSuccession { turn.schedule.markDirty(self) }
+    }
+
+    /// Makes those who follow the partition's changes what the catalog and its own log say.
+    func openReaders(_ turn: inout Turn) {
+        guard let stage = self.partition?.stage else { return }
+        self.stageFollowed = stage
         self.openRegions(&turn)
         self.openIndexes(&turn)
         self.openStreams(&turn)
+        self.openHandover(&turn)
     }
 }

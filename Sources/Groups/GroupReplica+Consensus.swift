@@ -206,7 +206,7 @@ extension GroupReplica {
     private func compactIfLong(_ settings: GroupSettings) {
         let applied = self.raft.appliedIndex.value
         // A log that has ended is only what its shards need.
-        let retained = self.isSealed ? 0 : self.retained(settings)
+        let retained = self.isSealed || self.kin.isDischarged ? 0 : self.retained(settings)
         guard applied >= self.compactAt || retained == 0 else { return }
         let through = self.expendable(retained, settings)
         self.compactAt = applied + retained / 4
@@ -225,7 +225,7 @@ extension GroupReplica {
             through = min(through, refill.applied.value)
         }
         if let partition = self.partition, settings.bug != .logDroppedBeforeCursor,
-            let needed = self.feed.retainedFrom(partition, self.readers)
+            let needed = self.feed.retainedFrom(partition, self.regionsToFeed, self.kin)
         {
             through = min(through, needed)
         }

@@ -75,7 +75,7 @@ extension GroupReplica {
     }
 
     /// Decides changes for this partition of an index.
-    public func evaluate(_ batch: IndexBatch, _ turn: Turn) throws(StoreError) -> IndexEvaluated {
+    public func evaluate(_ batch: IndexBatch, _ turn: Turn) throws(StoreError) -> BatchEvaluated {
         try self.partition!.evaluate(batch, turn.store)
     }
 }

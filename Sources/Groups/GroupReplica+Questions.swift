@@ -33,6 +33,18 @@ extension GroupReplica {
         return (self.raft.isVoter || isEarly) && !self.isInstalling
     }
 
+    /// Whether its items are those of their keys: not yet in an heir, no more in a closed parent.
+    public var holdsKeys: Bool {
+        let stage = self.partition?.stage
+        return stage == .open || stage == .inheriting && self.raft.bug == .heirAnswersEarly
+    }
+
+    /// Whether it leads a partition that takes writes.
+    public var takesWrites: Bool {
+        let stage = self.partition?.proposedStage
+        return self.serves && (stage == .open || stage == .closed && self.raft.bug == .parentOwnsOn)
+    }
+
     /// It leads and has applied all that its predecessors did.
     public var serves: Bool {
         guard let readyAt = self.raft.readyAt else { return false }

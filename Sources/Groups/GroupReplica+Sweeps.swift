@@ -28,7 +28,8 @@ extension GroupReplica {
     ///
     /// - Returns: whether it was time to look.
     public func sweepExpired(by attribute: [UInt8], _ turn: inout Turn) -> Bool {
-        guard self.serves, self.expiry.nextAt <= turn.now, let partition = self.partition else {
+        guard self.takesWrites, self.expiry.nextAt <= turn.now, let partition = self.partition
+        else {
             return false
         }
         let grace = 2 * turn.settings.expiryPeriod / 1_000_000_000 + 30

@@ -27,6 +27,11 @@ public final class GroupReplica {
     @exclusivity(unchecked) var readers = Readership()
     /// Who does, while this replica leads.
     @exclusivity(unchecked) var feed = ChangeFeed()
+    @exclusivity(unchecked) public internal(set) var kin = Kin()
+    /// It is a parent, or an heir that does not serve yet.
+    @exclusivity(unchecked) public internal(set) var isInSuccession = false
+    /// The partition's stage when its readers were last opened.
+    @exclusivity(unchecked) var stageFollowed = Partition.Stage.open
 
     /// In the order of their indexes.
     @exclusivity(unchecked) var waiters: [Waiter] = []

@@ -37,6 +37,8 @@ public enum GroupLimits {
     public static let logAtRest: UInt64 = 64
     /// Bytes of changes in one batch, to another region or to an index.
     public static let batchBytes = 256 << 10
+    /// Bytes of records in one part of the copy that heirs are given.
+    public static let bequestBytes = 64 << 10
     /// Bytes of batches on their way to indexes with which a node sends no more, but short ones.
     public static let indexWindowBytes = 1 << 20
     public static let indexBatchShortBytes = 32 << 10
@@ -63,6 +65,10 @@ public enum GroupTiming {
     public static let indexWindowPatience: Nanoseconds = .seconds(1)
     /// How often it is put on record how far an index is, while it changes.
     public static let indexRecord: Nanoseconds = .seconds(1)
+    /// Between two parts of what heirs are given.
+    public static let bequestRest: Nanoseconds = .milliseconds(10)
+    /// Heirs that have not answered for so long are not known to be there.
+    public static let heirSilence: Nanoseconds = .seconds(1)
     /// A part of a backfill that is not acknowledged is sent again after this, doubling up to the
     /// maximum.
     public static let backfillRetry: Nanoseconds = .milliseconds(600)

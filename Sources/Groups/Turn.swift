@@ -28,7 +28,7 @@ public struct Turn {
     private var outputs: [GroupOutput] = []
     /// Reused for consensus' effects.
     private var scratch: [RaftEffect] = []
-    /// Numbers the batches to indexes.
+    /// Numbers the batches to indexes and heirs.
     private var batches: UInt64 = 0
     /// What partitions applied, if they record it.
     var applied: [ApplyRecord] = []
@@ -138,8 +138,10 @@ public enum GroupOutput {
     case snapshotNeeded(to: ReplicaID)
     /// Changes for another region.
     case ship(Shipment)
-    /// Part of a batch for a partition of a global index.
-    case feed(IndexPartOrigin, IndexBatch, PartitionID)
+    /// Part of a batch for another partition of the region.
+    case feed(FeedOrigin, FeedBatch, PartitionID)
+    /// The partition is closed, and its heirs have everything.
+    case handedOver
 }
 
 /// Names what a node answers once a log entry is applied.

@@ -94,6 +94,10 @@ struct SimOptions: Sendable {
     private mutating func readSwarm(_ command: ParsedCommand) throws(UsageError) {
         self.given.isWild = command.has("--wild")
         if self.given.isWild { self.words.append("--wild") }
+        if command.has("--splits") {
+            self.given.reshapes = true
+            self.words.append("--splits")
+        }
         if let text = self.repeated("--situation", command) {
             guard let situation = Situation(rawValue: text) else {
                 let names = Situation.allCases.map(\.rawValue).joined(separator: ", ")

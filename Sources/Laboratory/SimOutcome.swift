@@ -49,6 +49,7 @@ struct SimOutcome {
             "faults": .integer(self.report.faults),
             "conflicts": .integer(self.report.conflicts),
             "transfers": .integer(self.report.transfers), "audits": .integer(self.report.audits),
+            "splits": .integer(self.report.splits), "merges": .integer(self.report.merges),
             "residentBytes": .integer(ProcessUsage.current().residentBytes),
             "traceHash": .string(TraceLine.hex(self.report.traceHash)),
             "failures": .array(self.report.failures.map { .string($0.text) }),

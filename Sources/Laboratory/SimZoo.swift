@@ -33,6 +33,7 @@ enum SimZoo {
     private static func flags(_ given: Swarm.Given, _ asked: Swarm.Given) -> String {
         var words: [String] = []
         if given.isWild != asked.isWild { words.append("--wild") }
+        if given.reshapes != asked.reshapes { words.append("--splits") }
         if given.situation != asked.situation, let situation = given.situation {
             words.append("--situation \(situation.rawValue)")
         }

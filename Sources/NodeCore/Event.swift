@@ -1,3 +1,4 @@
+public import Catalog
 public import Groups
 public import Placement
 public import Primitives
@@ -28,6 +29,8 @@ public enum Event: Sendable {
     case rollShards([OpenShard])
     /// Who is in the cluster from now on; one that is not later than the last changes nothing.
     indirect case layout(ClusterLayout)
+    /// An operator wants partitions split or merged; only the catalog's leader can see to it.
+    case reshape(Reshaping)
 }
 
 /// Who waits for the outcome of an operation.

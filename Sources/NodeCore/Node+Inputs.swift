@@ -37,6 +37,9 @@ extension Node {
                 &self.turn,
                 &self.outbox
             )
+        case .reshape(let reshaping):
+            let command = LineageCommand.begin(reshaping, .hand, at: self.turn.wall)
+            self.proposeToCatalog(.lineage(command), .internalChange)
         case .rollShards(let shards): self.groups.rollShards(shards, &self.turn)
         }
     }
@@ -86,6 +89,7 @@ extension Node {
         case .moveReport(let partition, let since, let isDone):
             guard let move = self.catalog.moves[partition], move.since == since else { return }
             self.ringRounds.heard(of: move, isDone: isDone, now: self.turn.now)
+        case .lineage(let report): self.take(report)
         case .replicate(let batch): self.receive(batch)
         case .replicated(let answer): self.receive(answer)
         case .globalTable(let notice):

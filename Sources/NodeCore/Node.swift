@@ -27,6 +27,8 @@ public struct Node: ~Copyable {
     /// And of its nodes.
     var ringRounds = RingRounds()
     var traffic = MoveTraffic()
+    /// And of splits and merges.
+    var successions: LineageRounds
 
     var requests: Requests
     var outgoingSnapshots: SlotTable<OutgoingSnapshot>
@@ -79,6 +81,7 @@ public struct Node: ~Copyable {
             streamsKeptFor: settings.shards.keptFor
         )
         self.outbox.follow(settings.layout)
+        self.successions = LineageRounds(conflictsKeptFor: settings.shards.keptFor)
         if settings.incarnation > 0 {
             self.identity = ReplicaID(node: settings.id, incarnation: settings.incarnation)
             try self.restoreGroups()

@@ -71,7 +71,7 @@ final class ApplyLog {
             let application = Application(
                 node: nodeName,
                 region: self.region,
-                partition: record.partition.number,
+                partition: record.founder.number,
                 sequence: record.index,
                 key: names.key(
                     Self.keyText(record.key, node.keySchema(of: record.partition)),

@@ -5,8 +5,6 @@ extension PartitionMap {
     private static let format: UInt8 = 1
 
     /// Appends the map: format, version, next id, then tables with their partitions.
-    ///
-    /// A partition's first token is not written: it follows from the partition before it.
     public func encode(into writer: inout ByteWriter) {
         writer.u8(Self.format)
         writer.varint(self.version)
@@ -14,13 +12,20 @@ extension PartitionMap {
         writer.varint(UInt64(self.tables.count))
         for table in self.tables {
             writer.u64(table.table.number)
-            writer.varint(UInt64(table.partitions.count))
-            for partition in table.partitions {
-                writer.varint(partition.id.number)
-                writer.u64(partition.range.last)
-                writer.u8(UInt8(partition.replicas.count))
-                for replica in partition.replicas { writer.replica(replica) }
-            }
+            writer.partition(table.firstPlaced)
+            Self.encode(table.partitions, into: &writer)
+            Self.encode(table.aside, into: &writer)
+        }
+    }
+
+    private static func encode(_ partitions: [PlacedPartition], into writer: inout ByteWriter) {
+        writer.varint(UInt64(partitions.count))
+        for partition in partitions {
+            writer.partition(partition.id)
+            partition.range.encode(into: &writer)
+            writer.varint(UInt64(partition.generation))
+            writer.u8(UInt8(partition.replicas.count))
+            for replica in partition.replicas { writer.replica(replica) }
         }
     }
 
@@ -58,26 +63,32 @@ extension PartitionMap {
     private static func table(
         from reader: inout ByteReader
     ) throws(DecodingError) -> TablePartitions {
-        let table = TableID(try reader.u64())
+        var table = TablePartitions(
+            table: TableID(try reader.u64()),
+            firstPlaced: try reader.partition(),
+            partitions: try Self.partitions(from: &reader)
+        )
+        table.aside = try Self.partitions(from: &reader)
+        try Self.require(table.coversAllKeys, reader)
+        return table
+    }
+
+    private static func partitions(
+        from reader: inout ByteReader
+    ) throws(DecodingError) -> [PlacedPartition] {
         let count = try reader.count()
-        try Self.require(count >= 1 && count <= PlacementLimits.partitionsPerTableMax, reader)
+        try Self.require(count <= PlacementLimits.partitionsPerTableMax, reader)
         var partitions: [PlacedPartition] = []
-        var first: Token = 0
-        for index in 0..<count {
-            let id = PartitionID(try reader.varint())
-            let last = try reader.u64()
-            try Self.require(first <= last && (last == .max) == (index == count - 1), reader)
+        for _ in 0..<count {
+            let id = try reader.partition()
+            let range = try KeyRange(from: &reader)
+            let generation = UInt32(clamping: try reader.varint())
             let replicas = try Self.replicas(from: &reader)
             partitions.append(
-                PlacedPartition(
-                    id: id,
-                    range: TokenRange(first: first, last: last),
-                    replicas: replicas
-                )
+                PlacedPartition(id: id, range: range, replicas: replicas, generation: generation)
             )
-            first = last &+ 1
         }
-        return TablePartitions(table: table, partitions: partitions)
+        return partitions
     }
 
     private static func replicas(
@@ -103,10 +114,10 @@ extension PartitionMap {
         }
         for table in self.tables {
             broken.expect(
-                table.coversTokenSpace,
-                "the partitions of table \(table.table.number) leave tokens out"
+                table.coversAllKeys,
+                "the partitions of table \(table.table.number) leave keys out"
             )
-            for partition in table.partitions {
+            for partition in table.groups {
                 let name = "partition \(partition.id.number)"
                 broken.expect(Self.areReplicas(partition.replicas), "\(name) has other replicas")
                 broken.expect(

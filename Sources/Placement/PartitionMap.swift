@@ -37,27 +37,63 @@ public struct PartitionMap: Equatable, Sendable {
 
     // MARK: Queries
 
+    /// Those that serve, in the order of their keys.
     public func partitions(of table: TableID) -> [PlacedPartition]? {
         self.index(of: table).map { self.tables[$0].partitions }
     }
 
-    /// The partition of `table` that holds `token`, or nil when the map does not know the table.
-    public func partition(of table: TableID, for token: Token) -> PlacedPartition? {
-        guard let index = self.index(of: table) else { return nil }
-        return self.tables[index].partition(for: token)
+    /// Every Raft group of a table: heirs that are still filled and retired parents, too.
+    public func groups(of table: TableID) -> [PlacedPartition]? {
+        self.index(of: table).map { self.tables[$0].groups }
     }
 
+    /// The partition that holds a storage key, or nil when the map does not know the table.
+    public func partition(of table: TableID, holding key: [UInt8]) -> PlacedPartition? {
+        guard let index = self.index(of: table) else { return nil }
+        return self.tables[index].partitions[self.tables[index].place { $0.isAbove(key) }]
+    }
+
+    /// The partition that holds the first keys of a token.
+    public func partition(of table: TableID, for token: Token) -> PlacedPartition? {
+        guard let index = self.index(of: table) else { return nil }
+        return self.tables[index].partitions[self.tables[index].place { KeyBoundary(token) < $0 }]
+    }
+
+    /// Those that serve some of these keys, in order; none when the table is unknown.
+    public func partitions(of table: TableID, overlapping range: KeyRange)
+        -> ArraySlice<PlacedPartition>
+    {
+        guard let index = self.index(of: table) else { return [] }
+        let first = self.tables[index].place { range.start < $0 }
+        let last = self.tables[index].place { start in range.end.map { $0 <= start } ?? false }
+        return self.tables[index].partitions[first...last]
+    }
+
+    /// Any group of the map, whether it serves or not.
     public func partition(_ id: PartitionID) -> PlacedPartition? {
         guard let position = self.position(of: id) else { return nil }
-        return self.tables[position.table].partitions[position.partition]
+        return self.tables[position.table][group: position.partition]
+    }
+
+    /// Whether keys lead to a partition.
+    public func serves(_ id: PartitionID) -> Bool { self.place(of: id) != nil }
+
+    /// The first partition that a table was placed with.
+    public func firstPlaced(of table: TableID) -> PartitionID? {
+        self.index(of: table).map { self.tables[$0].firstPlaced }
     }
 
     public func table(of id: PartitionID) -> TableID? {
         self.position(of: id).map { self.tables[$0.table].table }
     }
 
-    /// The partition's place among those of its table, from 0 on.
-    public func place(of id: PartitionID) -> Int? { self.position(of: id)?.partition }
+    /// The partition's place among those that serve its table, from 0 on.
+    public func place(of id: PartitionID) -> Int? {
+        guard let position = self.position(of: id),
+            position.partition < self.tables[position.table].partitions.count
+        else { return nil }
+        return position.partition
+    }
 
     public var partitionCount: Int { self.positions.count }
 
@@ -70,10 +106,11 @@ public struct PartitionMap: Equatable, Sendable {
     public func replicaCount(of node: NodeID) -> Int { self.count { $0.isReplicated(on: node) } }
 
     /// The token at which the ring places a partition.
-    public static func placementToken(table: TableID, range: TokenRange) -> Token {
+    public static func placementToken(table: TableID, range: KeyRange) -> Token {
         var writer = ByteWriter(reserving: 16)
         writer.u64(table.number)
-        writer.u64(range.first)
+        writer.u64(range.start.token)
+        writer.raw(range.start.rest)
         return XXHash64.hash(writer.bytes)
     }
 
@@ -93,25 +130,54 @@ public struct PartitionMap: Equatable, Sendable {
         ring: HashRing,
         incarnations: [ReplicaID]
     ) -> [PlacedPartition] {
-        precondition(!ring.members.isEmpty, "a ring without nodes")
-        precondition(replicaCount >= 1 && replicaCount <= PlacementLimits.replicasMax)
+        precondition((1...PlacementLimits.partitionsPerTableMax).contains(partitionCount))
         let slot = self.insertionIndex(of: table)
         precondition(slot == self.tables.count || self.tables[slot].table != table)
-        var leaders = ring.members.map { self.leaderCount(of: $0.node) }
-        var partitions: [PlacedPartition] = []
-        for range in TokenRange.splitEvenly(partitionCount) {
-            let token = Self.placementToken(table: table, range: range)
-            let nodes = ring.replicas(for: token, count: replicaCount)
-            let turned = Self.turnedToIdlest(nodes, ring: ring, leaders: &leaders)
-            let replicas = turned.map { node in Self.replica(on: node, in: incarnations) }
-            partitions.append(
-                PlacedPartition(id: self.nextPartition, range: range, replicas: replicas)
-            )
-            self.nextPartition.number += 1
-        }
-        self.tables.insert(TablePartitions(table: table, partitions: partitions), at: slot)
+        let ranges = KeyRange.splitEvenly(partitionCount)
+        let partitions = self.place(ranges, of: table, replicaCount, ring, incarnations)
+        self.tables.insert(
+            TablePartitions(table: table, firstPlaced: partitions[0].id, partitions: partitions),
+            at: slot
+        )
         self.finishChange()
         return partitions
+    }
+
+    /// Places groups beside those of a table that are to take over these ranges.
+    public mutating func addHeirs(
+        of table: TableID,
+        _ ranges: [KeyRange],
+        generation: UInt32,
+        replicaCount: Int,
+        ring: HashRing,
+        incarnations: [ReplicaID]
+    ) -> [PlacedPartition] {
+        guard let index = self.index(of: table) else { preconditionFailure("heirs of no table") }
+        var heirs = self.place(ranges, of: table, replicaCount, ring, incarnations)
+        for place in heirs.indices { heirs[place].generation = generation }
+        self.tables[index].aside += heirs
+        self.finishChange()
+        return heirs
+    }
+
+    /// Has the keys of `parents` lead to `heirs`, and puts the parents aside.
+    public mutating func succeed(_ parents: [PartitionID], by heirs: [PartitionID]) {
+        guard let first = self.position(of: parents[0]) else { preconditionFailure("no parent") }
+        var table = self.tables[first.table]
+        let places = first.partition..<first.partition + parents.count
+        let serving = table.aside.filter { heirs.contains($0.id) }
+        table.aside = table.aside.filter { !heirs.contains($0.id) } + table.partitions[places]
+        table.partitions.replaceSubrange(places, with: serving)
+        precondition(table.coversAllKeys, "heirs have the keys of their parents")
+        self.tables[first.table] = table
+        self.finishChange()
+    }
+
+    /// Removes a group that no key leads to.
+    public mutating func removeAside(_ id: PartitionID) {
+        guard let position = self.position(of: id) else { return }
+        self.tables[position.table].aside.removeAll { $0.id == id }
+        self.finishChange()
     }
 
     /// Removes a table and returns what its partitions were; none when it is unknown.
@@ -119,7 +185,7 @@ public struct PartitionMap: Equatable, Sendable {
         guard let index = self.index(of: table) else { return [] }
         let removed = self.tables.remove(at: index)
         self.finishChange()
-        return removed.partitions
+        return removed.groups
     }
 
     /// Takes a table with its partitions over from another map of the region.
@@ -139,7 +205,7 @@ public struct PartitionMap: Equatable, Sendable {
     public mutating func setReplicas(of id: PartitionID, to replicas: [ReplicaID]) -> Bool {
         precondition(Self.areReplicas(replicas))
         guard let position = self.position(of: id) else { return false }
-        self.tables[position.table].partitions[position.partition].replicas = replicas
+        self.tables[position.table][group: position.partition].replicas = replicas
         self.finishChange()
         return true
     }
@@ -151,13 +217,13 @@ public struct PartitionMap: Equatable, Sendable {
     public mutating func replaceIncarnation(with replica: ReplicaID) -> [PartitionID] {
         var changed: [PartitionID] = []
         for position in self.positions {
-            let replicas = self.tables[position.table].partitions[position.partition].replicas
+            let replicas = self.tables[position.table][group: position.partition].replicas
             guard
                 let slot = replicas.firstIndex(where: {
                     $0.node == replica.node && $0.incarnation < replica.incarnation
                 })
             else { continue }
-            self.tables[position.table].partitions[position.partition].replicas[slot] = replica
+            self.tables[position.table][group: position.partition].replicas[slot] = replica
             changed.append(position.id)
         }
         if !changed.isEmpty { self.finishChange() }
@@ -165,6 +231,31 @@ public struct PartitionMap: Equatable, Sendable {
     }
 
     // MARK: Inside
+
+    /// New partitions for these ranges, where the ring has them.
+    private mutating func place(
+        _ ranges: [KeyRange],
+        of table: TableID,
+        _ replicaCount: Int,
+        _ ring: HashRing,
+        _ incarnations: [ReplicaID]
+    ) -> [PlacedPartition] {
+        precondition(!ring.members.isEmpty, "a ring without nodes")
+        precondition(replicaCount >= 1 && replicaCount <= PlacementLimits.replicasMax)
+        var leaders = ring.members.map { self.leaderCount(of: $0.node) }
+        var partitions: [PlacedPartition] = []
+        for range in ranges {
+            let token = Self.placementToken(table: table, range: range)
+            let nodes = ring.replicas(for: token, count: replicaCount)
+            let turned = Self.turnedToIdlest(nodes, ring: ring, leaders: &leaders)
+            let replicas = turned.map { node in Self.replica(on: node, in: incarnations) }
+            partitions.append(
+                PlacedPartition(id: self.nextPartition, range: range, replicas: replicas)
+            )
+            self.nextPartition.number += 1
+        }
+        return partitions
+    }
 
     /// Turns the ring order so that the node with the fewest leaders comes first, and counts it.
     private static func turnedToIdlest(
@@ -208,7 +299,7 @@ public struct PartitionMap: Equatable, Sendable {
     mutating func rebuildPositions() {
         var positions: [Position] = []
         for (index, table) in self.tables.enumerated() {
-            for (number, partition) in table.partitions.enumerated() {
+            for (number, partition) in table.groups.enumerated() {
                 positions.append(Position(id: partition.id, table: index, partition: number))
             }
         }
@@ -244,41 +335,5 @@ public struct PartitionMap: Equatable, Sendable {
         }
         guard low < self.positions.count, self.positions[low].id == id else { return nil }
         return self.positions[low]
-    }
-}
-
-/// The partitions of one table; they cover the whole token space in order, without gaps.
-public struct TablePartitions: Hashable, Sendable {
-    public let table: TableID
-    public internal(set) var partitions: [PlacedPartition]
-
-    init(table: TableID, partitions: [PlacedPartition]) {
-        self.table = table
-        self.partitions = partitions
-    }
-
-    /// The position of the partition that holds `token`.
-    public func index(for token: Token) -> Int {
-        var low = 0
-        var high = self.partitions.count - 1
-        while low < high {
-            let middle = (low + high + 1) / 2
-            let startsLater = token < self.partitions[middle].range.first
-            if startsLater { high = middle - 1 } else { low = middle }
-        }
-        return low
-    }
-
-    public func partition(for token: Token) -> PlacedPartition {
-        self.partitions[self.index(for: token)]
-    }
-
-    /// Whether the ranges are what a table's ranges must be.
-    var coversTokenSpace: Bool {
-        guard self.partitions.first?.range.first == 0, self.partitions.last?.range.last == .max
-        else { return false }
-        for (left, right) in zip(self.partitions, self.partitions.dropFirst())
-        where left.range.last == .max || left.range.last + 1 != right.range.first { return false }
-        return true
     }
 }

@@ -105,6 +105,15 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case callAfterStall
     case openShardLost
 
+    // Splits and merges.
+    case splitForgetsMark
+    case parentOwnsOn
+    case heirAnswersEarly
+    case heirOvertakesIndex
+    case heirOvertakesTrigger
+    case halfAcknowledgesAll
+    case tokensNotInherited
+
     /// As `--bug` takes it.
     public var name: String { self.entry.name }
     /// What is wrong, in one line.
@@ -527,6 +536,41 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "open-shard-lost",
             "The shard that is open when its table is deleted goes with it.",
             "streams tell of each write; a table that comes and goes"
+        ),
+        Entry(
+            "split-forgets-mark",
+            "A partition closes while a transaction has prepared marks in it.",
+            "transactions are whole; splits beside transactions"
+        ),
+        Entry(
+            "parent-owns-on",
+            "A closed partition takes writes until its node hears that heirs have its keys.",
+            "no write is lost; splits under load"
+        ),
+        Entry(
+            "heir-answers-early",
+            "A replica of an heir answers reads before it has what the parent held.",
+            "reads show what was always there; splits, and replicas that are behind"
+        ),
+        Entry(
+            "heir-overtakes-index",
+            "Heirs feed a global index while their parent still has changes for it.",
+            "indexes follow their table; a split while an index is behind"
+        ),
+        Entry(
+            "heir-overtakes-trigger",
+            "Heirs call a function while their parent still has changes for it.",
+            "functions get an item's changes in order; splits beside triggers"
+        ),
+        Entry(
+            "half-acknowledges-all",
+            "What one partition of another region acknowledges counts for all that share the keys.",
+            "regions converge; regions that are cut differently, and a leader that is lost"
+        ),
+        Entry(
+            "tokens-not-inherited",
+            "Heirs are given the items, and not the tokens of transactions.",
+            "a transaction happens once; a repetition after a split"
         ),
     ]
 }

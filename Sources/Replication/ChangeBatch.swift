@@ -93,14 +93,23 @@ public struct ChangeBatch: Equatable, Sendable {
     public var source: RegionID
     /// The number of the source partition.
     public var epoch: UInt64
+    /// Its keys: each partition of the destination that has some of them follows the stream.
+    public var range: KeyRange
     public var extent: Extent
     /// When it was sent, on the reference clock; zero for a backfill, which is not measured.
     public var sentAt = Instant.zero
     public var changes: [RemoteChange]
 
-    public init(source: RegionID, epoch: UInt64, extent: Extent, changes: [RemoteChange]) {
+    public init(
+        source: RegionID,
+        epoch: UInt64,
+        range: KeyRange = .whole,
+        extent: Extent,
+        changes: [RemoteChange]
+    ) {
         self.source = source
         self.epoch = epoch
+        self.range = range
         self.extent = extent
         self.changes = changes
     }
@@ -108,6 +117,7 @@ public struct ChangeBatch: Equatable, Sendable {
     public func encode(into writer: inout ByteWriter) {
         writer.u8(self.source.rank)
         writer.varint(self.epoch)
+        self.range.encode(into: &writer)
         switch self.extent {
         case .following(let previous, let upTo):
             writer.u8(0)
@@ -127,6 +137,7 @@ public struct ChangeBatch: Equatable, Sendable {
     public init(from reader: inout ByteReader) throws(DecodingError) {
         self.source = RegionID(try reader.u8())
         self.epoch = try reader.varint()
+        self.range = try KeyRange(from: &reader)
         switch try reader.u8() {
         case 0:
             let previous = try reader.varint()

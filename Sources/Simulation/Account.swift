@@ -89,6 +89,9 @@ public struct Account {
         for (name, clock) in zip(plan.nodeNames, plan.clocks) where clock != .init() {
             lines.append("  clock      \(name) \(clock.offset / 1_000_000) ms, \(clock.drift) ppm")
         }
+        if let pause = self.scenario.reshaping?.pause {
+            lines.append("  partitions are split and merged, every \(Self.milliseconds(pause))")
+        }
         let table = self.scenario.workload.table
         if !table.isPlain {
             var parts = table.indexes.map { "index \($0.kind.rawValue)" }

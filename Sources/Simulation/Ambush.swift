@@ -1,3 +1,4 @@
+import Catalog
 import Consensus
 import NodeCore
 import Primitives
@@ -54,6 +55,8 @@ final class Ambush {
             .raft(_, _, _, .timeoutNow):
             3
         case .snapshotChunk, .snapshotReceived, .globalTable, .globalTableAnswer, .catalogFenced: 8
+        case .lineage(.parent(_, _, .handedOver)): 3
+        case .lineage: 24
         case .moveReport(_, _, let isDone): isDone ? 6 : 24
         case .raft(_, _, _, .requestVote), .raft(_, _, _, .voteResponse): 24
         case .work(_, _, .transaction), .workDone(_, .transaction): 40

@@ -29,8 +29,6 @@ struct FunctionStage {
 
     private struct Taken {
         var places: Set<UInt64> = []
-        /// The last place of each item.
-        var last: [[UInt8]: UInt64] = [:]
         /// Of the latest leader that has called.
         var term = Term.zero
     }
@@ -45,6 +43,8 @@ struct FunctionStage {
     private var calls: [Call?] = []
     private var free: [Int] = []
     private var taken: [Shard: Taken] = [:]
+    /// The last place of each item, by region: places rise from a partition to its heirs.
+    private var last: [String: [[UInt8]: UInt64]] = [:]
     /// The first change that was told in the wrong order.
     private(set) var fault: String?
 
@@ -129,7 +129,7 @@ struct FunctionStage {
             // The next leader cannot wait for such a call. It tells the changes again first, unless
             // their shard is no longer kept.
             guard isNew, !call.isAbandoned else { continue }
-            let last = self.taken[call.shard]!.last.updateValue(
+            let last = self.last[call.shard.region, default: [:]].updateValue(
                 change.sequence,
                 forKey: change.key.bytes
             )
@@ -157,11 +157,11 @@ extension World {
             return "a trigger of \(self.name(machine.index)) does not come to rest"
         }
         let region = process.loop.node.settings.regionName
-        for place in process.loop.node.partitionPlaces where place.table == RequestForms.table {
-            guard let told = try? process.loop.node.streamed(place.partition) else { continue }
+        for partition in process.loop.node.writers(of: RequestForms.table) {
+            guard let told = try? process.loop.node.streamed(partition) else { continue }
             let shard = FunctionStage.Shard(
                 region: region,
-                partition: UInt32(truncatingIfNeeded: place.partition.number)
+                partition: UInt32(truncatingIfNeeded: partition.number)
             )
             let missed = told.records.first {
                 !self.functions.hasTaken($0.position.number, of: shard)

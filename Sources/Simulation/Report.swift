@@ -79,6 +79,9 @@ public struct Report: Sendable {
     /// Between accounts, and how often all of them were read at once.
     public var transfers = 0
     public var audits = 0
+    /// Of partitions, as far as the regions remember them.
+    public var splits = 0
+    public var merges = 0
     public var frames: UInt64 = 0
     public var turns: UInt64 = 0
     public var traceHash: UInt64 = 0
@@ -119,6 +122,7 @@ public enum Simulator {
         report.faults = run.injector.begun
         report.conflicts = run.world.conflictCount
         report.transfers = run.bank?.transferCount ?? 0
+        (report.splits, report.merges) = run.world.successionCounts
         report.audits = run.bank?.audits ?? 0
         report.footage = run.endFilm()
         report.unseed = run.unseed()

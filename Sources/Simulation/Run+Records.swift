@@ -26,7 +26,7 @@ extension Run {
             let application = Application(
                 node: self.nodeNames[machine.index],
                 region: machine.region.rank,
-                partition: record.partition.number,
+                partition: record.founder.number,
                 sequence: record.index,
                 key: self.keyName(record.key),
                 write: record.write.map { self.clients.observed($0) } ?? .unknown,

@@ -38,6 +38,7 @@ final class Run: WorldObserver {
     /// The operators of the second table.
     private let churn: Churn?
     let bank: Bank?
+    private let reshaper: Reshaper?
 
     enum Phase: String { case setup, safety, liveness, agreement, done }
 
@@ -81,6 +82,7 @@ final class Run: WorldObserver {
         self.bank = scenario.bank.map { [world = self.world, clients = self.clients] plan in
             Bank(world, clients, plan)
         }
+        self.reshaper = scenario.reshaping.map { [world = self.world] in Reshaper(world, $0) }
         self.leaves = scenario.plan.regions.map { _ in 0 }
         self.isChanging = scenario.plan.regions.map { _ in false }
         self.world.observer = self
@@ -118,6 +120,7 @@ final class Run: WorldObserver {
         self.planIndexChanges()
         self.churn?.start()
         self.bank?.start()
+        self.reshaper?.start()
         self.advance(by: self.scenario.duration)
         guard !self.isBroken, !self.options.endsWithFaults else { return }
         self.live()
@@ -268,6 +271,7 @@ final class Run: WorldObserver {
         self.injector.freeze()
         self.churn?.rest()
         self.bank?.rest()
+        self.reshaper?.rest()
         let core = self.drawCore()
         self.injector.heal(core: core)
         self.repairDisks(core)
@@ -369,6 +373,7 @@ final class Run: WorldObserver {
                 && self.world.machines.allSatisfy { !$0.isSyncing }
                 && self.tableFault(in: all) == nil && self.churn?.fault == nil
                 && self.world.agreesOnTransactions(in: all)
+                && self.world.unfinishedSuccession(in: all) == nil
         }
         if !agrees { self.fail(.convergence, self.disagreement(all)) }
         return agrees
@@ -409,6 +414,7 @@ final class Run: WorldObserver {
         if !self.world.agreesOnTransactions(in: regions) {
             parts.append("replicas know of different transactions")
         }
+        if let text = self.world.unfinishedSuccession(in: regions) { parts.append(text) }
         if parts.isEmpty { parts.append("regions hold different items") }
         parts += self.world.differences(max: 3)
         return "no agreement within \(self.scenario.patience.seconds) after everything was "
@@ -428,6 +434,7 @@ final class Run: WorldObserver {
         case .faultEnds: self.injector.end(a)
         case .milestone:
             if b == 0 { return self.injector.replaceDisk(self.world.machines[a]) }
+            if b == Reshaper.milestone { return self.reshaper!.operate(in: a) }
             if b == Self.indexMilestone { return self.changeIndexes() }
             if b == Churn.milestone {
                 self.churn?.operate(a)
@@ -547,6 +554,7 @@ final class Run: WorldObserver {
     func unseed() -> UInt64 {
         self.random.next() ^ self.clients.unseed() ^ self.world.unseed()
             ^ (self.churn?.unseed() ?? 0) ^ (self.bank?.unseed() ?? 0)
+            ^ (self.reshaper?.unseed() ?? 0)
     }
 }
 

@@ -141,3 +141,24 @@ extension BankPlan {
         self.init(seed: seed, region: region, places: places, tellers: tellers, pause: pause)
     }
 }
+
+extension ReshapePlan {
+    var json: JSONValue {
+        [
+            "seed": .string("\(self.seed)"), "pause": .integer(self.pause),
+            "partitionsMax": .integer(self.partitionsMax),
+        ]
+    }
+
+    init(json: JSONValue) throws(ScenarioError) {
+        guard let seed = json["seed"]?.string.flatMap({ UInt64($0) }),
+            let pause = json["pause"]?.uint64, pause > 0,
+            let partitionsMax = json["partitionsMax"]?.int, (2...64).contains(partitionsMax)
+        else {
+            throw ScenarioError(
+                "\"reshaping\" needs \"seed\", \"pause\" and \"partitionsMax\" (2 to 64)"
+            )
+        }
+        self.init(seed: seed, pause: pause, partitionsMax: partitionsMax)
+    }
+}

@@ -23,6 +23,7 @@ extension Scenario {
         top["workload"] = self.workload.json
         top["faults"] = .array(self.faults.map(\.json))
         if let churn = self.churn { top["churn"] = churn.json }
+        if let reshaping = self.reshaping { top["reshaping"] = reshaping.json }
         if let bank = self.bank { top["bank"] = bank.json }
         return top
     }
@@ -51,6 +52,7 @@ extension Scenario {
         self.logRetained = json["logRetained"]?.uint64 ?? self.logRetained
         self.losesPower = json["losesPower"]?.bool ?? false
         if let churn = json["churn"] { self.churn = try ChurnPlan(json: churn) }
+        if let plan = json["reshaping"] { self.reshaping = try ReshapePlan(json: plan) }
         if let bank = json["bank"] {
             self.bank = try BankPlan(json: bank, regions: cluster.regions.count)
         }

@@ -22,6 +22,8 @@ public struct Scenario: Equatable, Sendable {
     public var churn: ChurnPlan?
     /// Transfers between accounts, in tables of their own.
     public var bank: BankPlan?
+    /// Operators split and merge partitions.
+    public var reshaping: ReshapePlan?
 
     public init(seed: UInt64, plan: ClusterPlan, workload: WorkloadPlan, duration: Nanoseconds) {
         self.seed = seed

@@ -18,6 +18,8 @@ public struct Swarm: Sendable {
         public var requests = Requests.swarm
         /// Sizes and faults are drawn from wider ranges.
         public var isWild = false
+        /// Whether partitions are split and merged; nil: in some seeds.
+        public var reshapes: Bool?
         /// Nil: one in some wild seeds, and none in others.
         public var situation: Situation?
 
@@ -112,6 +114,7 @@ public struct Swarm: Sendable {
         if given.isWild { wild.widen(&scenario, given) }
         if let situation { bends.bend(&scenario, to: situation, given) }
         wild.holdChangesOverReboots(&scenario, given.faults)
+        if situation == nil { scenario.reshaping = Self.reshaping(seed: seed, given) }
         scenario.fitTimesAway()
         return scenario
     }

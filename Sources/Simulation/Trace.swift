@@ -134,7 +134,7 @@ extension NodeCore.Message {
         case .partitionReport(_, let report):
             return 15 &+ report.partition.number << 8 ^ UInt64(report.destination.rank) << 50
         case .replicate(let batch):
-            return 16 &+ UInt64(batch.position) << 8 ^ XXHash64.hash(batch.batch)
+            return 16 &+ batch.keys.first << 8 ^ XXHash64.hash(batch.batch)
         case .replicated(let answer): return 17 &+ answer.epoch.number << 8
         case .globalTable: return 18
         case .globalTableAnswer: return 19
@@ -143,6 +143,7 @@ extension NodeCore.Message {
         case .probeLoad(let id, _, _): return 22 &+ id << 8
         case .partitionLost(_, let partition): return 23 &+ partition.number << 8
         case .ask(let call, _): return 24 &+ call << 8
+        case .lineage: return 30
         case .partitionEnded(let partition): return 25 &+ partition.number << 8
         case .moveReport(_, let since, _): return 60 &+ since << 8
         }
@@ -171,6 +172,7 @@ extension NodeCore.Message {
         case .catalogFenced(_, let index): return "catalog fenced at \(index ?? 0)"
         case .partitionReady(_, let partition): return "group \(partition.number) ready"
         case .partitionLost(_, let partition): return "group \(partition.number) lost"
+        case .lineage(let report): return "lineage \(report)"
         case .partitionEnded(let partition): return "group \(partition.number) ended"
         case .moveReport(let partition, _, let isDone):
             return "group \(partition.number) \(isDone ? "has moved" : "moves")"
@@ -178,7 +180,8 @@ extension NodeCore.Message {
             return "group \(report.partition.number) \(report.progress) to region "
                 + "\(report.destination.rank)"
         case .replicate(let batch):
-            return "replicate partition \(batch.position), \(batch.batch.count) bytes"
+            return
+                "replicate keys from \(String(batch.keys.first, radix: 16)), \(batch.batch.count) bytes"
                 + (batch.chunk > 0 ? ", chunk \(batch.chunk)" : "")
         case .replicated(let answer):
             return "replicated group \(answer.epoch.number), \(answer.outcome)"

@@ -30,16 +30,16 @@ extension World {
         guard let stream = plan.stream, let process = machine.process, !machine.disk.isRotten else {
             return nil
         }
-        for place in process.loop.node.partitionPlaces where place.table == RequestForms.table {
+        for partition in process.loop.node.writers(of: RequestForms.table) {
             let fault: String?
             do throws(StreamReadError) {
-                guard let told = try process.loop.node.streamed(place.partition) else { continue }
-                fault = self.fault(of: told, stream, forms, on: machine, place.partition)
+                guard let told = try process.loop.node.streamed(partition) else { continue }
+                fault = self.fault(of: told, stream, forms, on: machine, partition)
             } catch {
                 fault = "cannot be read: \(error)"
             }
             if let fault {
-                return "the stream of partition \(place.partition.number) on "
+                return "the stream of partition \(partition.number) on "
                     + "\(self.name(machine.index)) \(fault)"
             }
         }

@@ -120,19 +120,16 @@ extension World {
         _ region: Int
     ) -> Entries? {
         var entries: Entries = [:]
-        var led = 0
+        var led: [KeyRange] = []
         for machine in self.machines(in: region) {
-            guard let process = machine.process else { continue }
-            for view in process.loop.node.groupViews where view.isLeaderReady {
-                let isTable = process.loop.node.partitionPlaces.contains {
-                    $0.partition == view.id && $0.table == RequestForms.table
-                }
-                guard isTable else { continue }
-                led += 1
-                self.addWanted(index, forms, on: machine, view.id, to: &entries)
+            let replicas = machine.process?.loop.node.servingReplicas(of: RequestForms.table) ?? []
+            for replica in replicas where replica.isLeader {
+                guard !led.contains(where: replica.range.overlaps) else { return nil }
+                led.append(replica.range)
+                self.addWanted(index, forms, on: machine, replica.id, to: &entries)
             }
         }
-        return led == self.plan.partitionsPerTable ? entries : nil
+        return KeyLevels(covering: led).covers(.whole) ? entries : nil
     }
 
     private func addWanted(

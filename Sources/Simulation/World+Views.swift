@@ -110,9 +110,9 @@ extension World {
     /// Every partition of the table has a leader that serves, in this region.
     func serves(_ table: String, _ region: Int) -> Bool {
         let led = self.machines(in: region).flatMap { machine in
-            (machine.process?.loop.node.digests(of: table) ?? []).filter(\.isLeader)
+            (machine.process?.loop.node.servingReplicas(of: table) ?? []).filter(\.isLeader)
         }
-        return Set(led.map(\.position)).count == self.plan.partitionsPerTable
+        return KeyLevels(covering: led.map(\.range)).covers(.whole)
     }
 
     /// What regions of a set have committed of a table and others of it have not acknowledged.
@@ -127,17 +127,21 @@ extension World {
         return sum
     }
 
-    /// The digest of each partition in each region, when all replicas of it agree; nil otherwise.
-    func digests(of table: String, _ region: Int) -> [UInt64]? {
-        var sums = [UInt64?](repeating: nil, count: self.plan.partitionsPerTable)
+    /// The digest of a table in a region, however that has cut it, when all replicas agree on its
+    /// partitions and on what they hold; nil otherwise.
+    func digests(of table: String, _ region: Int) -> UInt64? {
+        var known: [ServingReplica] = []
         for machine in self.machines(in: region) {
-            for digest in machine.process?.loop.node.digests(of: table) ?? [] {
-                if let known = sums[digest.position], known != digest.total { return nil }
-                sums[digest.position] = digest.total
+            for replica in machine.process?.loop.node.servingReplicas(of: table) ?? [] {
+                guard let other = known.first(where: { $0.range.overlaps(replica.range) }) else {
+                    known.append(replica)
+                    continue
+                }
+                guard other.id == replica.id, other.digest == replica.digest else { return nil }
             }
         }
-        let known = sums.compactMap { $0 }
-        return known.count == sums.count ? known : nil
+        let isWhole = KeyLevels(covering: known.map(\.range)).covers(.whole)
+        return isWhole ? known.reduce(0) { $0 &+ $1.digest } : nil
     }
 
     /// All replicas of a table in some regions hold the same.

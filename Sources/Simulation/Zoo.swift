@@ -61,6 +61,7 @@ extension Swarm.Given {
         if given.tables == .swarm { given.tables = needs.tables }
         if given.requests == .swarm { given.requests = needs.requests }
         if given.faults == .swarm { given.faults = needs.faults }
+        if given.reshapes == nil { given.reshapes = needs.reshapes }
         if given.rate == nil { given.rate = needs.rate }
         if given.situation == nil { given.situation = needs.situation }
         // Waits have to double until they are longer than the patience of the check.
@@ -107,6 +108,15 @@ extension Swarm.Given {
         case .readWhileFilled: Self(faults: [.wipe], rate: 1_000)
         case .tombstoneDroppedByAge:
             Self(tables: .plain, requests: .single, faults: [.reboot, .replication])
+        case .splitForgetsMark, .tokensNotInherited:
+            Self(requests: .transactions, faults: [.stall, .crash], reshapes: true)
+        case .parentOwnsOn:
+            Self(tables: .plain, requests: .single, faults: [.stall], reshapes: true)
+        case .heirAnswersEarly: Self(requests: .wide, faults: [.stall], reshapes: true)
+        case .heirOvertakesIndex, .heirOvertakesTrigger:
+            Self(tables: .full, requests: .single, faults: [.stall, .freeze], reshapes: true)
+        case .halfAcknowledgesAll:
+            Self(tables: .plain, requests: .single, faults: [.crash, .reset], reshapes: true)
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
@@ -130,9 +140,11 @@ extension Swarm.Given {
         tables: Swarm.Tables = .swarm,
         requests: Swarm.Requests = .swarm,
         faults: [FaultKind]? = nil,
-        rate: UInt64? = nil
+        rate: UInt64? = nil,
+        reshapes: Bool? = nil
     ) {
         self.init()
+        self.reshapes = reshapes
         self.tables = tables
         self.requests = requests
         self.faults = faults.map { .kinds($0) } ?? .swarm

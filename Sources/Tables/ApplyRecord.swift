@@ -20,9 +20,12 @@ public struct ApplyRecord: Equatable, Sendable {
 
     public var partition: PartitionID
     public var table: String
-    /// The partition's place among those of its table, the same in every region.
-    public var position: Int
-    /// Of the Raft entry that brought it.
+    /// The partition that had the key when the table was placed.
+    ///
+    /// Histories name it, whatever became of it: a key has one line of partitions, and they have
+    /// one log between them.
+    public var founder: PartitionID
+    /// Of the Raft entry that brought it, counted along that line.
     public var index: UInt64
     /// The item's encoded key.
     public var key: [UInt8]
@@ -37,7 +40,7 @@ public struct ApplyRecord: Equatable, Sendable {
 
 /// Makes a partition's ``ApplyRecord``s, and watches that no version replaces a newer one.
 struct ApplyRecorder: Sendable {
-    let position: Int
+    let founders: ClosedRange<PartitionID>
     /// Hybrid stamps of a partition's own writes rise along its log.
     let isHybrid: Bool
     private var newest = Stamp.zero
@@ -46,10 +49,16 @@ struct ApplyRecorder: Sendable {
     /// What was applied in this turn, which the store does not show yet; nil where nothing is left.
     private var turn: [ItemKey: Stamp?] = [:]
 
-    init(position: Int, isHybrid: Bool, newest: Stamp) {
-        self.position = position
+    init(founders: ClosedRange<PartitionID>, isHybrid: Bool, newest: Stamp) {
+        self.founders = founders
         self.isHybrid = isHybrid
         self.newest = newest
+    }
+
+    private func founder(of key: [UInt8]) -> PartitionID {
+        let (first, last) = (self.founders.lowerBound.number, self.founders.upperBound.number)
+        let place = ItemKey(trusted: key).token.multipliedFullWidth(by: last - first + 1).high
+        return PartitionID(first + place)
     }
 
     mutating func turnCommitted() { self.turn.removeAll(keepingCapacity: true) }
@@ -91,7 +100,10 @@ struct ApplyRecorder: Sendable {
             for key in keys { self.turn[key] = .some(nil) }
         case .localLoss(let conflict):
             self.refuse(conflict, partition, index)
-        case .cursorMoved, .tombstonesKept, .indexStarted, .indexMoved, .indexDropped,
+        case .inherited(let command):
+            self.newest = max(self.newest, partition.newest)
+            for entry in command.entries { self.turn[entry.key] = .some(entry.record?.stamp) }
+        case .handover, .cursorMoved, .tombstonesKept, .indexStarted, .indexMoved, .indexDropped,
             .indexBatch, .streamChanged, .readerMoved, .readerGone:
             break
         }
@@ -140,8 +152,8 @@ struct ApplyRecorder: Sendable {
             ApplyRecord(
                 partition: partition.id,
                 table: partition.descriptor.name,
-                position: self.position,
-                index: index,
+                founder: self.founder(of: key.bytes),
+                index: partition.streams.offset + index,
                 key: key.bytes,
                 write: record.item?.writeID,
                 isDelete: record.isTombstone,
@@ -174,8 +186,8 @@ struct ApplyRecorder: Sendable {
         var record = ApplyRecord(
             partition: partition.id,
             table: partition.descriptor.name,
-            position: self.position,
-            index: index,
+            founder: self.founder(of: conflict.key),
+            index: partition.streams.offset + index,
             key: conflict.key,
             write: nil,
             isDelete: false,
@@ -206,11 +218,11 @@ extension Partition {
     /// Keeps an ``ApplyRecord`` of every version that is applied from now on.
     ///
     /// - Parameters:
-    ///   - position: the partition's place among those of its table.
+    ///   - founders: the partitions that its table was placed with.
     ///   - isHybrid: whether stamps are hybrid, and so rise along the log.
-    public mutating func recordApplies(position: Int, isHybrid: Bool) {
+    public mutating func recordApplies(founders: ClosedRange<PartitionID>, isHybrid: Bool) {
         guard self.recorder == nil else { return }
-        self.recorder = ApplyRecorder(position: position, isHybrid: isHybrid, newest: self.newest)
+        self.recorder = ApplyRecorder(founders: founders, isHybrid: isHybrid, newest: self.newest)
     }
 
     /// The records made since the last call, in order.

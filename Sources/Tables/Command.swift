@@ -30,6 +30,10 @@ enum Command: Equatable {
     /// A reader of the partition's streams is done with more of them.
     case readerMoved(ReaderPlace)
     case readerGone(UInt64)
+    /// In a parent that is split or merged.
+    case handover(HandoverCommand)
+    /// In an heir: records of a parent.
+    case inherited(InheritCommand)
 
     enum Kind: UInt8 {
         case write = 1
@@ -52,6 +56,8 @@ enum Command: Equatable {
         case streamChanged = 16
         case readerMoved = 17
         case readerGone = 18
+        case handover = 19
+        case inherited = 20
     }
 
     /// Whether a payload changes items, without reading it.
@@ -74,69 +80,47 @@ enum Command: Equatable {
 
     var encoded: [UInt8] {
         switch self {
-        case .write(let command): return command.encoded
-        case .remoteBatch(let command): return command.encoded
-        case .cursorMoved(let cursor):
-            var writer = ByteWriter(reserving: 32)
-            writer.u8(Kind.cursorMoved.rawValue)
-            cursor.encode(into: &writer)
-            return writer.bytes
+        case .write(let command): command.encoded
+        case .remoteBatch(let command): command.encoded
+        case .cursorMoved(let cursor): Self.payload(.cursorMoved, cursor.encode)
         case .tombstonesCollected(let keys):
-            var writer = ByteWriter(reserving: 16 + keys.reduce(0) { $0 + $1.bytes.count + 2 })
-            writer.u8(Kind.tombstonesCollected.rawValue)
-            writer.varint(UInt64(keys.count))
-            for key in keys { writer.block(key.bytes) }
-            return writer.bytes
-        case .tombstonesKept: return [Kind.tombstonesKept.rawValue]
-        case .localLoss(let record):
-            var writer = ByteWriter(reserving: 256)
-            writer.u8(Kind.localLoss.rawValue)
-            record.encode(into: &writer)
-            return writer.bytes
+            Self.payload(.tombstonesCollected) { writer in
+                writer.varint(UInt64(keys.count))
+                for key in keys { writer.block(key.bytes) }
+            }
+        case .tombstonesKept: [Kind.tombstonesKept.rawValue]
+        case .localLoss(let record): Self.payload(.localLoss, record.encode)
         case .indexStarted(let id, let definition, let isAdded):
-            var writer = ByteWriter(reserving: 128)
-            writer.u8(Kind.indexStarted.rawValue)
-            writer.varint(id.number)
-            definition.encode(into: &writer)
-            writer.bool(isAdded)
-            return writer.bytes
+            Self.payload(.indexStarted) { writer in
+                writer.varint(id.number)
+                definition.encode(into: &writer)
+                writer.bool(isAdded)
+            }
         case .indexMoved(let id, let upTo):
-            var writer = ByteWriter(reserving: 32)
-            writer.u8(Kind.indexMoved.rawValue)
-            writer.varint(id.number)
-            writer.varint(upTo)
-            return writer.bytes
-        case .indexDropped(let id):
-            var writer = ByteWriter(reserving: 16)
-            writer.u8(Kind.indexDropped.rawValue)
-            writer.varint(id.number)
-            return writer.bytes
-        case .indexBatch(let command):
-            var writer = ByteWriter(reserving: 1_024)
-            writer.u8(Kind.indexBatch.rawValue)
-            command.encode(into: &writer)
-            return writer.bytes
-        case .transaction(let command):
-            var writer = ByteWriter(reserving: 1_024)
-            writer.u8(Kind.transaction.rawValue)
-            command.encode(into: &writer)
-            return writer.bytes
-        case .streamChanged(let command):
-            var writer = ByteWriter(reserving: 64)
-            writer.u8(Kind.streamChanged.rawValue)
-            command.encode(into: &writer)
-            return writer.bytes
-        case .readerMoved(let place):
-            var writer = ByteWriter(reserving: 32 + place.state.count)
-            writer.u8(Kind.readerMoved.rawValue)
-            place.encode(into: &writer)
-            return writer.bytes
-        case .readerGone(let reader):
-            var writer = ByteWriter(reserving: 16)
-            writer.u8(Kind.readerGone.rawValue)
-            writer.varint(reader)
-            return writer.bytes
+            Self.payload(.indexMoved) { writer in
+                writer.varint(id.number)
+                writer.varint(upTo)
+            }
+        case .indexDropped(let id): Self.payload(.indexDropped) { $0.varint(id.number) }
+        case .indexBatch(let command): Self.payload(.indexBatch, reserving: 1_024, command.encode)
+        case .transaction(let command): Self.payload(.transaction, reserving: 1_024, command.encode)
+        case .streamChanged(let command): Self.payload(.streamChanged, command.encode)
+        case .readerMoved(let place): Self.payload(.readerMoved, place.encode)
+        case .readerGone(let reader): Self.payload(.readerGone) { $0.varint(reader) }
+        case .handover(let command): Self.payload(.handover, command.encode)
+        case .inherited(let command): Self.payload(.inherited, reserving: 1_024, command.encode)
         }
+    }
+
+    private static func payload(
+        _ kind: Kind,
+        reserving capacity: Int = 64,
+        _ write: (inout ByteWriter) -> Void
+    ) -> [UInt8] {
+        var writer = ByteWriter(reserving: capacity)
+        writer.u8(kind.rawValue)
+        write(&writer)
+        return writer.bytes
     }
 
     init(_ payload: [UInt8]) throws(StoreError) {
@@ -169,6 +153,8 @@ enum Command: Equatable {
             case .streamChanged: self = .streamChanged(try StreamCommand(from: &reader))
             case .readerMoved: self = .readerMoved(try ReaderPlace(from: &reader))
             case .readerGone: self = .readerGone(try reader.varint())
+            case .handover: self = .handover(try HandoverCommand(from: &reader))
+            case .inherited: self = .inherited(try InheritCommand(from: &reader))
             }
             guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
         } catch {
@@ -292,6 +278,8 @@ struct RemoteCommand: Equatable {
 
     var source: RegionID
     var epoch: UInt64
+    /// The keys of the source partition.
+    var range = KeyRange.whole
     /// With this batch all the source's changes up to here are in; zero moves no cursor.
     var ordinal: UInt64
     var winners: [Winner]
@@ -302,6 +290,17 @@ struct RemoteCommand: Equatable {
     var sentAt = Instant.zero
     /// Transactions of which a change came in, or a newer one of the same item; each as often.
     var transactions: [TransactionTag] = []
+
+    /// How far the source's stream is in with it.
+    var cursor: InboundCursors.Entry? {
+        guard self.ordinal > 0 else { return nil }
+        return .init(
+            source: self.source,
+            epoch: self.epoch,
+            range: self.range,
+            ordinal: self.ordinal
+        )
+    }
 
     var encoded: [UInt8] {
         let size = self.winners.reduce(64 + 9 * self.committedAt.count) {
@@ -315,6 +314,7 @@ struct RemoteCommand: Equatable {
         writer.u8(kind.rawValue)
         writer.u8(self.source.rank)
         writer.varint(self.epoch)
+        self.range.encode(into: &writer)
         writer.varint(self.ordinal)
         writer.varint(UInt64(self.winners.count))
         for winner in self.winners {
@@ -339,6 +339,7 @@ extension RemoteCommand {
     init(from reader: inout ByteReader, _ kind: Command.Kind) throws(DecodingError) {
         self.source = RegionID(try reader.u8())
         self.epoch = try reader.varint()
+        self.range = try KeyRange(from: &reader)
         self.ordinal = try reader.varint()
         self.winners = []
         for _ in 0..<(try reader.count()) {

@@ -19,6 +19,13 @@ public struct Digest: Equatable, Sendable {
         self.range = range
     }
 
+    /// Of a partition with these keys; one that has a few tokens only leaves buckets empty.
+    public init(covering keys: KeyRange) {
+        let span = UInt64(Self.bucketCount) - 1
+        let first = min(keys.first, Token.max - span)
+        self.init(range: first...max(keys.last, first + span))
+    }
+
     public static func == (lhs: Self, rhs: Self) -> Bool {
         lhs.range == rhs.range && lhs.buckets == rhs.buckets
     }

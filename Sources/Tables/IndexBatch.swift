@@ -31,10 +31,18 @@ public struct IndexBatch: Equatable, Sendable {
     }
 
     public var source: PartitionID
+    /// The source's keys in its table.
+    public var range: KeyRange
     public var extent: Extent
     public var changes: [IndexChange]
 
-    public init(source: PartitionID, extent: Extent, changes: [IndexChange]) {
+    public init(
+        source: PartitionID,
+        range: KeyRange = .whole,
+        extent: Extent,
+        changes: [IndexChange]
+    ) {
+        self.range = range
         self.source = source
         self.extent = extent
         self.changes = changes
@@ -42,6 +50,7 @@ public struct IndexBatch: Equatable, Sendable {
 
     public func encode(into writer: inout ByteWriter) {
         writer.varint(self.source.number)
+        self.range.encode(into: &writer)
         switch self.extent {
         case .backfill: writer.varint(0)
         case .changes(let upTo): writer.varint(upTo)
@@ -56,8 +65,10 @@ public struct IndexBatch: Equatable, Sendable {
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
         let source = PartitionID(try reader.varint())
+        let range = try KeyRange(from: &reader)
         let upTo = try reader.varint()
-        self.init(source: source, extent: upTo == 0 ? .backfill : .changes(upTo: upTo), changes: [])
+        let extent: Extent = upTo == 0 ? .backfill : .changes(upTo: upTo)
+        self.init(source: source, range: range, extent: extent, changes: [])
         for _ in 0..<(try reader.count()) {
             let key = try reader.block()
             let stamp = try Stamp(from: &reader)
@@ -77,12 +88,18 @@ struct IndexCommand: Equatable {
     }
 
     var source: UInt64
+    var range: KeyRange
     /// Zero for a part of a backfill.
     var upTo: UInt64
     var entries: [Entry]
 
+    var fence: IndexFences.Entry? {
+        self.upTo > 0 ? .init(source: self.source, range: self.range, upTo: self.upTo) : nil
+    }
+
     func encode(into writer: inout ByteWriter) {
         writer.varint(self.source)
+        self.range.encode(into: &writer)
         writer.varint(self.upTo)
         writer.varint(UInt64(self.entries.count))
         for entry in self.entries {
@@ -92,14 +109,19 @@ struct IndexCommand: Equatable {
         }
     }
 
-    init(source: UInt64, upTo: UInt64) {
+    init(source: UInt64, range: KeyRange, upTo: UInt64) {
+        self.range = range
         self.source = source
         self.upTo = upTo
         self.entries = []
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.init(source: try reader.varint(), upTo: try reader.varint())
+        self.init(
+            source: try reader.varint(),
+            range: try KeyRange(from: &reader),
+            upTo: try reader.varint()
+        )
         for _ in 0..<(try reader.count()) {
             let key = try reader.itemKey()
             let deltas = try Deltas(from: &reader)

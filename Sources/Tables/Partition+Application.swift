@@ -64,12 +64,7 @@ extension Partition {
             applied.conflicts = batch.conflicts.count
         case .cursorMoved(let cursor):
             self.record(cursor)
-        case .tombstonesCollected(let keys):
-            try Self.move(&self.tombstoneCount, by: -keys.count)
-            for key in keys {
-                store.delete(.item, PartitionKeys.item(self.id, key))
-                if self.isLeading { self.removals.removed(key, at: index) }
-            }
+        case .tombstonesCollected(let keys): try self.dropTombstones(keys, at: index, store)
         case .tombstonesKept: self.keepsTombstones = true
         case .localLoss(let record):
             self.enter(record, store)
@@ -94,6 +89,8 @@ extension Partition {
         case .readerGone(let reader):
             self.readers.forget(reader)
             self.dirty.insert(.readers)
+        case .handover(let command): self.apply(command, at: index, store)
+        case .inherited(let command): try self.apply(command, at: index, store)
         }
         self.appliedIndex = index
         self.dirty.insert(.core)
@@ -151,9 +148,21 @@ extension Partition {
             }
         }
         for record in batch.conflicts { self.enter(record, store) }
-        guard batch.ordinal > 0 else { return }
-        self.inbound.advance(source: batch.source, epoch: batch.epoch, to: batch.ordinal)
+        guard let cursor = batch.cursor else { return }
+        self.inbound.advance(to: cursor)
         self.dirty.insert(.inbound)
+    }
+
+    private mutating func dropTombstones(
+        _ keys: [ItemKey],
+        at index: UInt64,
+        _ store: any Store
+    ) throws(StoreError) {
+        try Self.move(&self.tombstoneCount, by: -keys.count)
+        for key in keys {
+            store.delete(.item, PartitionKeys.item(self.id, key))
+            if self.isLeading { self.removals.removed(key, at: index) }
+        }
     }
 
     private mutating func record(_ cursor: OutboundCursor) {
@@ -184,7 +193,7 @@ extension Partition {
     }
 
     mutating func count(_ deltas: Deltas, _ key: ItemKey) throws(StoreError) {
-        guard self.range.contains(key.token) else { throw .corrupt("a key of another partition") }
+        guard self.range.contains(key.bytes) else { throw .corrupt("a key of another partition") }
         try Self.move(&self.itemCount, by: deltas.items)
         try Self.move(&self.tombstoneCount, by: deltas.tombstones)
         try Self.move(&self.sizeBytes, by: deltas.size)

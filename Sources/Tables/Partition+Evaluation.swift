@@ -219,7 +219,7 @@ extension Partition {
     /// - Throws: what the client is told instead of an answer.
     func judge(_ write: WriteRequest, _ store: any Store) throws(WriteError) -> Judgement {
         precondition(self.isLeading, "only a leader decides")
-        precondition(self.range.contains(write.key.token), "a key of another partition")
+        precondition(self.range.contains(write.key.bytes), "a key of another partition")
         let (record, dependsOn) = try self.read(write.key, store)
         do throws(WriteError) {
             return try self.judge(write, over: record, dependsOn, store)

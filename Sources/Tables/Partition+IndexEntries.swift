@@ -1,9 +1,9 @@
 import DataModel
-public import Primitives
+import Primitives
 import Replication
 
-/// What the leader of a partition of an index decided about a batch.
-public enum IndexEvaluated: Equatable, Sendable {
+/// What the leader of an heir, or of a partition of an index, decided about a batch.
+public enum BatchEvaluated: Equatable, Sendable {
     /// All of it is in.
     case duplicate
     /// All of it is proposed, but not yet applied: the sender asks again.
@@ -15,8 +15,8 @@ public enum IndexEvaluated: Equatable, Sendable {
 }
 
 extension Partition {
-    /// Whether all that a partition of the table held when the index was made is in here.
-    public func hasBackfill(of source: PartitionID) -> Bool { self.fences.upTo(source.number) > 0 }
+    /// Whether all that the table held when the index was made is in here.
+    public var hasBackfill: Bool { self.fences.coverAllKeys }
 
     /// Decides a batch of changes for this partition of an index.
     ///
@@ -24,23 +24,25 @@ extension Partition {
     public func evaluate(
         _ batch: IndexBatch,
         _ store: any Store
-    ) throws(StoreError) -> IndexEvaluated {
+    ) throws(StoreError) -> BatchEvaluated {
         precondition(self.isLeading, "only a leader decides")
         let source = batch.source.number
-        var command = IndexCommand(source: source, upTo: 0)
+        var command = IndexCommand(source: source, range: batch.range, upTo: 0)
         switch batch.extent {
         case .changes(let upTo):
-            if upTo <= self.fences.upTo(source) { return .duplicate }
-            if upTo <= self.proposedFences.upTo(source) { return .underWay }
+            if self.fences.includes(upTo, of: source, batch.range) { return .duplicate }
+            if self.proposedFences.includes(upTo, of: source, batch.range) { return .underWay }
             command.upTo = upTo
         case .backfill:
             // What is younger than the backfill is in; only a former leader can still send parts.
-            if self.proposedFences.upTo(source) > 0 { return .duplicate }
+            if self.proposedFences.includes(0, of: source, batch.range) { return .duplicate }
         }
+        let ahead = self.proposedFences[source]?.ahead
         for change in batch.changes {
             guard change.key.count > 20 else { return .malformed }
             let key = ItemKey(trusted: change.key)
-            guard self.range.contains(key.token) else { return .malformed }
+            guard self.range.contains(key.bytes) else { return .malformed }
+            if let ahead, command.upTo <= ahead.level(at: key.bytes) { continue }
             let stored = try self.latest(key, store).record
             if case .backfill = batch.extent, let stored, change.stamp <= stored.stamp { continue }
             if change.image == nil, stored == nil { continue }
@@ -64,7 +66,7 @@ extension Partition {
             Proposal(
                 payload: Command.indexBatch(command).encoded,
                 changes: changes,
-                fence: command.upTo > 0 ? .init(source: source, upTo: command.upTo) : nil
+                fence: command.fence
             )
         )
     }
@@ -79,8 +81,8 @@ extension Partition {
                 store.delete(.item, key)
             }
         }
-        guard command.upTo > 0 else { return }
-        self.fences.advance(command.source, to: command.upTo)
+        guard let fence = command.fence else { return }
+        self.fences.advance(to: fence)
         self.dirty.insert(.fences)
     }
 }

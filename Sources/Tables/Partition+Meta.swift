@@ -32,6 +32,9 @@ extension Partition {
             self.readers.encode(into: &writer)
             store.put(.meta, PartitionKeys.meta(self.id, .readers), writer.bytes)
         }
+        if self.dirty.contains(.succession) {
+            store.put(.meta, PartitionKeys.meta(self.id, .succession), self.encodedSuccession)
+        }
         self.persistIndexMeta(into: store)
         while let (bucket, sum) = self.digest.takeDirty() {
             let bytes = withUnsafeBytes(of: sum.littleEndian) { Array($0) }
@@ -46,11 +49,18 @@ extension Partition {
     public static func restored(
         id: PartitionID,
         descriptor: TableDescriptor,
-        range: ClosedRange<Token>,
+        range: KeyRange,
         region: RegionID,
+        isHeir: Bool = false,
         from store: any Store
     ) throws(StoreError) -> Partition {
-        var partition = Partition(id: id, descriptor: descriptor, range: range, region: region)
+        var partition = Partition(
+            id: id,
+            descriptor: descriptor,
+            range: range,
+            region: region,
+            isHeir: isHeir
+        )
         var records: [(kind: UInt8, value: [UInt8])] = []
         try store.scan(
             .meta,
@@ -97,6 +107,7 @@ extension Partition {
         case PartitionKeys.Kind.fences.rawValue: self.fences = try IndexFences(from: &reader)
         case PartitionKeys.Kind.streams.rawValue: self.streams = try StreamShards(from: &reader)
         case PartitionKeys.Kind.readers.rawValue: self.readers = try ReaderPlaces(from: &reader)
+        case PartitionKeys.Kind.succession.rawValue: try self.restoreSuccession(from: &reader)
         default:
             guard kind >= PartitionKeys.Kind.digest.rawValue else {
                 throw DecodingError(offset: 0)
@@ -138,6 +149,22 @@ extension Partition {
             self.localCounts[position].items = try reader.varint()
             self.localCounts[position].bytes = try reader.varint()
         }
+    }
+
+    private var encodedSuccession: [UInt8] {
+        var writer = ByteWriter(reserving: 64)
+        writer.u8(self.stage.rawValue)
+        writer.optional(self.handover) { $1.encode(into: &$0) }
+        writer.varint(UInt64(self.portions.count))
+        for portion in self.portions { portion.encode(into: &writer) }
+        return writer.bytes
+    }
+
+    private mutating func restoreSuccession(from reader: inout ByteReader) throws(DecodingError) {
+        guard let stage = Stage(rawValue: try reader.u8()) else { throw DecodingError(offset: 0) }
+        self.stage = stage
+        self.handover = try reader.bool() ? try Handover(from: &reader) : nil
+        for _ in 0..<(try reader.count()) { self.portions.append(try Portion(from: &reader)) }
     }
 
     private var encodedCore: [UInt8] {

@@ -26,16 +26,15 @@ public struct RangeRead: Sendable {
 
     public init(bounds: KeyBounds) { self.bounds = bounds }
 
-    /// All keys with a token of the range: a segment of a parallel scan.
+    /// All keys with a token of the range.
     public init(tokens: ClosedRange<Token>) {
-        self.init(
-            bounds: KeyBounds(
-                from: ItemKey.lowerBound(of: tokens.lowerBound),
-                to: tokens.upperBound == .max
-                    ? [UInt8](repeating: 0xFF, count: 9)
-                    : ItemKey.lowerBound(of: tokens.upperBound + 1)
-            )
-        )
+        self.init(keys: KeyRange(first: tokens.lowerBound, last: tokens.upperBound))
+    }
+
+    public init(keys: KeyRange) {
+        // No key has a length of 0xFFFF.
+        let end = keys.end?.bytes ?? [UInt8](repeating: 0xFF, count: 9)
+        self.init(bounds: KeyBounds(from: keys.start.bytes, to: end))
     }
 }
 

@@ -67,6 +67,7 @@ extension Partition {
             command: RemoteCommand(
                 source: batch.source,
                 epoch: batch.epoch,
+                range: batch.range,
                 ordinal: ordinal,
                 winners: [],
                 conflicts: [],
@@ -77,10 +78,6 @@ extension Partition {
             clocks: clocks
         )
         guard try self.decide(batch, &decision, &clocks, store) else { return .malformed }
-        ordinal = decision.command.ordinal
-        let moved =
-            ordinal > 0
-            ? InboundCursors.Entry(source: batch.source, epoch: batch.epoch, ordinal: ordinal) : nil
         let changes = decision.command.winners.map {
             Proposal.Change(key: $0.key, record: $0.record)
         }
@@ -91,7 +88,7 @@ extension Partition {
             Proposal(
                 payload: decision.command.encoded,
                 changes: changes,
-                inbound: moved,
+                inbound: decision.command.cursor,
                 streamedAt: decision.command.winners.last?.stream?.at,
                 collections: collections
             ),
@@ -107,15 +104,18 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> Bool {
         let decided =
-            batch.extent.isBackfill
-            ? 0 : self.proposedInbound.ordinal(source: batch.source, epoch: batch.epoch)
+            batch.extent.isBackfill ? nil : self.proposedInbound[batch.source, batch.epoch]
         for (place, change) in batch.changes.enumerated() {
-            guard batch.extent.isBackfill || change.ordinal > decided else {
+            guard change.key.count >= ItemKey.bytesMin, batch.range.contains(change.key) else {
+                return false
+            }
+            // Another partition here takes it.
+            guard self.range.contains(change.key) else { continue }
+            guard decided?.includes(change.ordinal, of: change.key) != true else {
                 decision.counts.superseded += 1
                 continue
             }
             guard let key = try? ItemKey(validating: change.key, self.descriptor.schema),
-                self.range.contains(key.token),
                 batch.extent.isBackfill || change.version.stamp.region == batch.source
             else { return false }
             guard try self.decide(change, key, &decision, store) else { return false }

@@ -123,11 +123,14 @@ public struct ChangeCollector: Sendable {
     }
 
     /// The batch, or nil when there was no change.
-    public func batch(source: RegionID, epoch: PartitionID) -> ChangeBatch? {
+    public func batch(source: RegionID, epoch: PartitionID, range: KeyRange = .whole)
+        -> ChangeBatch?
+    {
         guard !self.isEmpty else { return nil }
         return ChangeBatch(
             source: source,
             epoch: epoch.number,
+            range: range,
             extent: .following(previous: self.previous, upTo: self.cursor.totals.changes),
             changes: self.changes.compactMap { $0 }
         )

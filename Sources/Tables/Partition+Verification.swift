@@ -145,7 +145,7 @@ extension Partition {
             to: PartitionKeys.end(self.id),
             store
         ) { key, record in
-            if !self.range.contains(key.token) { wrong.append("a key of another partition") }
+            if !self.range.contains(key.bytes) { wrong.append("a key of another partition") }
             if !record.hashMatches(key) { wrong.append("a record's hash") }
             wrong += record.version.checkInvariants(isHybrid: false)
             if record.isTombstone {

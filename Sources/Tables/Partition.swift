@@ -17,8 +17,17 @@ public import Replication
 /// - apply committed entries in order; ``persistMeta(into:)`` in the same turn;
 /// - ``turnCommitted()`` after the store's batch was committed.
 public struct Partition: Sendable {
+    /// Of all partitions that ever have a key, one at a time is open.
+    public enum Stage: UInt8, Sendable {
+        /// An heir that its parents still fill.
+        case inheriting
+        case open
+        /// A parent: its items change no more, and are nobody's to read.
+        case closed
+    }
+
     public let id: PartitionID
-    public let range: ClosedRange<Token>
+    public let range: KeyRange
     public let region: RegionID
     /// Where the records stand that are written in almost every turn.
     let coreKey: [UInt8]
@@ -71,6 +80,11 @@ public struct Partition: Sendable {
     var fences = IndexFences()
     /// Keys that transactions are about to decide on.
     var marks = Marks()
+    public internal(set) var stage: Stage
+    /// Of a parent.
+    public internal(set) var handover: Handover?
+    /// Of an heir, until it opens.
+    var portions: [Portion] = []
 
     var dirty: Dirty = []
     /// A mistake to be found; only simulations set it.
@@ -89,6 +103,9 @@ public struct Partition: Sendable {
     var proposedMarks = Marks()
     var proposedStreams = StreamShards()
     var proposedStreamedAt = WallTime(nanoseconds: 0)
+    public internal(set) var proposedStage = Stage.open
+    public internal(set) var proposedHandover: Handover?
+    var proposedPortions: [Portion] = []
     var tokenClaims = TokenClaims()
     var removals = Removals()
     /// Sizes of item collections, by the partition key's prefix.
@@ -104,7 +121,7 @@ public struct Partition: Sendable {
 
     /// Which records of the partition's own must be written.
     struct Dirty: OptionSet {
-        let rawValue: UInt8
+        let rawValue: UInt16
         static let core = Dirty(rawValue: 1)
         static let outbound = Dirty(rawValue: 2)
         static let inbound = Dirty(rawValue: 4)
@@ -113,22 +130,25 @@ public struct Partition: Sendable {
         static let fences = Dirty(rawValue: 32)
         static let streams = Dirty(rawValue: 64)
         static let readers = Dirty(rawValue: 128)
+        static let succession = Dirty(rawValue: 256)
     }
 
     /// A partition without items.
     public init(
         id: PartitionID,
         descriptor: TableDescriptor,
-        range: ClosedRange<Token>,
-        region: RegionID
+        range: KeyRange,
+        region: RegionID,
+        isHeir: Bool = false
     ) {
+        self.stage = isHeir ? .inheriting : .open
         self.id = id
         self.descriptor = descriptor
         self.range = range
         self.region = region
         self.coreKey = PartitionKeys.meta(id, .core)
         self.inboundKey = PartitionKeys.meta(id, .inbound)
-        self.digest = Digest(range: range)
+        self.digest = Digest(covering: range)
         self.localCounts = descriptor.locals.map { _ in LocalIndexCounts() }
         self.refreshIndexKeyNames()
     }
@@ -144,6 +164,16 @@ public struct Partition: Sendable {
     public mutating func becameLeader() {
         self.forgetProposed()
         self.isLeading = true
+        self.proposeFromApplied()
+        self.refreshIndexKeyNames()
+        for (index, payload) in self.appliedThisTurn { self.cover(payload, at: index) }
+    }
+
+    /// Nothing is proposed that is not applied.
+    mutating func proposeFromApplied() {
+        self.proposedStage = self.stage
+        self.proposedHandover = self.handover
+        self.proposedPortions = self.portions
         self.proposedTotals = self.totals
         self.proposesTombstones = self.keepsTombstones
         self.proposedInbound = self.inbound
@@ -155,8 +185,6 @@ public struct Partition: Sendable {
             ? .unopened : self.streams
         self.proposedStreamedAt = self.streamed.at
         self.removals = Removals(leadingSince: self.appliedIndex)
-        self.refreshIndexKeyNames()
-        for (index, payload) in self.appliedThisTurn { self.cover(payload, at: index) }
     }
 
     /// The replica leads no more: what it proposed may be lost.
@@ -179,14 +207,10 @@ public struct Partition: Sendable {
         for change in proposal.changes { self.overlay.insert(change.key, change.record, at: index) }
         if let totals = proposal.totals { self.proposedTotals = totals }
         if proposal.keepsTombstones { self.proposesTombstones = true }
-        if let moved = proposal.inbound {
-            self.proposedInbound.advance(
-                source: moved.source,
-                epoch: moved.epoch,
-                to: moved.ordinal
-            )
-        }
-        if let fence = proposal.fence { self.proposedFences.advance(fence.source, to: fence.upTo) }
+        if let moved = proposal.inbound { self.proposedInbound.advance(to: moved) }
+        if let fence = proposal.fence { self.proposedFences.advance(to: fence) }
+        if let command = proposal.handover { self.proposed(command, at: index) }
+        if let portion = proposal.inherited { self.proposedPortions.advance(to: portion) }
         if let started = proposal.startedIndex {
             self.proposedIndexes.append(started)
             self.refreshIndexKeyNames()
@@ -254,7 +278,14 @@ public struct Partition: Sendable {
             for entry in command.entries {
                 self.overlay.insert(entry.key, entry.record, at: index)
             }
-        case .cursorMoved, .tombstonesKept, .localLoss, .indexStarted, .indexMoved, .indexDropped,
+        case .inherited(let command):
+            for entry in command.entries {
+                self.overlay.insert(entry.key, entry.record, at: index)
+                self.cover(entry.key, entry.index, at: index)
+            }
+            self.cover(command.tokens.notes, at: index)
+        case .handover, .cursorMoved, .tombstonesKept, .localLoss, .indexStarted, .indexMoved,
+            .indexDropped,
             .streamChanged, .readerMoved, .readerGone:
             break
         }
@@ -309,6 +340,8 @@ public struct Proposal: Equatable, Sendable {
     /// Sizes of item collections.
     let collections: [Collection]
     let transaction: TransactionCommand?
+    let handover: HandoverCommand?
+    let inherited: Portion?
 
     /// Whether it concerns the partition's streams alone, and none of its items.
     public var isOfStreams: Bool { Command.isOfStreams(self.payload) }
@@ -336,8 +369,12 @@ public struct Proposal: Equatable, Sendable {
         streamedAt: WallTime? = nil,
         streams: StreamCommand? = nil,
         collections: [Collection] = [],
-        transaction: TransactionCommand? = nil
+        transaction: TransactionCommand? = nil,
+        handover: HandoverCommand? = nil,
+        inherited: Portion? = nil
     ) {
+        self.handover = handover
+        self.inherited = inherited
         self.payload = payload
         self.changes = changes
         self.totals = totals

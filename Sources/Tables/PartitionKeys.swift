@@ -16,6 +16,8 @@ public enum PartitionKeys {
         case fences = 0x06
         case streams = 0x07
         case readers = 0x08
+        /// Of a parent or an heir.
+        case succession = 0x09
         /// Plus the number of the bucket, up to 0x7F.
         case digest = 0x40
     }

@@ -25,7 +25,7 @@ struct KeyConditionTests {
     private func range(
         _ text: String,
         _ schema: KeySchema
-    ) throws(ExpressionError) -> KeyRange {
+    ) throws(ExpressionError) -> KeySelection {
         guard var substitutions = try? samples() else { throw ExpressionError("samples") }
         let condition = try KeyConditionExpression(parsing: bytes(text), &substitutions)
         return try condition.resolved(schema: schema)
@@ -48,7 +48,7 @@ struct KeyConditionTests {
     func forms(example: Example<SortKeyBounds>) throws {
         #expect(
             try self.range(example.text, Self.pair)
-                == KeyRange(partition: "str", sort: example.outcome)
+                == KeySelection(partition: "str", sort: example.outcome)
         )
     }
 
@@ -56,7 +56,7 @@ struct KeyConditionTests {
     func prefix() throws {
         #expect(
             try self.range("pk = :s AND begins_with(sk, :t)", Self.texts)
-                == KeyRange(partition: "str", sort: .beginsWith("tower"))
+                == KeySelection(partition: "str", sort: .beginsWith("tower"))
         )
     }
 

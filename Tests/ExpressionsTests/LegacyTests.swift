@@ -314,9 +314,9 @@ struct LegacyReadTests {
         let equal = condition("p", .equal, ["x"])
         let range = try KeyConditionExpression([condition("s", .between, [1, 2]), equal])
             .resolved(schema: Self.schema)
-        #expect(range == KeyRange(partition: "x", sort: .between(1, 2)))
+        #expect(range == KeySelection(partition: "x", sort: .between(1, 2)))
         let whole = try KeyConditionExpression([equal]).resolved(schema: Self.schema)
-        #expect(whole == KeyRange(partition: "x", sort: .all))
+        #expect(whole == KeySelection(partition: "x", sort: .all))
     }
 
     @Test("what is no key condition")

@@ -37,7 +37,7 @@ private struct Loner {
             Self.own,
             Configuration(voters: [Self.own]),
             home: descriptor.id,
-            Partition(id: id, descriptor: descriptor, range: 0...Token.max, region: region),
+            Partition(id: id, descriptor: descriptor, range: .whole, region: region),
             &self.turn
         )
         var readers = Readership()

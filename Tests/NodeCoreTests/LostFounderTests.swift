@@ -196,7 +196,7 @@ import Testing
             // All but one partition are given to the new region, and say so.
             cluster.filter = { message, _, _ in
                 guard case .replicate(let batch) = message else { return true }
-                return batch.position != UInt16(seed)
+                return batch.keys != KeyRange.splitEvenly(16)[Int(seed % 16)]
             }
             cluster.insist(Requests.addReplica("music", 1), of: 0)
             cluster.run(for: .seconds(5))

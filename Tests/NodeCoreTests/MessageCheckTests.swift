@@ -50,6 +50,7 @@ import Testing
                 epoch: self.group,
                 destination: RegionID(destination),
                 joined: self.joined,
+                keys: .whole,
                 leader: NodeID(leader),
                 outcome: .gap(have: 0, sentAt: .zero)
             )
@@ -79,7 +80,7 @@ import Testing
                 id: Self.table,
                 joined: self.joined,
                 sourceNode: NodeID(source),
-                position: 0,
+                keys: .whole,
                 chunk: 0,
                 batch: writer.bytes
             )
@@ -87,7 +88,12 @@ import Testing
     }
 
     private static func page(_ first: Token, _ last: Token, after: [UInt8]?) -> NodeCore.Message {
-        let range = ScanRange(first: first, last: last, after: after, itemsMax: 1, bytesMax: 1)
+        let range = ScanRange(
+            keys: KeyRange(first: first, last: last),
+            after: after,
+            itemsMax: 1,
+            bytesMax: 1
+        )
         return .work(call: 1, self.group, .page(range, isConsistent: false))
     }
 
@@ -151,7 +157,6 @@ import Testing
     }
 
     @Test("ranges and keys") func ranges() {
-        #expect(Self.fault(Self.page(2, 1, after: nil)) == .range)
         #expect(Self.fault(Self.page(1, 1, after: nil)) == nil)
         #expect(Self.fault(Self.page(0, .max, after: [1])) == .key)
         #expect(Self.fault(Self.page(0, .max, after: Self.key)) == nil)
@@ -183,7 +188,7 @@ import Testing
             id: Self.table,
             joined: Self.joined,
             sourceNode: NodeID(1),
-            position: 0,
+            keys: .whole,
             chunk: 0,
             batch: []
         )

@@ -90,7 +90,7 @@ enum MessageSamples {
             call: 1,
             Self.group,
             .page(
-                ScanRange(first: 0, last: .max, after: [9], itemsMax: .max, bytesMax: 1),
+                ScanRange(keys: .whole, after: [9], itemsMax: .max, bytesMax: 1),
                 isConsistent: false
             )
         ),
@@ -130,6 +130,14 @@ enum MessageSamples {
         .partitionLost(TableID(4), Self.group),
         .partitionEnded(Self.group),
         .moveReport(Self.group, since: 9, isDone: true),
+        .lineage(.parent(Self.group, of: PartitionID(9), .caughtUp)),
+        .lineage(
+            .retired(
+                Self.group,
+                Discharge(indexes: true, regions: false, triggers: [3]),
+                .conflicts
+            )
+        ),
         .ask(call: 7, request: [1, 2]),
         .partitionReport(
             TableID(4),
@@ -141,7 +149,7 @@ enum MessageSamples {
                 id: Self.table,
                 joined: Self.version.stamp,
                 sourceNode: NodeID(3),
-                position: 15,
+                keys: .whole,
                 chunk: 2,
                 batch: Self.bytes,
                 isRelayed: true
@@ -178,6 +186,7 @@ enum MessageSamples {
             epoch: Self.group,
             destination: RegionID(1),
             joined: Self.version.stamp,
+            keys: .whole,
             leader: NodeID(4),
             outcome: outcome
         )

@@ -29,7 +29,7 @@ struct PartitionMapTests {
     @Test("an even split covers the circle in ranges that differ by one token at most")
     func evenSplit() {
         for count in [1, 2, 3, 4, 5, 7, 16, 100, 1_000, 1_024] {
-            let ranges = TokenRange.splitEvenly(count)
+            let ranges = KeyRange.splitEvenly(count)
             #expect(ranges.count == count)
             #expect(ranges[0].first == 0)
             #expect(ranges[count - 1].last == .max)
@@ -39,7 +39,7 @@ struct PartitionMapTests {
             let sizes = ranges.map { $0.last - $0.first }
             #expect(sizes.max()! - sizes.min()! <= 1)
         }
-        #expect(TokenRange.splitEvenly(4)[1].first == 1 << 62)
+        #expect(KeyRange.splitEvenly(4)[1].first == 1 << 62)
     }
 
     @Test("a token is found where a walk over all ranges finds it", arguments: 1..<40)
@@ -53,7 +53,7 @@ struct PartitionMapTests {
         tokens += (0..<200).map { _ in random.next() }
         for token in tokens {
             let found = try #require(map.partition(of: TableID(3), for: token))
-            #expect(found == added.first { $0.range.contains(token) })
+            #expect(found == added.first { $0.range.contains(KeyBoundary(token)) })
         }
         #expect(map.partition(of: TableID(4), for: 0) == nil)
     }

@@ -94,8 +94,8 @@ struct CodingTests {
             try ReplicationCursor(from: &reader)
         }
         var inbound = InboundCursors()
-        inbound.advance(source: RegionID(2), epoch: 4, to: 10)
-        inbound.advance(source: RegionID(0), epoch: 9, to: 20)
+        inbound.advance(to: .init(source: RegionID(2), epoch: 4, ordinal: 10))
+        inbound.advance(to: .init(source: RegionID(0), epoch: 9, ordinal: 20))
         try self.roundTrip(inbound, { inbound.encode(into: &$0) }) {
             (reader) throws(DecodingError) in
             try InboundCursors(from: &reader)

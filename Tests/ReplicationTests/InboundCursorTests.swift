@@ -14,18 +14,18 @@ struct InboundCursorTests {
         }
         #expect(verdict(0, 3) == .inOrder)
         #expect(verdict(1, 3) == .gap(have: 0))
-        cursors.advance(source: self.source, epoch: 5, to: 10)
+        cursors.advance(to: .init(source: self.source, epoch: 5, ordinal: 10))
         #expect(verdict(0, 10) == .duplicate)
         #expect(verdict(4, 12) == .inOrder)
         #expect(verdict(11, 12) == .gap(have: 10))
-        cursors.advance(source: self.source, epoch: 5, to: 8)
+        cursors.advance(to: .init(source: self.source, epoch: 5, ordinal: 8))
         #expect(cursors.ordinal(source: self.source, epoch: 5) == 10)
     }
 
     @Test("another epoch is another stream")
     func epochs() {
         var cursors = InboundCursors()
-        cursors.advance(source: self.source, epoch: 5, to: 10)
+        cursors.advance(to: .init(source: self.source, epoch: 5, ordinal: 10))
         #expect(
             cursors.verdict(source: self.source, epoch: 6, previous: 10, upTo: 11)
                 == .gap(have: 0)
@@ -36,9 +36,9 @@ struct InboundCursorTests {
     @Test("the oldest epochs of a source are forgotten, other sources' are not")
     func bounded() {
         var cursors = InboundCursors()
-        cursors.advance(source: RegionID(0), epoch: 1, to: 1)
+        cursors.advance(to: .init(source: RegionID(0), epoch: 1, ordinal: 1))
         for epoch in 1...UInt64(InboundCursors.epochsMax + 3) {
-            cursors.advance(source: self.source, epoch: epoch, to: epoch)
+            cursors.advance(to: .init(source: self.source, epoch: epoch, ordinal: epoch))
         }
         #expect(cursors.entries.count == InboundCursors.epochsMax + 1)
         #expect(cursors.ordinal(source: RegionID(0), epoch: 1) == 1)

@@ -280,7 +280,9 @@ struct OutboundStreamTests {
                 switch verdict {
                 case .inOrder:
                     received += (have + 1)...cursor.totals.changes
-                    inbound.advance(source: RegionID(0), epoch: 1, to: cursor.totals.changes)
+                    inbound.advance(
+                        to: .init(source: RegionID(0), epoch: 1, ordinal: cursor.totals.changes)
+                    )
                 case .duplicate: break
                 case .gap(let have):
                     if random.chance(2, outOf: 3) {

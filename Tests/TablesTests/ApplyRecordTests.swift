@@ -15,7 +15,10 @@ struct ApplyRecordTests {
 
     static func recording(_ region: UInt8, mode: HybridClock.Mode = .hybrid) -> Rig {
         var rig = Rig(region: region, mode: mode)
-        rig.partition.recordApplies(position: 3, isHybrid: mode == .hybrid)
+        rig.partition.recordApplies(
+            founders: PartitionID(3)...PartitionID(3),
+            isHybrid: mode == .hybrid
+        )
         return rig
     }
 
@@ -31,7 +34,7 @@ struct ApplyRecordTests {
         #expect(records.map(\.isDelete) == [false, false, true])
         #expect(records.map(\.decision) == [.applied, .applied, .applied])
         #expect(records.map(\.against) == [nil, records[0].stamp, records[1].stamp])
-        #expect(records.allSatisfy { $0.position == 3 && $0.table == "music" })
+        #expect(records.allSatisfy { $0.founder == PartitionID(3) && $0.table == "music" })
         #expect(records[0].key == Rig.key("a", 1).bytes)
         #expect(rig.partition.takeApplied().isEmpty)
     }

@@ -54,7 +54,7 @@ private struct IndexRig {
         self.table = Partition(
             id: PartitionID(1),
             descriptor: descriptor,
-            range: 0...Token.max,
+            range: .whole,
             region: RegionID(0)
         )
         self.table.becameLeader()
@@ -67,7 +67,7 @@ private struct IndexRig {
                 isGlobal: false,
                 entriesOf: Self.global
             ),
-            range: 0...Token.max,
+            range: .whole,
             region: RegionID(0)
         )
         self.index.becameLeader()
@@ -126,7 +126,7 @@ private struct IndexRig {
 
     /// Takes a batch in, as the leader of the index's partition does.
     @discardableResult
-    mutating func deliver(_ batch: IndexBatch) throws -> IndexEvaluated {
+    mutating func deliver(_ batch: IndexBatch) throws -> BatchEvaluated {
         let decided = try self.index.evaluate(batch, self.indexStore)
         if case .proposal(let proposal) = decided {
             self.indexLog.append(proposal.payload)

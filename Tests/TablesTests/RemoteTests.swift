@@ -136,9 +136,10 @@ struct RemoteTests {
         wrongRegion.source = RegionID(2)
         #expect(try target.receive(wrongRegion) == .malformed)
         let token = Rig.key("a", 1).token
-        var elsewhere = Rig(region: 0, id: 61, range: (token + 1)...Token.max)
-        #expect(try elsewhere.receive(whole) == .malformed)
-        #expect(target.log.isEmpty && elsewhere.log.isEmpty)
+        var notItsOwn = whole
+        notItsOwn.range = KeyRange(first: token + 1, last: .max)
+        #expect(try target.receive(notItsOwn) == .malformed)
+        #expect(target.log.isEmpty)
     }
 
     @Test("an older put that arrives after a newer delete does not bring the item back")

@@ -22,7 +22,7 @@ struct Rig {
         id: UInt64 = 1,
         isGlobal: Bool = true,
         mode: HybridClock.Mode = .hybrid,
-        range: ClosedRange<Token> = 0...Token.max
+        range: KeyRange = .whole
     ) {
         let descriptor = TableDescriptor(
             id: TableID(1),

@@ -17,7 +17,7 @@ extension Catalog {
     /// Every group but the catalog's own, with the token at which the ring places it.
     public var placed: [(partition: PlacedPartition, token: Token)] {
         self.hosted.flatMap { home in
-            self.partitions(of: home).map {
+            self.groups(of: home).map {
                 ($0, PartitionMap.placementToken(table: home, range: $0.range))
             }
         }

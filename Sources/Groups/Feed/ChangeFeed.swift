@@ -7,17 +7,20 @@ import Tables
 ///
 /// The log is the only source of a partition's changes. A reader has a cursor on it, perhaps a
 /// backfill of what was there before it came, and batches under way; the log is kept from the
-/// lowest cursor on. There are two kinds: other regions, which take in whole windows of changes,
-/// and global indexes, which take one batch at a time in every partition that it concerns.
+/// lowest cursor on. There are three kinds: other regions, which take in whole windows of changes;
+/// global indexes, which take one batch at a time in every partition that it concerns; and the
+/// partition's heirs, which do the same.
 struct ChangeFeed {
     /// One for each other region of the table.
     var regions: [RegionReader] = []
     /// One for each global index of the table.
     var indexes: [IndexReader] = []
+    /// While the partition is being split or merged.
+    var heirs: HeirReader?
     /// What was applied lately, so that readers seldom read the log back from the store.
     private(set) var recent = RecentChanges()
 
-    var isFollowed: Bool { !self.regions.isEmpty || !self.indexes.isEmpty }
+    var isFollowed: Bool { !self.regions.isEmpty || !self.indexes.isEmpty || self.heirs != nil }
     /// Also what was kept for the last that followed has to go.
     var takesIn: Bool { self.isFollowed || self.recent.count > 0 }
 
@@ -25,6 +28,7 @@ struct ChangeFeed {
     mutating func close() {
         self.regions = []
         self.indexes = []
+        self.heirs = nil
         self.recent.removeAll()
     }
 
@@ -65,6 +69,7 @@ struct ChangeFeed {
         guard let first = self.recent.first else { return }
         var read = self.regions.reduce(UInt64.max) { min($0, $1.stream.read.index) }
         read = self.indexes.reduce(read) { min($0, $1.read) }
+        read = min(read, self.heirs?.read ?? .max)
         let isRead = read >= first.index ? read - first.index + 1 : 0
         self.recent.removeFirst(Int(min(UInt64(self.recent.count), isRead)))
         self.recent.trim()
@@ -74,16 +79,20 @@ struct ChangeFeed {
     ///
     /// By what the partition has on record, since the next leader begins there; a region that is
     /// named and has nothing on record needs the log from where its backfill began.
-    func retainedFrom(_ partition: Partition, _ readers: Readership) -> UInt64? {
+    func retainedFrom(_ partition: Partition, _ regions: [Readership.Region], _ kin: Kin) -> UInt64?
+    {
         var lowest = partition.indexes.map(\.cursor).min()
         if let streamed = partition.streamedFrom, partition.bug != .logDroppedBeforeShard {
             lowest = min(lowest ?? .max, streamed)
+        }
+        if let handover = partition.handover, !kin.isRetired {
+            lowest = min(lowest ?? .max, handover.cursor ?? handover.start)
         }
         // Also of regions that this node's copy of the catalog does not name yet.
         for outbound in partition.outbound where !outbound.isForgotten {
             lowest = min(lowest ?? .max, outbound.cursor.index)
         }
-        for region in readers.regions {
+        for region in regions {
             let index =
                 partition.cursor(to: region.region, since: region.joined)?.index
                 ?? self.regions.first { $0.isOf(region) }?.backfill?.start.index

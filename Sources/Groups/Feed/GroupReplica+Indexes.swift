@@ -13,6 +13,7 @@ extension GroupReplica {
     public func openIndexes(_ turn: inout Turn) {
         guard self.serves, let partition = self.partition else { return }
         let wanted = self.readers.indexes
+        guard !self.isSpent else { return self.feed.indexes = [] }
         guard !wanted.isEmpty || !partition.indexes.isEmpty else { return }
         for index in partition.indexes {
             if wanted.contains(where: { $0.id == index.id }) {
@@ -57,6 +58,17 @@ extension GroupReplica {
     /// Sends an index what comes next, and again what found nobody.
     public func feed(_ id: TableID, _ map: PartitionMap, _ turn: inout Turn) {
         guard let place = self.place(of: id) else { return }
+        // Changes of an item must not overtake those that an ancestor still has.
+        guard !self.kin.awaitsIndexes || turn.settings.bug == .heirOvertakesIndex else {
+            return self.noteUnread(place, now: turn.now)
+        }
+        if let flight = self.feed.indexes[place].flight,
+            flight.parts.contains(where: { $0.state == .stalled && !map.serves($0.partition) })
+        {
+            // The index was cut otherwise meanwhile: read again, as a new leader would.
+            turn.indexWindow.arrived(flight.sequence)
+            self.feed.indexes[place].flight = nil
+        }
         if self.feed.indexes[place].flight == nil {
             do throws(StoreError) {
                 try self.fill(place, map, &turn)
@@ -80,13 +92,13 @@ extension GroupReplica {
         self.feed.indexes[place].flight!.patience =
             min(2 * flight.patience, GroupTiming.indexRetryMax)
         for (number, part) in flight.parts.enumerated() where part.state == .stalled {
-            let origin = IndexPartOrigin(
+            let origin = FeedOrigin(
                 source: self.id,
                 index: id,
                 sequence: flight.sequence,
                 part: number
             )
-            turn.ask(.feed(origin, part.batch, part.partition))
+            turn.ask(.feed(origin, .index(part.batch), part.partition))
         }
     }
 
@@ -97,23 +109,19 @@ extension GroupReplica {
             .note(read: read, last: self.raft.appliedIndex.value, now: now)
     }
 
-    /// Somebody is there to take a part in.
-    public func partDeparts(_ origin: IndexPartOrigin) { self.note(.waiting, of: origin) }
-
-    private func note(_ state: IndexReader.Flight.State, of origin: IndexPartOrigin) {
-        guard let place = self.place(of: origin.index),
+    func note(_ state: FeedState, of origin: FeedOrigin, _ index: TableID) {
+        guard let place = self.place(of: index),
             let flight = self.feed.indexes[place].flight, flight.sequence == origin.sequence,
             flight.parts.indices.contains(origin.part)
         else { return }
         self.feed.indexes[place].flight!.parts[origin.part].state = state
     }
 
-    /// A part was taken in, or was not.
-    public func partDone(_ origin: IndexPartOrigin, isIn: Bool, _ turn: inout Turn) {
-        guard let place = self.place(of: origin.index),
+    func partDone(_ origin: FeedOrigin, _ index: TableID, isIn: Bool, _ turn: inout Turn) {
+        guard let place = self.place(of: index),
             self.feed.indexes[place].flight?.sequence == origin.sequence
         else { return }
-        self.note(isIn ? .done : .stalled, of: origin)
+        self.note(isIn ? .done : .stalled, of: origin, index)
         if self.feed.indexes[place].flight!.parts.allSatisfy({ $0.state == .done }) {
             self.arrived(place, &turn)
         }
@@ -140,10 +148,11 @@ extension GroupReplica {
             self.depart(place, part.changes, .backfill, next: part.next, map, &turn)
         case .closing:
             let extent = IndexBatch.Extent.changes(upTo: reader.start)
+            let range = partition.range
             let parts = (map.partitions(of: reader.id) ?? []).map { partition in
                 IndexReader.Flight.Part(
                     partition: partition.id,
-                    batch: IndexBatch(source: self.id, extent: extent, changes: [])
+                    batch: IndexBatch(source: self.id, range: range, extent: extent, changes: [])
                 )
             }
             self.depart(place, parts, upTo: reader.start, next: nil, &turn)
@@ -204,15 +213,20 @@ extension GroupReplica {
         _ turn: inout Turn
     ) {
         var parts: [IndexReader.Flight.Part] = []
+        let (index, range) = (self.feed.indexes[place].id, self.partition!.range)
         for change in changes {
-            let token = ItemKey(trusted: change.key).token
-            guard let partition = map.partition(of: self.feed.indexes[place].id, for: token) else {
+            guard let partition = map.partition(of: index, holding: change.key) else {
                 return
             }
             if let known = parts.firstIndex(where: { $0.partition == partition.id }) {
                 parts[known].batch.changes.append(change)
             } else {
-                let batch = IndexBatch(source: self.id, extent: extent, changes: [change])
+                let batch = IndexBatch(
+                    source: self.id,
+                    range: range,
+                    extent: extent,
+                    changes: [change]
+                )
                 parts.append(.init(partition: partition.id, batch: batch))
             }
         }
@@ -333,13 +347,13 @@ extension GroupReplica {
 
     // MARK: At the index
 
-    /// Whether a replica of an index's partition has what the index is to hold from the beginning,
-    /// as far as these partitions of its table go; for good, once it has.
+    /// Whether a replica of an index's partition has what the index is to hold from the beginning;
+    /// for good, once it has.
     ///
     /// The index is called active once the leaders of its partitions have that. A replica that is
     /// behind would show that items are not there which always were.
-    public func takesBackfill(of sources: [PartitionID]) -> Bool {
-        self.holdsBackfill = sources.allSatisfy { self.partition?.hasBackfill(of: $0) == true }
+    public func takesBackfill(isExpected: Bool) -> Bool {
+        self.holdsBackfill = !isExpected || self.partition?.hasBackfill == true
         return self.holdsBackfill
     }
 }

@@ -13,13 +13,25 @@ extension GroupReplica {
         self.readers = readers
         self.partition?.descriptor.isGlobal = readers.isGlobal
         guard self.raft.isLeader else { return }
-        self.openRegions(&turn)
-        self.openIndexes(&turn)
-        self.openStreams(&turn)
+        self.openReaders(&turn)
     }
 
     /// Who is to read what this replica, which is new here, will lead.
     public func expect(_ readers: Readership) { self.readers = readers }
+
+    /// The regions that are owed the partition's changes.
+    ///
+    /// A closed parent must not give its items to a region that joined later: its heirs may have
+    /// deleted some without a trace.
+    var regionsToFeed: [Readership.Region] {
+        switch self.partition?.stage {
+        case .open: return self.readers.regions
+        case .inheriting, nil: return []
+        case .closed:
+            let owed = self.isSpent ? [] : self.partition?.handover?.regions ?? []
+            return self.readers.regions.filter { owed.contains(.init($0.region, since: $0.joined)) }
+        }
+    }
 
     /// Opens a stream to each other region of the table, from where the partition's record says.
     ///
@@ -29,7 +41,7 @@ extension GroupReplica {
         guard let partition = self.partition, partition.isLeading,
             partition.descriptor.entriesOf == nil
         else { return }
-        let wanted = self.readers.regions
+        let wanted = self.regionsToFeed
         self.feed.regions.removeAll { reader in !wanted.contains { reader.isOf($0) } }
         for region in wanted where !self.feed.regions.contains(where: { $0.isOf(region) }) {
             self.feed.regions.append(self.reader(for: region, &turn))
@@ -197,7 +209,11 @@ extension GroupReplica {
             // Else the store does not show the turn's own entries; the next turn goes on.
             return false
         }
-        let batch = collector.batch(source: turn.settings.region, epoch: self.id)
+        let batch = collector.batch(
+            source: turn.settings.region,
+            epoch: self.id,
+            range: self.partition!.range
+        )
         guard var batch else {
             self.feed.regions[place].stream.skipped(upTo: cursor.index)
             return true
@@ -230,6 +246,7 @@ extension GroupReplica {
         batch.encode(into: &writer)
         let shipment = Shipment(
             joined: self.feed.regions[place].joined,
+            range: batch.range,
             node: node,
             chunk: chunk,
             batch: writer.bytes
@@ -277,31 +294,44 @@ extension GroupReplica {
 
     // MARK: Answers
 
-    /// A region answered changes that were shipped to it; `leader` leads the partition there.
+    /// A region's partition with these `keys` answered changes that were shipped to it; `leader`
+    /// leads it.
+    ///
+    /// Where several share the keys of this one, the region is as far as the last of them.
     public func shipped(
         to region: RegionID,
         _ joined: Stamp,
         _ outcome: ShipmentOutcome,
+        keys: KeyRange,
         leader: NodeID,
         _ turn: inout Turn
     ) {
-        guard self.raft.isLeader,
+        guard self.raft.isLeader, let range = self.partition?.range,
             let place = self.feed.regions.firstIndex(where: { $0.isOf(region, joined) })
         else { return }
-        if outcome != .untaken { self.feed.regions[place].leader = leader }
+        // Always the same one, so that batches do not overtake each other on different ways.
+        if outcome != .untaken, keys.contains(range.start) {
+            self.feed.regions[place].leader = leader
+        }
+        let keys = turn.settings.bug == .halfAcknowledgesAll ? range : keys
         switch outcome {
         case .untaken:
             self.feed.regions[place].stream.arrivedUntaken()
             self.feed.regions[place].backfill?.arrivedUntaken(now: turn.now)
         case .applied(let ordinal):
-            self.feed.regions[place].stream.acknowledged(upTo: ordinal)
-        case .gap(let have, let sentAt):
+            let have = self.feed.regions[place].received(ordinal, for: keys, of: range)
+            self.feed.regions[place].stream.acknowledged(upTo: have)
+        case .gap(let ordinal, let sentAt):
+            let have = self.feed.regions[place].received(ordinal, for: keys, of: range)
             if !self.feed.regions[place].stream.gapReported(have: have, sentAt: sentAt) {
                 self.restart(place, &turn)
             }
-        case .appliedChunk(let chunk): self.chunkApplied(chunk, place, &turn)
+        case .appliedChunk(let chunk):
+            guard self.feed.regions[place].backfill?.isIn(chunk, for: keys, of: range) == true
+            else { break }
+            self.chunkApplied(place, &turn)
         case .made(let question, let partition, let changes):
-            self.horizon?.heard(question, from: self.feed.regions[place], partition, changes)
+            self.horizon?.heard(question, from: self.feed.regions[place], partition, keys, changes)
         }
         turn.schedule.markDirty(self)
     }
@@ -311,6 +341,7 @@ extension GroupReplica {
     private func restart(_ place: Int, _ turn: inout Turn) {
         guard let start = self.partition?.settled else { return }
         self.feed.regions[place].stream.restart(from: start)
+        self.feed.regions[place].receipts = KeyLevels()
         self.feed.regions[place].backfill = Backfill(
             besides: [],
             start: start,
@@ -368,6 +399,7 @@ extension GroupReplica {
             batch: ChangeBatch(
                 source: turn.settings.region,
                 epoch: self.id.number,
+                range: self.partition!.range,
                 extent: extent,
                 changes: read.changes
             ),
@@ -376,8 +408,8 @@ extension GroupReplica {
         )
     }
 
-    private func chunkApplied(_ chunk: UInt64, _ place: Int, _ turn: inout Turn) {
-        guard var backfill = self.feed.regions[place].backfill, backfill.chunk == chunk,
+    private func chunkApplied(_ place: Int, _ turn: inout Turn) {
+        guard var backfill = self.feed.regions[place].backfill,
             let sent = backfill.underWay
         else { return }
         if let next = sent.next {
@@ -454,6 +486,12 @@ extension GroupReplica {
         guard let partition = self.partition, self.raft.appliedIndex == self.logEnds.last.index,
             partition.isFreeOfMarks
         else { return false }
+        if partition.stage == .closed {
+            // Its heirs see to a region that it owes nothing, once they serve.
+            guard self.kin.isRetired else { return false }
+            let isOwed = self.regionsToFeed.contains { $0.region == region && $0.joined == joined }
+            guard isOwed else { return true }
+        }
         return self.feed.regions.contains {
             $0.isOf(region, joined) && $0.backfill == nil
                 && $0.stream.acknowledged.totals == partition.totals

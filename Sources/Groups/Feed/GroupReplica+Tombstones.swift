@@ -7,7 +7,8 @@ extension GroupReplica {
     /// Goes through a slice of the partition, for tombstones with stamps before a time.
     public func sweepTombstones(before: UInt64, _ turn: inout Turn) {
         guard (self.partition?.tombstoneCount ?? 0) > 0, self.serves,
-            self.tombstones.nextAt <= turn.now, !self.readers.isBeingLeft,
+            self.tombstones.nextAt <= turn.now, !self.readers.isBeingLeft, self.takesWrites,
+            !self.kin.awaitsRegions,
             let partition = self.partition, self.horizon == nil || self.reachHorizon(&turn)
         else { return }
         do throws(StoreError) {
@@ -40,17 +41,20 @@ extension GroupReplica {
 
     /// Whether the horizon is reached; asks the regions of which that is not known.
     private func reachHorizon(_ turn: inout Turn) -> Bool {
-        guard let horizon = self.horizon, let inbound = self.partition?.inbound else {
+        guard let horizon = self.horizon, let inbound = self.partition?.inbound,
+            let range = self.partition?.range
+        else {
             return false
         }
         let awaited = self.feed.regions.indices.filter {
-            !horizon.isReached(by: self.feed.regions[$0], inbound)
+            !horizon.isReached(by: self.feed.regions[$0], range, inbound)
         }
         guard !awaited.isEmpty, horizon.askAt <= turn.now else { return awaited.isEmpty }
         self.horizon?.askAt = turn.now + GroupTiming.horizonRetry
         let question = ChangeBatch(
             source: turn.settings.region,
             epoch: self.id.number,
+            range: range,
             extent: .question,
             changes: []
         )
@@ -68,7 +72,7 @@ extension GroupReplica {
     /// How many changes were made here, for a region that asks; nil while more than these may be on
     /// their way to it.
     public func changesMade(for region: RegionID, _ turn: Turn) -> UInt64? {
-        guard self.leadsAlone(turn.peers, now: turn.now),
+        guard self.leadsAlone(turn.peers, now: turn.now), !self.kin.awaitsRegions,
             self.feed.regions.contains(where: { $0.region == region && $0.backfill == nil })
         else { return nil }
         return self.partition?.proposedTotals.changes

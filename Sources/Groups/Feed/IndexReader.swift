@@ -35,17 +35,10 @@ struct IndexReader {
 
     /// A batch that is under way.
     struct Flight {
-        enum State: Equatable {
-            case waiting
-            /// No leader of the index's partition was found.
-            case stalled
-            case done
-        }
-
         struct Part {
             var partition: PartitionID
             var batch: IndexBatch
-            var state = State.stalled
+            var state = FeedState.stalled
         }
 
         var sequence: UInt64
@@ -97,15 +90,6 @@ struct IndexReader {
         }
         return broken.list
     }
-}
-
-/// A part of an index's batch, for the answer to find its way.
-public struct IndexPartOrigin: Hashable, Sendable {
-    /// The partition whose changes they are.
-    public var source: PartitionID
-    public var index: TableID
-    var sequence: UInt64
-    var part: Int
 }
 
 /// How far a partition is with one of its indexes.

@@ -17,6 +17,18 @@ struct RegionReader {
     var backlog: BacklogMeter
     /// Its bytes in the ``RegionWindow``.
     var counted = 0
+    /// How far partitions there are that have only some of the keys.
+    var receipts = KeyLevels()
+
+    /// Takes in how far the region is with some `keys`.
+    ///
+    /// - Returns: how far that makes it with the whole `range`, at most.
+    mutating func received(_ ordinal: UInt64, for keys: KeyRange, of range: KeyRange) -> UInt64 {
+        guard let shared = keys.intersection(range), shared != range else { return ordinal }
+        self.receipts.raise(shared, to: ordinal)
+        let all = max(self.receipts.lowest(in: range), self.stream.acknowledged.totals.changes)
+        return min(ordinal, all)
+    }
 
     /// Whether it stands for this membership of its region.
     func isOf(_ member: Readership.Region) -> Bool { self.isOf(member.region, member.joined) }
@@ -63,12 +75,23 @@ struct Backfill {
         /// Where the next one begins; nil after the last.
         let next: ItemKey?
         let bytes: Int
+        /// The keys of the partitions there that have taken it in.
+        var taken = KeyLevels()
     }
 
     init(besides others: [Membership], start: ReplicationCursor, firstChunk: UInt64) {
         self.others = others
         self.start = start
         self.chunk = max(1, firstChunk)
+    }
+
+    /// Takes in that the partition with these `keys` has a chunk.
+    ///
+    /// - Returns: whether all have the one that is under way.
+    mutating func isIn(_ chunk: UInt64, for keys: KeyRange, of range: KeyRange) -> Bool {
+        guard chunk == self.chunk else { return false }
+        self.underWay?.taken.raise(keys, to: 1)
+        return self.underWay?.taken.covers(range) == true
     }
 
     /// It is not the link that is slow: the waits need not grow any longer.
@@ -81,6 +104,8 @@ struct Backfill {
 /// Changes of one partition on their way to another region.
 public struct Shipment {
     public var joined: Stamp
+    /// The keys of the partition.
+    public var range: KeyRange
     /// Who probably leads the partition there.
     public var node: NodeID
     /// Of a part of a backfill, or of a question.

@@ -13,6 +13,7 @@ struct TombstoneHorizon {
         var region: RegionID
         var joined: Stamp
         var partition: PartitionID
+        var keys: KeyRange
         var changes: UInt64
     }
 
@@ -42,29 +43,32 @@ struct TombstoneHorizon {
         _ question: UInt64,
         from reader: RegionReader,
         _ partition: PartitionID,
+        _ keys: KeyRange,
         _ changes: UInt64
     ) {
         guard question == self.question else { return }
-        let former = self.answer(of: reader).flatMap { $0.partition == partition ? $0 : nil }
-        self.answers.removeAll { $0.region == reader.region }
+        let former = self.answers(of: reader).first { $0.partition == partition }
+        self.answers.removeAll { $0.region == reader.region && $0.keys.overlaps(keys) }
         self.answers.append(
             Answer(
                 region: reader.region,
                 joined: reader.joined,
                 partition: partition,
+                keys: keys,
                 changes: min(changes, former?.changes ?? .max)
             )
         )
     }
 
-    /// Whether all is in that a region had written before.
-    func isReached(by reader: RegionReader, _ inbound: InboundCursors) -> Bool {
-        guard self.mayAsk(reader), let answer = self.answer(of: reader) else { return false }
-        let have = inbound.ordinal(source: answer.region, epoch: answer.partition.number)
-        return have >= answer.changes
+    /// Whether all is in that a region had written before, of these keys.
+    func isReached(by reader: RegionReader, _ range: KeyRange, _ inbound: InboundCursors) -> Bool {
+        let complete = self.answers(of: reader).filter {
+            inbound.ordinal(source: $0.region, epoch: $0.partition.number) >= $0.changes
+        }
+        return self.mayAsk(reader) && KeyLevels(covering: complete.map(\.keys)).covers(range)
     }
 
-    private func answer(of reader: RegionReader) -> Answer? {
-        self.answers.first { reader.isOf($0.region, $0.joined) }
+    private func answers(of reader: RegionReader) -> [Answer] {
+        self.answers.filter { reader.isOf($0.region, $0.joined) }
     }
 }

@@ -73,6 +73,7 @@ extension Node {
     /// Committed entries of the catalog's log.
     mutating func apply(_ entries: [CatalogEntry], of group: GroupReplica) {
         guard let last = entries.last?.entry.index else { return }
+        let map = self.catalog.map.version
         let ended = entries.compactMap { self.apply($0) }
         // Written whole now and then, so that a restart replays only what came after.
         if group.wantsSaving, last.value >= self.catalog.version {
@@ -80,6 +81,12 @@ extension Node {
         }
         self.deliverEarly()
         self.catalogAdvanced()
+        if self.catalog.map.version != map {
+            // What met a closed partition finds its heirs.
+            self.retryCoordinators()
+            self.retryParked()
+            self.retryHeldBatches()
+        }
         for (request, isOvertaken) in ended {
             self.changeEnded(request, isOvertaken: isOvertaken)
         }
@@ -117,7 +124,7 @@ extension Node {
         switch change {
         case .tableExists:
             self.fail(request.origin, .tableAlreadyExists(request.table))
-        case .noSuchTable, .none, .nodeReplaced, .ring, .stale, .forgotten:
+        case .noSuchTable, .none, .nodeReplaced, .ring, .reshaped, .stale, .forgotten:
             self.fail(request.origin, .tableNotFound(request.table))
         case .deleted(var record, _):
             record.status = .deleting
@@ -151,11 +158,13 @@ extension Node {
         case .ring(let partitions):
             self.followRoster()
             for partition in partitions { self.followPlace(of: partition) }
+        case .reshaped(let change): self.follow(change)
         case .deleted(let record, let partitions):
             for partition in partitions { self.drop(partition) }
             for id in [record.id] + record.options.globals.map(\.id) { self.forget(id) }
             // Of a sealed table the partitions stay.
             self.tableChanged(record.id)
+            self.lineageChanged(of: record.id)
         case .forgotten(let partitions):
             for partition in partitions { self.drop(partition) }
         }
@@ -210,7 +219,7 @@ extension Node {
         for position in self.catalog.unsettled {
             let table = self.catalog.tables[position]
             let isLeaving = table.global?.status(of: self.settings.region) == .deleting
-            for partition in self.catalog.partitions(of: table.id) {
+            for partition in self.catalog.writers(of: table.id) {
                 if isLeaving, self.isHopeless(partition) {
                     self.tellCatalog(.partitionLost(table.id, partition.id))
                 }

@@ -206,6 +206,7 @@ extension Node {
     mutating func reconcile() {
         self.reportProgress()
         self.reportIndexes()
+        self.reportLineage()
         guard self.leadsCatalog(now: self.turn.now) else { return }
         self.carryOut(self.rounds.round(self.catalog))
     }

@@ -99,6 +99,12 @@ extension Node {
         guard group.flush(&self.turn) else { return }
         self.carryOut(group)
         guard group.isHosted else { return }
+        if group.isInSuccession {
+            group.feedHeirs(&self.turn)
+            self.carryOut(group)
+            guard group.isHosted else { return }
+            group.trimFeed()
+        }
         if group.hasFollowers {
             group.feedRegions(&self.turn)
             self.carryOut(group)
@@ -127,6 +133,7 @@ extension Node {
             case .ready: self.beginLeading(group)
             case .follows: self.cancelSnapshots(of: group.id)
             case .snapshotNeeded(let peer): self.beginSnapshot(group, to: peer)
+            case .handedOver: self.reportHandover(group)
             case .ship(let shipment): self.ship(shipment, of: group)
             case .feed(let origin, let batch, let partition):
                 self.send(batch, origin, to: partition, of: group)

@@ -68,7 +68,10 @@ extension Node {
     }
 
     private mutating func host(_ group: GroupReplica) -> GroupReplica {
-        if let home = group.home { group.expect(self.readership(of: home)) }
+        if let home = group.home {
+            group.expect(self.readership(of: home))
+            group.expect(self.kin(of: group.id))
+        }
         self.groups.insert(group, &self.turn)
         return group
     }
@@ -120,7 +123,11 @@ extension Node {
     }
 
     mutating func foundPartitions(of id: TableID) {
-        for partition in self.catalog.partitions(of: id) {
+        self.foundPartitions(self.catalog.partitions(of: id))
+    }
+
+    mutating func foundPartitions(_ partitions: [PlacedPartition]) {
+        for partition in partitions {
             guard let group = self.foundPartition(partition) else { continue }
             // The preferred leader need not wait: a fresh group has no leader to disturb.
             if partition.preferredLeader == self.identity {
@@ -133,7 +140,7 @@ extension Node {
     /// Groups that the catalog places here and that are not hosted yet.
     private mutating func foundMissingPartitions() {
         for table in self.catalog.hosted {
-            for partition in self.catalog.partitions(of: table) {
+            for partition in self.catalog.groups(of: table) {
                 _ = self.foundPartition(partition)
             }
         }
@@ -209,6 +216,7 @@ extension Node {
         }
         self.followRoster()
         for table in self.catalog.sealedTables + self.catalog.tables { self.tableChanged(table.id) }
+        for home in self.catalog.hosted { self.lineageChanged(of: home) }
         for table in self.catalog.tables { self.rounds.changed(table) }
         for id in self.remembered.subtracting(self.catalog.homes) { self.forget(id) }
     }
@@ -249,8 +257,9 @@ extension Node {
         var partition = Partition(
             id: id,
             descriptor: descriptor,
-            range: place.range.first...place.range.last,
-            region: self.settings.region
+            range: place.range,
+            region: self.settings.region,
+            isHeir: place.generation > 0
         )
         self.prepare(&partition, of: home)
         return partition
@@ -265,8 +274,9 @@ extension Node {
         var partition = try Partition.restored(
             id: id,
             descriptor: descriptor,
-            range: place.range.first...place.range.last,
+            range: place.range,
             region: self.settings.region,
+            isHeir: place.generation > 0,
             from: self.turn.store
         )
         try self.replay(stored, &partition)
@@ -296,9 +306,8 @@ extension Node {
     private func prepare(_ partition: inout Partition, of table: TableID) {
         partition.bug = self.settings.bug
         guard self.settings.recordsApplies else { return }
-        let id = partition.id
-        let position = self.catalog.partitions(of: table).firstIndex { $0.id == id }
-        partition.recordApplies(position: position ?? 0, isHybrid: self.settings.stampsAreHybrid)
+        let founders = self.catalog.firstPlaced(of: table)
+        partition.recordApplies(founders: founders, isHybrid: self.settings.stampsAreHybrid)
     }
 
     /// Who is to follow the changes of a table's partitions; nobody follows those of an index.
@@ -337,7 +346,7 @@ extension Node {
     mutating func tableChanged(_ id: TableID) {
         guard self.catalog.streamedTable(id) != nil else { return }
         let readers = self.readership(of: id)
-        for partition in self.catalog.partitions(of: id) {
+        for partition in self.catalog.groups(of: id) {
             guard let group = self.groups[partition.id] else { continue }
             group.follow(readers, &self.turn)
             if group.awaitsSeal { self.tellEnd(of: group) }

@@ -14,9 +14,19 @@ extension Node {
     mutating func receive(_ message: ReplicationBatch, until: Instant? = nil) {
         guard let table = self.catalog.table(named: message.table), self.isMeant(message, table)
         else { return self.giveUp(message) }
-        let partitions = self.catalog.partitions(of: table.id)
-        guard Int(message.position) < partitions.count else { return }
-        let partition = partitions[Int(message.position)]
+        // Each partition that has some of the keys gets the whole batch, and takes its own of it.
+        for partition in self.catalog.map.partitions(of: table.id, overlapping: message.keys) {
+            var share = message
+            share.keys = message.keys.intersection(partition.range) ?? message.keys
+            self.receive(share, in: partition, until: until)
+        }
+    }
+
+    private mutating func receive(
+        _ message: ReplicationBatch,
+        in partition: PlacedPartition,
+        until: Instant?
+    ) {
         guard let group = self.writable(partition.id) else {
             guard !message.isRelayed, let node = self.workNode(for: partition)
             else { return self.hold(message, until: until) }
@@ -27,7 +37,10 @@ extension Node {
         }
         var reader = ByteReader(message.batch)
         guard let batch = try? ChangeBatch(from: &reader) else { return }
-        self.take(batch, message, group, until)
+        // The answer speaks for all keys of the partition, whichever led here.
+        var taken = message
+        taken.keys = batch.range.intersection(partition.range) ?? message.keys
+        self.take(batch, taken, group, until)
     }
 
     /// Keeps changes that could not be taken in now, to be tried again.
@@ -53,6 +66,7 @@ extension Node {
             epoch: PartitionID(batch.epoch),
             destination: self.settings.region,
             joined: message.joined,
+            keys: message.keys,
             leader: self.settings.id,
             outcome: outcome
         )
@@ -135,15 +149,14 @@ extension Node {
     /// Sends another region what a partition that is led here has changed.
     mutating func ship(_ shipment: Shipment, of group: GroupReplica) {
         guard let home = group.home, let table = self.catalog.position(of: home),
-            let global = self.catalog.tables[table].global,
-            let position = self.catalog.map.place(of: group.id)
+            let global = self.catalog.tables[table].global
         else { return }
         let message = ReplicationBatch(
             table: self.catalog.tables[table].name,
             id: global.id,
             joined: shipment.joined,
             sourceNode: self.settings.id,
-            position: UInt16(position),
+            keys: shipment.range,
             chunk: shipment.chunk,
             batch: shipment.batch
         )
@@ -156,6 +169,7 @@ extension Node {
             to: answer.destination,
             answer.joined,
             answer.outcome,
+            keys: answer.keys,
             leader: answer.leader,
             &self.turn
         )

@@ -17,7 +17,7 @@ extension Node {
     mutating func openIndexes() {
         for position in self.catalog.tables.indices
         where !self.catalog.tables[position].options.globals.isEmpty {
-            for partition in self.catalog.partitions(of: self.catalog.tables[position].id) {
+            for partition in self.catalog.groups(of: self.catalog.tables[position].id) {
                 self.groups[partition.id]?.openIndexes(&self.turn)
             }
         }
@@ -35,35 +35,42 @@ extension Node {
         group.trimFeed()
     }
 
-    /// Takes part of a batch to the leader of an index's partition; without one it waits.
+    /// Takes part of a batch to the leader of an index's partition or an heir; without one it waits.
     mutating func send(
-        _ batch: IndexBatch,
-        _ origin: IndexPartOrigin,
+        _ batch: FeedBatch,
+        _ origin: FeedOrigin,
         to id: PartitionID,
         of group: GroupReplica
     ) {
         guard let partition = self.catalog.map.partition(id) else { return }
-        if self.writable(id) != nil {
+        let work: PartitionWork =
+            switch batch {
+            case .index(let batch): .index(batch)
+            case .bequest(let bequest): .bequest(bequest)
+            }
+        if self.led(id) != nil {
             group.partDeparts(origin)
-            self.perform(.index(batch), on: id, for: .index(origin))
+            self.perform(work, on: id, for: .feed(origin))
         } else if let node = self.workNode(for: partition) {
             group.partDeparts(origin)
             let call = self.requests.calls.insert(
                 Call(
-                    kind: .index(origin),
+                    kind: .feed(origin),
                     node: node,
                     deadline: self.turn.now + NodeLimits.forwardPatience,
                     partition: id
                 )
             )
-            self.outbox.send(.work(call: call, id, .index(batch)), to: node)
+            self.outbox.send(.work(call: call, id, work), to: node)
         }
     }
 
-    mutating func indexPartDone(_ origin: IndexPartOrigin, _ result: WorkResult) {
+    mutating func feedPartDone(_ origin: FeedOrigin, _ result: WorkResult) {
         var isIn = false
         if case .written = result { isIn = true }
-        self.groups[origin.source]?.partDone(origin, isIn: isIn, &self.turn)
+        guard let group = self.groups[origin.source] else { return }
+        group.partDone(origin, isIn: isIn, &self.turn)
+        self.carryOut(group)
     }
 
     // MARK: At the index
@@ -72,10 +79,8 @@ extension Node {
     /// deleted before never gets it.
     func holdsBackfill(_ group: GroupReplica) -> Bool {
         if group.holdsBackfill || group.partition?.descriptor.entriesOf == nil { return true }
-        guard let id = group.home, let (table, index) = self.catalog.index(id) else { return true }
-        let isExpected = index.isAdded && index.status != .deleting
-        let sources = isExpected ? self.catalog.partitions(of: table.id).map(\.id) : []
-        return group.takesBackfill(of: sources)
+        guard let id = group.home, let (_, index) = self.catalog.index(id) else { return true }
+        return group.takesBackfill(isExpected: index.isAdded && index.status != .deleting)
     }
 
     // MARK: Progress
@@ -115,7 +120,9 @@ extension Node {
             return group
         }
         let sources = self.catalog.partitions(of: table.id).filter { partition in
-            led(partition)?.partition?.indexes.contains {
+            // What an heir has inherited of it may be an ancestor's to send still.
+            guard let group = led(partition), !group.kin.awaitsIndexes else { return false }
+            return group.partition?.indexes.contains {
                 $0.id == index.id && $0.isBackfilled
             } == true
         }

@@ -12,7 +12,6 @@ public enum MessageFault: String, Error, Equatable, Sendable {
     case sender = "speaks for another node than its sender"
     case node = "names a node that this topology has not"
     case region = "names a region that this topology has not"
-    case range = "asks for an upside-down range"
     case key = "has a key that is too short to be one"
     case stamp = "has a stamp of a far future"
     case unreadable = "holds what cannot be decoded"
@@ -69,7 +68,7 @@ extension Node {
         guard partition.descriptor.entriesOf == nil else { return false }
         return writes.allSatisfy { write in
             guard let key = try? ItemKey(validating: write.key, partition.descriptor.schema),
-                partition.range.contains(key.token)
+                partition.range.contains(key.bytes)
             else { return false }
             guard let image = write.image else { return true }
             guard let item = try? Item(validating: image) else { return false }
@@ -116,7 +115,7 @@ private struct MessageCheck {
         case .globalTableAnswer(let answer): try self.answer(answer)
         case .greeting, .greetingAcknowledged, .join, .welcome, .operation, .operationAnswer,
             .ask, .workDone, .catalogFence, .catalogFenced, .partitionReady, .partitionLost,
-            .partitionEnded, .moveReport, .probe, .probeAnswer, .probeLoad:
+            .partitionEnded, .moveReport, .lineage, .probe, .probeAnswer, .probeLoad:
             break
         }
     }
@@ -166,7 +165,6 @@ private struct MessageCheck {
         case .read(let keys, _):
             for key in keys { try self.key(key) }
         case .page(let range, _):
-            guard range.first <= range.last else { throw .range }
             if let after = range.after { try self.key(after) }
         case .index(let batch):
             for change in batch.changes { try self.stamp(change.stamp) }
@@ -174,7 +172,7 @@ private struct MessageCheck {
             for key in keys { try self.key(key) }
         case .transaction, .shards: break
         // Only the partition can tell, see ``Node/receive(_:_:_:)``.
-        case .write: break
+        case .write, .bequest: break
         }
     }
 

@@ -37,6 +37,9 @@ extension Message {
             writer.replica(from)
             writer.varint(stream)
             writer.varint(sequence)
+        case .lineage(let report):
+            writer.u8(30)
+            report.encode(into: &writer)
         case .operation, .operationAnswer, .work, .workDone, .catalogFence, .catalogFenced, .ask:
             self.encodeWork(into: &writer)
         case .partitionReady, .partitionReport, .partitionLost, .partitionEnded, .moveReport,
@@ -158,6 +161,7 @@ extension Message {
                 stream: try reader.varint(),
                 sequence: try reader.varint()
             )
+        case 30: self = .lineage(try LineageReport(from: &reader))
         case 8...13, 24: try self.init(decodingWork: kind, &reader)
         case 14...23, 25, 60: try self.init(decodingReplication: kind, &reader)
         default: throw DecodingError(offset: range.lowerBound)

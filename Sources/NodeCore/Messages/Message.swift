@@ -52,6 +52,8 @@ public enum Message: Sendable {
     case partitionEnded(PartitionID)
     /// A group's leader works on the move of that command, or has committed its target.
     case moveReport(PartitionID, since: UInt64, isDone: Bool)
+    /// To the catalog's leader: how far a partition is that is split or merged, or was.
+    case lineage(LineageReport)
 
     case replicate(ReplicationBatch)
     case replicated(ReplicationAnswer)
@@ -98,10 +100,12 @@ public enum PartitionWork: Equatable, Sendable {
     /// Puts and deletes without conditions; an empty image deletes. What they take is told when it
     /// is counted.
     case write(table: TableID, [RecordWrite], isCounted: Bool)
-    /// One page of a scan over a range of tokens.
+    /// One page of a scan over a range of keys.
     case page(ScanRange, isConsistent: Bool)
     /// Changes for a partition of a global index.
     case index(IndexBatch)
+    /// Records of a parent for its heir.
+    case bequest(Bequest)
     case transaction(TransactionWork)
     /// Names the shards of the partition's streams.
     case shards
@@ -136,8 +140,8 @@ public struct WriteCost: Equatable, Sendable {
 
 /// Where a page of a scan starts and how much it may hold.
 public struct ScanRange: Equatable, Sendable {
-    public var first: Token
-    public var last: Token
+    public var keys: KeyRange
+    public var isBackward = false
     /// Storage key after which to go on.
     public var after: [UInt8]?
     public var itemsMax: Int
@@ -148,16 +152,14 @@ public struct ScanRange: Equatable, Sendable {
     public var fetchesItems: Bool
 
     public init(
-        first: Token,
-        last: Token,
+        keys: KeyRange,
         after: [UInt8]?,
         itemsMax: Int,
         bytesMax: Int,
         local: UInt8 = 0,
         fetchesItems: Bool = false
     ) {
-        self.first = first
-        self.last = last
+        self.keys = keys
         self.after = after
         self.itemsMax = itemsMax
         self.bytesMax = bytesMax
@@ -187,7 +189,7 @@ public enum WorkResult: Equatable, Sendable {
     case unknown
 }
 
-/// Changes of one partition for the same partition of another region.
+/// Changes of one partition for those of another region that have its keys.
 public struct ReplicationBatch: Equatable, Sendable {
     public var table: String
     public var id: GlobalTableID
@@ -195,8 +197,8 @@ public struct ReplicationBatch: Equatable, Sendable {
     /// nothing that was sent to it before.
     public var joined: Stamp
     public var sourceNode: NodeID
-    /// Position of the partition among the table's partitions.
-    public var position: UInt16
+    /// Whose partitions it is on its way to: all keys of the source, until it is passed on.
+    public var keys: KeyRange
     /// Echoed by the answer to a backfill chunk, so that the sender can tell chunks apart.
     public var chunk: UInt64
     /// An encoded ``ChangeBatch``.
@@ -209,7 +211,7 @@ public struct ReplicationBatch: Equatable, Sendable {
         id: GlobalTableID,
         joined: Stamp,
         sourceNode: NodeID,
-        position: UInt16,
+        keys: KeyRange,
         chunk: UInt64,
         batch: [UInt8],
         isRelayed: Bool = false
@@ -218,7 +220,7 @@ public struct ReplicationBatch: Equatable, Sendable {
         self.id = id
         self.joined = joined
         self.sourceNode = sourceNode
-        self.position = position
+        self.keys = keys
         self.chunk = chunk
         self.batch = batch
         self.isRelayed = isRelayed
@@ -230,6 +232,8 @@ public struct ReplicationAnswer: Equatable, Sendable {
     public var destination: RegionID
     /// The same as in the batch that is answered.
     public var joined: Stamp
+    /// The source's keys that the answering partition has.
+    public var keys: KeyRange
     /// The node that leads the partition there: the next batch goes straight to it.
     public var leader: NodeID
     public var outcome: ShipmentOutcome
@@ -238,12 +242,14 @@ public struct ReplicationAnswer: Equatable, Sendable {
         epoch: PartitionID,
         destination: RegionID,
         joined: Stamp,
+        keys: KeyRange,
         leader: NodeID,
         outcome: ShipmentOutcome
     ) {
         self.epoch = epoch
         self.destination = destination
         self.joined = joined
+        self.keys = keys
         self.leader = leader
         self.outcome = outcome
     }

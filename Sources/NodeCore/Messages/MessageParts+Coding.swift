@@ -94,6 +94,9 @@ extension PartitionWork {
             writer.u8(5)
             work.encode(into: &writer)
         case .shards: writer.u8(6)
+        case .bequest(let bequest):
+            writer.u8(7)
+            bequest.encode(into: &writer)
         }
     }
 
@@ -120,6 +123,7 @@ extension PartitionWork {
         case 4: self = .index(try IndexBatch(from: &reader))
         case 5: self = .transaction(try TransactionWork(decoding: &reader))
         case 6: self = .shards
+        case 7: self = .bequest(try Bequest(from: &reader))
         default: throw DecodingError(offset: reader.offset)
         }
     }
@@ -127,30 +131,29 @@ extension PartitionWork {
 
 extension ScanRange {
     func encode(into writer: inout ByteWriter) {
-        writer.u64(self.first)
-        writer.u64(self.last)
+        self.keys.encode(into: &writer)
         writer.optional(self.after) { $0.block($1) }
         writer.varint(UInt64(self.itemsMax))
         writer.varint(UInt64(self.bytesMax))
         writer.u8(self.local)
         writer.bool(self.fetchesItems)
+        writer.bool(self.isBackward)
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let first = try reader.u64()
-        let last = try reader.u64()
+        let keys = try KeyRange(from: &reader)
         let after = try reader.optionalBlock()
         let items = Int(clamping: try reader.varint())
         let bytes = Int(clamping: try reader.varint())
         self.init(
-            first: first,
-            last: last,
+            keys: keys,
             after: after,
             itemsMax: items,
             bytesMax: bytes,
             local: try reader.u8(),
             fetchesItems: try reader.bool()
         )
+        self.isBackward = try reader.bool()
     }
 }
 
@@ -269,7 +272,7 @@ extension ReplicationBatch {
         self.id.encode(into: &writer)
         self.joined.encode(into: &writer)
         writer.u16(self.sourceNode.index)
-        writer.u16(self.position)
+        self.keys.encode(into: &writer)
         writer.varint(self.chunk)
         writer.block(self.batch)
         writer.bool(self.isRelayed)
@@ -281,7 +284,7 @@ extension ReplicationBatch {
             id: try GlobalTableID(decoding: &reader),
             joined: try Stamp(from: &reader),
             sourceNode: NodeID(try reader.u16()),
-            position: try reader.u16(),
+            keys: try KeyRange(from: &reader),
             chunk: try reader.varint(),
             batch: try reader.block(),
             isRelayed: try reader.bool()
@@ -294,6 +297,7 @@ extension ReplicationAnswer {
         writer.partition(self.epoch)
         writer.u8(self.destination.rank)
         self.joined.encode(into: &writer)
+        self.keys.encode(into: &writer)
         writer.u16(self.leader.index)
         switch self.outcome {
         case .applied(let ordinal):
@@ -319,6 +323,7 @@ extension ReplicationAnswer {
         let epoch = try reader.partition()
         let destination = RegionID(try reader.u8())
         let joined = try Stamp(from: &reader)
+        let keys = try KeyRange(from: &reader)
         let leader = NodeID(try reader.u16())
         let outcome: ShipmentOutcome
         switch try reader.u8() {
@@ -340,6 +345,7 @@ extension ReplicationAnswer {
             epoch: epoch,
             destination: destination,
             joined: joined,
+            keys: keys,
             leader: leader,
             outcome: outcome
         )

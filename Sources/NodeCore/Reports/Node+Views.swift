@@ -24,10 +24,11 @@ public struct SharedTable: Equatable, Sendable {
 
 /// All that a replica's shards tell.
 public struct StreamedChanges: Sendable {
+    /// Under the numbers that consumers know them by.
     public var records: [StreamRecord]
     /// From the partition's first change on: nothing is forgotten.
     public var isWhole: Bool
-    /// The table was deleted, and with it the items; this node may not have heard of it.
+    /// The items are gone: with their table, of which this node may not have heard, or to heirs.
     public var isSealed: Bool
 }
 
@@ -39,9 +40,13 @@ extension Node {
             let records = try group.streamedRecords()
         else { return nil }
         return StreamedChanges(
-            records: records,
+            records: records.map { record in
+                var told = record
+                told.position = StreamPosition(number: first.sequence(of: record.position))
+                return told
+            },
             isWhole: first.isFirst,
-            isSealed: group.isSealed
+            isSealed: group.isSealed || group.partition?.handover?.isEmptied == true
         )
     }
 
@@ -144,7 +149,7 @@ extension Node {
 
     /// The partitions of all tables that a name has meant and whose streams can be read.
     public func streamedPartitions(ofAll table: String) -> [PartitionID] {
-        self.catalog.streamedTables(named: table).flatMap { self.catalog.partitions(of: $0.id) }
+        self.catalog.streamedTables(named: table).flatMap { self.catalog.writers(of: $0.id) }
             .map(\.id)
     }
 

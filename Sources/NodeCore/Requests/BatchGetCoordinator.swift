@@ -30,6 +30,8 @@ struct BatchGetCoordinator {
     var bytes = 0
     /// One of its tables was deleted since it began.
     var hasLostTable = false
+    /// One of its partitions was split or merged since.
+    var isOutdated = false
 
     mutating func next(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
         var work: [Coordinator.Work] = []
@@ -40,6 +42,10 @@ struct BatchGetCoordinator {
             guard let partition, self.deadline > now else {
                 self.parts[index].state = .done
                 continue
+            }
+            guard catalog.map.serves(partition.id) else {
+                self.isOutdated = true
+                return []
             }
             let isConsistent = self.request.tables[part.table].consistentRead ?? false
             work.append(
@@ -86,6 +92,7 @@ struct BatchGetCoordinator {
     }
 
     var answer: Answer? {
+        if self.isOutdated { return .notLeader(hint: nil) }
         guard self.parts.allSatisfy({ $0.state == .done }) else { return nil }
         guard self.parts.contains(where: { $0.readCount > 0 }) else {
             return .failure(self.hasLostTable ? .requestedResourceNotFound : .internalServer)

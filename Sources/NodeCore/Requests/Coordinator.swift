@@ -63,6 +63,19 @@ enum Coordinator {
         }
     }
 
+    /// What is to begin anew, and until when, once the answer is that it met a partition that was
+    /// split or merged.
+    ///
+    /// Nothing of it has happened.
+    var repetition: (operation: Operation, deadline: Instant)? {
+        switch self {
+        case .batchGet(let batch): (.batchGetItem(batch.request), batch.deadline)
+        case .transactGet(let get): (.transactGetItems(get.request), get.deadline)
+        case .transactWrite(let write): (.transactWriteItems(write.request), write.deadline)
+        case .scan, .batchWrite, .stream, .upkeep: nil
+        }
+    }
+
     /// Nil while it depends on parts that are open.
     var answer: Answer? {
         switch self {
@@ -182,8 +195,8 @@ enum PartState {
 public enum WorkOrigin {
     case part(coordinator: UInt64, part: Int)
     case peer(NodeID, call: UInt64)
-    /// The leader of a partition of the index's table, on this node.
-    case index(IndexPartOrigin)
+    /// The leader of a partition on this node that feeds an index or its heirs.
+    case feed(FeedOrigin)
 }
 
 extension Node {
@@ -230,7 +243,7 @@ extension Node {
                 return false
             }
         case .transaction(let work):
-            if let group = self.writable(part.partition.id) {
+            if let group = self.led(part.partition.id) {
                 self.requests.coordinators.update(id) { $0.sent(part.part) }
                 let origin = WorkOrigin.part(coordinator: id, part: part.part)
                 self.answer(origin, self.perform(work, group), group)
@@ -240,7 +253,7 @@ extension Node {
             if let group = self.answering(part.partition.id) {
                 return self.take(.shards(group.shards), of: part.part, id)
             }
-        case .index: preconditionFailure("no client's operation")
+        case .index, .bequest: preconditionFailure("no client's operation")
         }
         guard let node = self.workNode(for: part.partition) else { return false }
         self.requests.coordinators.update(id) { $0.sent(part.part) }
@@ -275,6 +288,10 @@ extension Node {
             let coordinator = self.requests.coordinators.remove(id)
         else { return }
         guard let origin = coordinator.origin, let answer = coordinator.answer else { return }
+        if case .notLeader = answer, let (operation, deadline) = coordinator.repetition {
+            if case .transactWrite(let write) = coordinator { self.tellTokenPartition(of: write) }
+            return self.park(operation, origin, deadline)
+        }
         self.answer(origin, answer)
         switch coordinator {
         case .transactWrite(let transaction):

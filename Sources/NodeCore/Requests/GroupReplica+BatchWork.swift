@@ -37,9 +37,21 @@ extension GroupReplica {
     /// Takes in changes for a partition of an index.
     func take(_ batch: IndexBatch, _ turn: inout Turn) -> WorkReply {
         guard self.partition?.descriptor.entriesOf != nil else { return WorkReply(.failed) }
-        let isIn = WorkResult.written(count: batch.changes.count, [])
+        return self.reply(&turn) { (turn) throws(StoreError) in try self.evaluate(batch, turn) }
+    }
+
+    /// Takes in records of a parent.
+    func take(_ bequest: Bequest, _ turn: inout Turn) -> WorkReply {
+        self.reply(&turn) { (turn) throws(StoreError) in try self.evaluate(bequest, turn) }
+    }
+
+    private func reply(
+        _ turn: inout Turn,
+        to decide: (Turn) throws(StoreError) -> BatchEvaluated
+    ) -> WorkReply {
+        let isIn = WorkResult.written(count: 0, [])
         do throws(StoreError) {
-            switch try self.evaluate(batch, turn) {
+            switch try decide(turn) {
             case .duplicate: return WorkReply(isIn)
             case .underWay, .malformed: return WorkReply(.failed)
             case .proposal(let proposal):

@@ -88,7 +88,7 @@ extension Node {
         }
         var found: [(partition: PartitionID, positions: [Int])] = []
         for (position, key) in keys.enumerated() {
-            guard let partition = self.catalog.map.partition(of: table, for: key.token) else {
+            guard let partition = self.catalog.map.partition(of: table, holding: key.bytes) else {
                 throw .requestedResourceNotFound
             }
             if let place = found.firstIndex(where: { $0.partition == partition.id }) {

@@ -27,7 +27,7 @@ extension Node {
                 self.catalog.tables[position].options,
                 self.catalog.tables[position].schema
             )
-            guard let partition = self.catalog.map.partition(of: id, for: key.token) else {
+            guard let partition = self.catalog.map.partition(of: id, holding: key.bytes) else {
                 return self.confirmMissing(operation, origin, retryUntil)
             }
             let needsLeader = plan.needsLeader
@@ -100,9 +100,9 @@ extension Node {
         )
     }
 
-    /// One page of a scan over a range of tokens, unfiltered.
+    /// One page of a scan over a range of keys, unfiltered.
     mutating func page(_ range: ScanRange, _ group: GroupReplica) -> WorkResult {
-        guard let partition = group.partition, partition.range.contains(range.first),
+        guard let partition = group.partition, partition.range.covers(range.keys),
             let page = try? self.readPage(RangeRead(range), group)
         else { return .failed }
         return .page(

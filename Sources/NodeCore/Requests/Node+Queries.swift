@@ -22,9 +22,22 @@ extension Node {
             let view = try ReadView(request.index, of: table)
             let read = try RangeRead(plan, view)
             try table.schema.checkPaths(of: plan.projection)
-            let token = view.token(read.bounds.from)
-            guard let partition = self.catalog.map.partition(of: view.home, for: token) else {
+            let first = view.localNumber > 0 ? Array(read.bounds.from[1...]) : read.bounds.from
+            guard let partition = self.catalog.map.partition(of: view.home, holding: first) else {
                 return self.confirmMissing(operation, origin, retryUntil)
+            }
+            if partition.range.end?.rest.isEmpty == false, let keys = KeyRange(read.bounds),
+                !partition.range.covers(keys)
+            {
+                let walk = ScanCoordinator(
+                    origin: origin,
+                    plan: .init(request, read),
+                    view: view,
+                    keys: keys,
+                    after: read.after?.bytes,
+                    deadline: retryUntil
+                )
+                return self.coordinate(.scan(walk))
             }
             guard let group = self.readable(partition.id, request.consistentRead) else {
                 let node = self.workNode(for: partition)
@@ -35,6 +48,28 @@ extension Node {
         } catch {
             self.fail(origin, error)
         }
+    }
+}
+
+extension KeyRange {
+    fileprivate init?(_ bounds: KeyBounds) {
+        self.init(start: KeyBoundary(key: bounds.from), end: KeyBoundary(key: bounds.to))
+    }
+}
+
+extension ScanCoordinator.Plan {
+    fileprivate init(_ request: QueryRequest, _ read: RangeRead) {
+        self.init(
+            table: request.table,
+            filter: read.filter,
+            projection: read.projection,
+            countsOnly: read.countsOnly,
+            limit: request.limit,
+            isConsistent: request.consistentRead,
+            capacity: request.returnConsumedCapacity,
+            isBackward: read.reverse,
+            bounds: read.bounds
+        )
     }
 }
 

@@ -157,8 +157,8 @@ extension Node {
                 result = call.deadline > self.turn.now ? .notLeader(hint: nil) : .failed
             }
             self.partDone(coordinator, part, result)
-        case .index(let part):
-            self.indexPartDone(part, .unknown)
+        case .feed(let part):
+            self.feedPartDone(part, .unknown)
         case .inquiry(let caller, let region, let until):
             guard until > self.turn.now else {
                 return self.fail(caller.origin, self.silence(of: region))
@@ -183,14 +183,19 @@ extension Node {
     /// The replica here that may answer a read of a partition's items, or nil.
     func readable(_ partition: PartitionID, _ isConsistent: Bool) -> GroupReplica? {
         guard let group = self.groups[partition], group.partition != nil, !group.isInstalling,
-            !group.isSealed, !group.hasEnded
+            !group.isSealed, !group.hasEnded, group.holdsKeys
         else { return nil }
         if isConsistent || self.settings.leadersAnswerReads { return self.answering(partition) }
         return group.answersReads && self.holdsBackfill(group) ? group : nil
     }
 
-    /// The replica here that leads a partition, or nil.
+    /// The replica here that leads a partition which takes writes, or nil.
     func writable(_ partition: PartitionID) -> GroupReplica? {
+        self.led(partition).flatMap { $0.takesWrites ? $0 : nil }
+    }
+
+    /// The replica here that leads a partition, or nil; it may not be open yet, or no more.
+    func led(_ partition: PartitionID) -> GroupReplica? {
         guard let group = self.groups[partition], group.partition != nil, group.serves,
             !group.isHandingOver,
             !group.isSealed, !group.hasEnded

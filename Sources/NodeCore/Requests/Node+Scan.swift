@@ -27,17 +27,30 @@ extension Node {
                 plan.projection,
                 isConsistent: request.consistentRead
             )
-            var scan = ScanCoordinator(
+            let tokens = request.segment?.tokens ?? (first: 0, last: .max)
+            let after = try request.exclusiveStartKey.map { (start) throws(ServiceError) in
+                try view.start(start).bytes
+            }
+            if let after, !(tokens.first...tokens.last).contains(view.token(after)) {
+                throw .wrongSegment(request.segment)
+            }
+            let scan = ScanCoordinator(
                 origin: origin,
-                plan: plan,
+                plan: .init(
+                    table: request.table,
+                    filter: plan.filter,
+                    projection: plan.projection,
+                    countsOnly: request.select == .count,
+                    limit: request.limit,
+                    isConsistent: request.consistentRead,
+                    capacity: request.returnConsumedCapacity,
+                    fetchesItems: fetches
+                ),
                 view: view,
-                fetchesItems: fetches,
+                keys: KeyRange(first: tokens.first, last: tokens.last),
+                after: after,
                 deadline: retryUntil
             )
-            if let start = request.exclusiveStartKey {
-                let key = try view.start(start)
-                guard scan.goOn(after: key.bytes) else { throw .wrongSegment(request.segment) }
-            }
             self.coordinate(.scan(scan))
         } catch {
             self.fail(origin, error)
@@ -48,7 +61,8 @@ extension Node {
 extension RangeRead {
     /// A page of a scan of a table, of a global index, or of a local one.
     init(_ range: ScanRange) {
-        self.init(tokens: range.first...range.last)
+        self.init(keys: range.keys)
+        self.reverse = range.isBackward
         if range.local > 0 {
             self.bounds = KeyBounds(
                 from: [range.local] + self.bounds.from,

@@ -32,7 +32,7 @@ extension Node {
                 after: after,
                 parent: parent,
                 limit: limit,
-                self.catalog.partitions(of: table.id).map(\.id),
+                self.catalog.writers(of: table.id).map(\.id),
                 deadline: retryUntil
             )
             self.coordinate(.stream(coordinator))
@@ -40,10 +40,14 @@ extension Node {
             guard let (table, _) = self.stream(name) else {
                 return self.confirmMissing(operation, origin, retryUntil, .streamAbsent)
             }
-            let partition = self.catalog.partitions(of: table.id).first {
+            let partition = self.catalog.groups(of: table.id).first {
                 UInt32(truncatingIfNeeded: $0.id.number) == shard?.partition
             }
-            guard let shard, let partition else { return self.fail(origin, .shardAbsent) }
+            guard let shard else { return self.fail(origin, .shardAbsent) }
+            guard let partition else {
+                // Another node may have told of a split that this one has not heard of.
+                return self.confirmMissing(operation, origin, retryUntil, .shardAbsent)
+            }
             guard let group = self.leader(of: partition, operation, origin, retryUntil) else {
                 return
             }

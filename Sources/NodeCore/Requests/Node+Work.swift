@@ -32,8 +32,13 @@ extension Node {
         case .index(let batch):
             guard let group = self.writable(partition) else { break }
             return self.answer(origin, group.take(batch, &self.turn), group)
+        case .bequest(let bequest):
+            // That it answers is taken for a sign that it can open.
+            guard let group = self.led(partition), group.leads(self.turn.peers, now: self.turn.now)
+            else { break }
+            return self.answer(origin, group.take(bequest, &self.turn), group)
         case .transaction(let work):
-            guard let group = self.writable(partition) else { break }
+            guard let group = self.led(partition) else { break }
             return self.answer(origin, self.perform(work, group), group)
         }
         self.workFinished(origin, .notLeader(hint: self.groups[partition]?.leader?.node))
@@ -84,8 +89,8 @@ extension Node {
             self.partDone(coordinator, part, result)
         case .peer(let node, let call):
             self.outbox.send(.workDone(call: call, result), to: node)
-        case .index(let part):
-            self.indexPartDone(part, result)
+        case .feed(let part):
+            self.feedPartDone(part, result)
         }
     }
 
@@ -102,8 +107,8 @@ extension Node {
                 among: replicas.filter { self.turn.peers.isReachable($0, now: self.turn.now) }
             )
         }
-        if case .index(let part) = call.kind {
-            return self.indexPartDone(part, result)
+        if case .feed(let part) = call.kind {
+            return self.feedPartDone(part, result)
         }
         guard case .part(let coordinator, let part) = call.kind else { return }
         self.partDone(coordinator, part, result)

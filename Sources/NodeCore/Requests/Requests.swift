@@ -85,7 +85,7 @@ struct Requests {
             switch self.calls.remove(id)?.kind {
             case .operation(let origin, _, _), .fence(let origin, _, _): origins.append(origin)
             case .inquiry(let caller, _, _): origins.append(caller.origin)
-            case .part, .index, .question, nil: break
+            case .part, .feed, .question, nil: break
             }
         }
         for id in self.coordinators.ids(where: { _ in true }) {
@@ -120,8 +120,8 @@ struct Call {
         case question(GlobalTableID)
         /// How far the catalog is committed; the operation is tried again once that is applied.
         case fence(Origin, Operation, retryUntil: Instant)
-        /// Part of a batch for a global index.
-        case index(IndexPartOrigin)
+        /// Part of a batch for a global index or an heir.
+        case feed(FeedOrigin)
     }
 
     var kind: Kind

@@ -5,8 +5,24 @@ import Placement
 import Primitives
 import Service
 
-/// Walks the partitions of a table in token order until the page is full.
+/// Walks partitions in the order of their keys until the page is full: those of a scan, or of a
+/// query whose item collection is split.
 struct ScanCoordinator {
+    /// What a page is to hold.
+    struct Plan {
+        var table: String
+        var filter: ConditionExpression?
+        var projection: ProjectionExpression?
+        var countsOnly: Bool
+        var limit: Int?
+        var isConsistent: Bool
+        var capacity: ReturnConsumedCapacity
+        var fetchesItems = false
+        var isBackward = false
+        /// Of a query.
+        var bounds: KeyBounds?
+    }
+
     enum Progress {
         /// The next part can be asked for.
         case open
@@ -16,18 +32,16 @@ struct ScanCoordinator {
     }
 
     let origin: Origin
-    let plan: ScanPlan
+    let plan: Plan
     let view: ReadView
-    let fetchesItems: Bool
-    /// The tokens of the segment, both ends included.
-    let first: Token
-    let last: Token
     /// Until then it looks for leaders.
     let deadline: Instant
     /// Storage key of the last item read.
-    private(set) var after: [UInt8]?
-    /// Where to go on when no item was read yet, or the partition is done.
-    private(set) var token: Token
+    private var after: [UInt8]?
+    /// The keys that are still to be read, about; nil when the last partition is read to its end.
+    private var left: KeyRange?
+    /// Those of them that the partition has which is asked.
+    private var asked = KeyRange.whole
     var progress = Progress.open
     private var items: [Item] = []
     private var count = 0
@@ -36,38 +50,34 @@ struct ScanCoordinator {
     private var bytes = 0
     /// A page came back full: whatever the sum of bytes, nothing more fits.
     private var isFull = false
-    /// The last partition of the segment is read to its end.
-    private var isDone = false
     private var failure: ServiceError?
 
+    /// Begins with some keys, or behind the storage key `after` among them.
     init(
         origin: Origin,
-        plan: ScanPlan,
+        plan: Plan,
         view: ReadView,
-        fetchesItems: Bool,
+        keys: KeyRange,
+        after: [UInt8]?,
         deadline: Instant
     ) {
         self.origin = origin
         self.plan = plan
         self.view = view
-        self.fetchesItems = fetchesItems
-        let tokens = plan.request.segment?.tokens ?? (first: 0, last: .max)
-        self.first = tokens.first
-        self.last = tokens.last
         self.deadline = deadline
-        self.token = tokens.first
+        self.after = after
+        self.left = keys
+        guard let after else { return }
+        // Tables with local indexes are cut between tokens only.
+        let place = view.localNumber > 0 ? KeyBoundary(view.token(after)) : KeyBoundary(key: after)
+        let rest =
+            plan.isBackward
+            ? KeyRange(start: keys.start, end: place) : KeyRange(start: place, end: keys.end)
+        self.left = rest?.intersection(keys)
     }
 
-    /// Begins behind a storage key.
-    ///
-    /// - Returns: false when it is of another segment.
-    mutating func goOn(after key: [UInt8]) -> Bool {
-        self.after = key
-        self.token = self.view.token(key)
-        return (self.first...self.last).contains(self.token)
-    }
-
-    private var itemsMax: Int { self.plan.request.limit ?? .max }
+    private var itemsMax: Int { self.plan.limit ?? .max }
+    private var isDone: Bool { self.left == nil }
 
     private var isComplete: Bool {
         self.isDone || self.isFull || self.scannedCount >= self.itemsMax
@@ -80,22 +90,27 @@ struct ScanCoordinator {
             self.failure = .internalServer
             return []
         }
-        guard let partition = catalog.map.partition(of: self.view.home, for: self.token) else {
+        guard let left = self.left else { return [] }
+        let partitions = catalog.map.partitions(of: self.view.home, overlapping: left)
+        guard let partition = self.plan.isBackward ? partitions.last : partitions.first,
+            let asked = partition.range.intersection(left)
+        else {
             self.failure = .requestedResourceNotFound
             return []
         }
         // Until somebody is found to read it.
         self.progress = .stalled
-        let range = ScanRange(
-            first: self.token,
-            last: min(self.last, partition.range.last),
+        self.asked = asked
+        var range = ScanRange(
+            keys: asked,
             after: self.after,
             itemsMax: self.itemsMax - self.scannedCount,
             bytesMax: NodeLimits.pageBytes - self.bytes,
             local: self.view.localNumber,
-            fetchesItems: self.fetchesItems
+            fetchesItems: self.plan.fetchesItems
         )
-        let isConsistent = self.plan.request.consistentRead
+        range.isBackward = self.plan.isBackward
+        let isConsistent = self.plan.isConsistent
         return [
             .init(
                 part: 0,
@@ -121,10 +136,10 @@ struct ScanCoordinator {
             self.failure = .internalServer
             return false
         }
-        // Without the map nobody can tell whether this was the last partition.
-        guard let partition = catalog.map.partition(of: self.view.home, for: self.token) else {
+        // What was read of a table that is gone may be a part of it only.
+        guard catalog.map.partitions(of: self.view.home) != nil else {
             if bug == .scanEndsWithTable {
-                self.isDone = true
+                self.left = nil
             } else {
                 self.failure = .requestedResourceNotFound
             }
@@ -137,12 +152,12 @@ struct ScanCoordinator {
         }
         if let next {
             self.after = next
-            self.token = self.view.token(next)
             self.isFull = true
-        } else if partition.range.last < self.last {
-            self.token = partition.range.last + 1
-        } else {
-            self.isDone = true
+        } else if let left = self.left {
+            self.left =
+                self.plan.isBackward
+                ? KeyRange(start: left.start, end: self.asked.start)
+                : self.asked.end.flatMap { KeyRange(start: $0, end: left.end) }
         }
         return true
     }
@@ -153,7 +168,7 @@ struct ScanCoordinator {
             self.scannedCount += 1
             guard (try? self.plan.filter?.evaluate(on: item)) ?? true else { continue }
             self.count += 1
-            if self.plan.request.select != .count {
+            if !self.plan.countsOnly {
                 self.items.append(self.plan.projection?.apply(to: item) ?? item)
             }
         }
@@ -162,23 +177,28 @@ struct ScanCoordinator {
     var answer: Answer? {
         if let failure = self.failure { return .failure(failure) }
         guard self.progress != .waiting, self.isComplete else { return nil }
-        let request = self.plan.request
+        let plan = self.plan
         var response = PageResponse(
-            items: request.select == .count ? nil : self.items,
+            items: plan.countsOnly ? nil : self.items,
             count: self.count,
             scannedCount: self.scannedCount
         )
-        let isAtLimit = request.limit.map { self.scannedCount >= $0 } ?? false
+        let isAtLimit = plan.limit.map { self.scannedCount >= $0 } ?? false
         // A page that met only deleted items shows nothing, and there may be more all the same.
         if !self.isDone || isAtLimit, let after = self.after {
-            response.lastEvaluatedKey = self.view.keyItem(ItemKey(trusted: after))
+            let last = ItemKey(trusted: after)
+            let goesOn = plan.bounds.map {
+                self.view.goesOn(after: last, $0, isBackward: plan.isBackward)
+            }
+            if goesOn != false { response.lastEvaluatedKey = self.view.keyItem(last) }
         }
+        if plan.bounds != nil { response.scannedBytes = self.bytes }
         response.consumed = Capacity.consumed(
-            request.returnConsumedCapacity,
-            table: request.table,
+            plan.capacity,
+            table: plan.table,
             self.view,
             bytes: self.bytes,
-            isConsistent: request.consistentRead
+            isConsistent: plan.isConsistent
         )
         return .success(.page(response), nil)
     }

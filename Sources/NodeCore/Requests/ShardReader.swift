@@ -31,7 +31,7 @@ struct ShardReader {
         case .trimHorizon: position = StreamPosition(entry: shard.start)
         case .latest: position = StreamPosition(entry: last + 1)
         case .at(let number), .after(let number):
-            let asked = StreamPosition(number: number)
+            let asked = shard.position(of: number)
             guard (shard.start...last).contains(asked.entry) else {
                 throw .validation("Invalid SequenceNumber for the shard")
             }
@@ -97,7 +97,7 @@ struct ShardReader {
         // Times never fall along a log: behind the first that is wanted all are.
         let wanted = page.records.drop { $0.at < iterator.since }
         let changes = wanted.map {
-            StreamedChange($0, images ?? shard.images, table.schema, in: self.regionName)
+            StreamedChange($0, shard, images ?? shard.images, table.schema, in: self.regionName)
         }
         let since = wanted.isEmpty ? iterator.since : WallTime(nanoseconds: 0)
         let next = page.next.map {
@@ -109,11 +109,17 @@ struct ShardReader {
 
 extension StreamedChange {
     /// A change as a stream with these images tells it.
-    init(_ record: StreamRecord, _ images: StreamImages, _ schema: KeySchema, in region: String) {
+    init(
+        _ record: StreamRecord,
+        _ shard: StreamShard,
+        _ images: StreamImages,
+        _ schema: KeySchema,
+        in region: String
+    ) {
         self.init(
             record.event.shown,
             region: region,
-            sequence: record.position.number,
+            sequence: shard.sequence(of: record.position),
             stamp: record.stamp,
             at: record.at,
             StreamView(images),

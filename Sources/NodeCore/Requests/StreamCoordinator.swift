@@ -11,6 +11,8 @@ struct StreamCoordinator {
         var partition: PartitionID
         var state = PartState.stalled
         var shards: [StreamShard] = []
+        /// Neither split nor merged: while the stream is on, it has a shard that is open.
+        var isOpen = false
     }
 
     let origin: Origin
@@ -53,12 +55,21 @@ struct StreamCoordinator {
             if self.isStalled { self.isLate = true }
             return []
         }
-        return self.parts.indices.compactMap { index in
-            guard self.parts[index].state == .stalled,
-                let partition = catalog.place(of: self.parts[index].partition)
-            else { return nil }
-            return .init(part: index, partition: partition, work: .shards, deadline: self.deadline)
+        var work: [Coordinator.Work] = []
+        for index in self.parts.indices where self.parts[index].state == .stalled {
+            guard let partition = catalog.place(of: self.parts[index].partition) else {
+                // It is forgotten, and so are its shards.
+                self.parts[index].state = .done
+                continue
+            }
+            self.parts[index].isOpen =
+                !catalog.lineage.isClosing(partition.id)
+                && catalog.lineage.retirement(of: partition.id) == nil
+            work.append(
+                .init(part: index, partition: partition, work: .shards, deadline: self.deadline)
+            )
         }
+        return work
     }
 
     mutating func sent(_ part: Int) { self.parts[part].state = .waiting }
@@ -90,15 +101,23 @@ struct StreamCoordinator {
                 shards.append(
                     .init(
                         name: name(shard.openedAt),
-                        parent: shard.parent.map(name),
-                        first: StreamPosition(entry: shard.start).number,
-                        last: shard.end.map { StreamPosition(entry: $0).number }
+                        parent: shard.parent.map {
+                            ShardName(
+                                openedAt: $0,
+                                partition: (shard.parentPartition ?? part.partition).number
+                            )
+                        },
+                        first: shard.sequence(of: StreamPosition(entry: shard.start)),
+                        last: shard.end.map { shard.sequence(of: StreamPosition(entry: $0)) }
                     )
                 )
             }
         }
         if self.isCurrent {
-            details.status = openCount == self.parts.count ? .enabled : .enabling
+            let isKept = self.parts.allSatisfy { part in
+                !part.isOpen || part.shards.contains { $0.stream == id }
+            }
+            details.status = isKept ? .enabled : .enabling
         } else {
             details.status = openCount == 0 ? .disabled : .disabling
         }

@@ -9,6 +9,7 @@ import Tables
 /// What a partition's leader does for transactions: work in, a reply out.
 extension GroupReplica {
     func perform(_ work: TransactionWork, _ turn: inout Turn) -> WorkReply {
+        guard self.admits(work) else { return .notLeader }
         do throws(WorkFailure) {
             switch work {
             case .prepare(let work): return try self.prepare(work, &turn)
@@ -45,6 +46,15 @@ extension GroupReplica {
         }
     }
 
+    /// A partition that closes begins nothing, and still tells what became of what it began.
+    private func admits(_ work: TransactionWork) -> Bool {
+        switch work {
+        case .prepare(let work): self.takesWrites && (work.isWhole || !self.kin.isClosing)
+        case .look, .claimToken, .releaseToken, .noteToken: self.takesWrites
+        case .commit, .cancel, .settle, .carryOut, .forget: true
+        }
+    }
+
     /// What rests on the latest state, if no entry of its own tells it: all that was proposed has
     /// to be applied first, and the replica to lead for certain.
     private func reply(
@@ -65,7 +75,7 @@ extension GroupReplica {
             return WorkReply(.failed)
         }
         // Where tokens are looked for, requests that come at the same moment are told apart.
-        if let use = work.token, self.partition!.range.contains(use.place) {
+        if let use = work.token, self.partition!.range.contains(KeyBoundary(use.place)) {
             let holder = try self.holder(of: use, by: work.transaction.id, turn)
             guard holder == use.fingerprint else {
                 return WorkReply(.transaction(.token(fingerprint: holder)))
@@ -117,7 +127,7 @@ extension GroupReplica {
         var actions: [WriteRequest] = []
         for action in work.actions {
             guard let key = try? action.key(partition.descriptor.schema),
-                partition.range.contains(key.token), !actions.contains(where: { $0.key == key })
+                partition.range.contains(key.bytes), !actions.contains(where: { $0.key == key })
             else { return nil }
             actions.append(action.request(key, isCounted: work.isCounted))
         }

@@ -21,6 +21,12 @@ extension Node {
             for action in request.actions { actions.append(try ActionPlan(action)) }
             guard let plan = try TransactionPlan(actions, self.catalog, in: self.settings.region)
             else { return self.confirmMissing(operation, origin, retryUntil) }
+            // It would only mark keys elsewhere, and lift the marks again.
+            if plan.parts.count > 1,
+                plan.parts.contains(where: { self.catalog.lineage.isClosing($0.partition) })
+            {
+                return self.park(operation, origin, retryUntil)
+            }
             let token = request.token.map {
                 TokenUse(token: $0, fingerprint: request.fingerprint)
             }
@@ -94,8 +100,9 @@ extension Node {
     ///
     /// Nobody waits for this, since whoever repeats the request is told by its home partition.
     mutating func tellTokenPartition(of coordinator: TransactWriteCoordinator) {
-        guard let work = coordinator.lastWord,
-            let partition = coordinator.tokenPartition.flatMap({ self.catalog.map.partition($0) })
+        guard let work = coordinator.lastWord, let token = coordinator.token,
+            let table = coordinator.tokenPartition.flatMap({ self.catalog.map.table(of: $0) }),
+            let partition = self.catalog.map.partition(of: table, for: token.place)
         else { return }
         if let group = self.writable(partition.id) {
             _ = self.perform(work, group)

@@ -22,7 +22,7 @@ struct TransactGetCoordinator {
     let request: TransactGetItemsRequest
     private let projections: [ProjectionExpression?]
     private let keys: [ItemKey]
-    private let deadline: Instant
+    let deadline: Instant
     private var parts: [Part]
     private var isSecondLook = false
     private var attempt = 1
@@ -59,6 +59,10 @@ struct TransactGetCoordinator {
         for place in self.parts.indices where self.parts[place].state == .stalled {
             guard let partition = catalog.map.partition(self.parts[place].partition) else {
                 self.answer = .failure(.requestedResourceNotFound)
+                return []
+            }
+            guard catalog.map.serves(partition.id) else {
+                self.answer = .notLeader(hint: nil)
                 return []
             }
             guard now < self.deadline else {

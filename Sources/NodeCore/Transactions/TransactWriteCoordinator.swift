@@ -55,6 +55,8 @@ struct TransactWriteCoordinator {
         case running
         /// This one repeats what was done.
         case repeated(TokenRecord)
+        /// One of its partitions is split or merged: it begins anew with the heirs.
+        case moved
     }
 
     let origin: Origin
@@ -70,7 +72,7 @@ struct TransactWriteCoordinator {
     /// Since when partitions have been asked, this time.
     private var preparingSince: Instant?
     /// Until then shares look for leaders.
-    private let deadline: Instant
+    let deadline: Instant
     /// Until then the coordinator may decide.
     private let end: Instant
     private(set) var id: TransactionID
@@ -140,6 +142,7 @@ struct TransactWriteCoordinator {
         // Of an internal error nobody knows what comes after it.
         case .failure(let error) where error.kind != .internalServer:
             return .releaseToken(token, self.id)
+        case .notLeader: return .releaseToken(token, self.id)
         default: return nil
         }
     }
@@ -168,6 +171,14 @@ struct TransactWriteCoordinator {
         if self.phase == .checkingToken { return self.tokenWork(catalog, now) }
         var work: [Coordinator.Work] = []
         for place in self.parts.indices where self.parts[place].progress == .unsent {
+            if self.phase == .preparing, self.hasMoved(place, catalog) {
+                self.parts[place].progress = .refused
+                self.refusal = self.refusal ?? .moved
+                self.moveOn()
+                // What follows belongs to the next phase.
+                if self.phase != .preparing { break }
+                continue
+            }
             let isLate = self.phase == .preparing && self.isLate(place, now)
             // What is marked has to be written or lifted, also in a table that is going.
             let isWanted =
@@ -190,6 +201,14 @@ struct TransactWriteCoordinator {
         return work
     }
 
+    /// A partition that is to close marks no more keys, and waits for those that it has to be
+    /// lifted: who waited for it while holding others could wait for ever.
+    private func hasMoved(_ place: Int, _ catalog: Catalog) -> Bool {
+        let id = self.parts[place].partition
+        return catalog.lineage.retirement(of: id) != nil && catalog.map.partition(id) != nil
+            || !self.isWhole && catalog.lineage.isClosing(id)
+    }
+
     /// Whether a part is no longer worth waiting for.
     private mutating func isLate(_ place: Int, _ now: Instant) -> Bool {
         let since = self.preparingSince ?? now
@@ -204,6 +223,10 @@ struct TransactWriteCoordinator {
     private mutating func tokenWork(_ catalog: Catalog, _ now: Instant) -> [Coordinator.Work] {
         let deadline = self.begin + NodeLimits.tokenPatience
         guard self.tokenProgress == .unsent else { return [] }
+        if let id = self.tokenPartition, catalog.lineage.retirement(of: id) != nil {
+            self.finish(.notLeader(hint: nil))
+            return []
+        }
         guard now < deadline, let token = self.token,
             let partition = self.tokenPartition.flatMap({ catalog.map.partition($0) })
         else {
@@ -498,6 +521,7 @@ struct TransactWriteCoordinator {
             self.id = record.transaction
             self.begin(.committing) { _ in true }
         case .running, .repeated: self.finish(.failure(.transactionInProgress))
+        case .moved: self.finish(mayGoOn ? .notLeader(hint: nil) : .failure(.internalServer))
         case .error(let error): self.finish(.failure(error))
         case nil: self.finish(.failure(self.cancellation))
         }

@@ -92,7 +92,7 @@ struct TransactionPlan {
         }
         for (position, key) in self.keys.enumerated() {
             let table = self.tables[position]
-            guard let partition = catalog.map.partition(of: table, for: key.token) else {
+            guard let partition = catalog.map.partition(of: table, holding: key.bytes) else {
                 throw .requestedResourceNotFound
             }
             if let place = self.parts.firstIndex(where: { $0.partition == partition.id }) {

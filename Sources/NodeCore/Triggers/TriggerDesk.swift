@@ -99,9 +99,10 @@ struct TriggerDesk {
     ) -> [TriggerReader] {
         var wanted: [TriggerReader] = []
         let triggers = table.streamReaders.filter(\.settings.isEnabled)
-        for partition in catalog.partitions(of: table.id) {
+        for partition in catalog.writers(of: table.id) {
             guard let group = groups[partition.id], group.serves else { continue }
-            for trigger in triggers {
+            let done = catalog.lineage.retirement(of: partition.id)?.triggersDone ?? []
+            for trigger in triggers where !done.contains(trigger.number) {
                 if var reader = self.reader(trigger.number, partition.id) {
                     reader.update(trigger)
                     wanted.append(reader)
@@ -130,6 +131,12 @@ struct TriggerDesk {
         self.place(trigger, partition).map { self.readers[$0] }
     }
 
+    /// Whether a trigger has had all changes of a retired partition that is led here.
+    func isDone(_ trigger: Trigger, in group: GroupReplica) -> Bool {
+        self.reader(trigger.number, group.id)?.isDone(group)
+            ?? !group.shards.contains(where: trigger.reads)
+    }
+
     // MARK: Calls
 
     /// Goes on with all triggers.
@@ -154,7 +161,9 @@ struct TriggerDesk {
             guard
                 Self.isCurrent(partition, groups, turn.peers, now: turn.now)
                     || bug == .callWithoutLease,
-                !self.awaitsReports(self.readers[place])
+                !self.awaitsReports(self.readers[place]),
+                !catalog.awaitsAncestors(self.readers[place].trigger.number, in: partition)
+                    || bug == .heirOvertakesTrigger
             else { continue }
             let source = self.source(of: self.readers[place].trigger, table)
             for event in self.readers[place].abandoned(wall: turn.wall, now: turn.now, bug) {

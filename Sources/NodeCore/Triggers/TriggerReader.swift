@@ -1,4 +1,5 @@
 import Catalog
+import Consensus
 import DataModel
 import Groups
 public import Primitives
@@ -106,7 +107,10 @@ public struct TriggerReader: Sendable {
                 self.seen = record.position.next
                 guard self.wants(record) else { continue }
                 let images = shard.images.intersection(shown)
-                self.take(StreamedChange(record, images, table.schema, in: region), now: clocks.now)
+                self.take(
+                    StreamedChange(record, shard, images, table.schema, in: region),
+                    now: clocks.now
+                )
             }
             let before = self.read
             self.read = page.next ?? StreamPosition(entry: shard.end ?? before.entry)
@@ -267,10 +271,20 @@ public struct TriggerReader: Sendable {
         self.lanes.compactMap(\.first).min { $0.sequence < $1.sequence }
     }
 
+    /// Whether all changes of a closed partition are done with, so that no leader tells any again.
+    func isDone(_ group: GroupReplica) -> Bool {
+        let hasMore = group.shards.contains { shard in
+            self.trigger.reads(shard) && shard.end.map { self.read.entry < $0 } != false
+        }
+        let isRecorded = self.passesOverUntil != nil || self.seen <= self.recorded.position
+        return !hasMore && self.lanes.allSatisfy(\.isEmpty) && isRecorded
+            && group.applied.value == group.lastProposed
+    }
+
     /// What is to be put on record now, if anything.
     public func place(now: Instant, catalog: UInt64, _ bug: Bug? = nil) -> ReaderPlace? {
         let first = bug == .placeBeforeFunction ? nil : self.first
-        let position = first.map { StreamPosition(number: $0.sequence) } ?? self.seen
+        let position = first.flatMap { self.shard?.position(of: $0.sequence) } ?? self.seen
         let state = self.carried
         // Who goes on from a place on record passes over nothing.
         guard self.passesOverUntil == nil,
@@ -294,7 +308,10 @@ extension TriggerReader {
         }
         // Begun in the shards of a former stream, an export would take the way to its own for a
         // gap.
-        guard trigger.export == nil || group.keepsWantedStream || group.isSealed else { return nil }
+        guard
+            trigger.export == nil || group.keepsWantedStream || group.isSealed
+                || group.kin.isRetired
+        else { return nil }
         let shards = group.shards.filter { trigger.reads($0) }
         guard let first = shards.first else { return nil }
         guard trigger.start != .trimHorizon else {
@@ -320,7 +337,7 @@ extension Trigger {
         }
     }
 
-    fileprivate func reads(_ shard: StreamShard) -> Bool {
+    func reads(_ shard: StreamShard) -> Bool {
         self.export != nil || shard.stream.enabledAt == self.stream
     }
 }

@@ -148,7 +148,7 @@ struct MessageLog {
         case .work: described.kind = .work
         case .workDone: described.kind = .workDone
         case .snapshotReceived, .join, .welcome, .catalogFence, .catalogFenced, .partitionReady,
-            .partitionReport, .partitionLost, .partitionEnded, .moveReport, .globalTable,
+            .partitionReport, .partitionLost, .partitionEnded, .lineage, .moveReport, .globalTable,
             .globalTableAnswer:
             described.kind = .catalog
         }

@@ -28,7 +28,10 @@ extension Partition {
         rest.proposedStreamedAt = self.proposedStreamedAt
         rest.bug = self.bug
         rest.recorder = self.recorder
-        rest.dirty = .readers
+        // One that was closed stays so: heirs may serve by now.
+        rest.stage = self.stage
+        rest.proposedStage = self.proposedStage
+        rest.dirty = [.readers, .succession]
         self = rest
     }
 }

@@ -77,7 +77,8 @@ extension Partition {
         precondition(self.isLeading, "only a leader decides")
         let shards = self.proposedStreams
         let isToSeal = seals && !shards.isSealed
-        let wanted = seals || shards.isSealed ? nil : wanted
+        guard self.proposedStage != .inheriting else { return nil }
+        let wanted = seals || shards.isSealed || self.proposedStage == .closed ? nil : wanted
         guard wanted != nil || !shards.all.isEmpty || isToSeal else { return nil }
         var command = StreamCommand(at: clocks.wall, catalog: max(catalog, shards.catalog))
         let open = shards.open

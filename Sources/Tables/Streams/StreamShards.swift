@@ -17,13 +17,27 @@ public struct StreamShard: Equatable, Sendable {
     public let openedAt: WallTime
     /// When the one before it was opened, which may be forgotten; nil for a stream's first.
     public let parent: WallTime?
+    /// The partition of that one, where it is another that was split.
+    public fileprivate(set) var parentPartition: PartitionID?
+    /// See ``StreamShards/offset``.
+    public fileprivate(set) var offset: UInt64 = 0
     /// The log entry that opened it; its changes come behind that.
     public let start: UInt64
     /// The log entry that closed it, and when; nil while changes come in.
     public internal(set) var end: UInt64?
     public internal(set) var closedAt: WallTime?
     /// No shard of the partition had anything before.
-    public var isFirst: Bool { self.bytesBefore == 0 }
+    public var isFirst: Bool { self.bytesBefore == 0 && self.offset == 0 }
+
+    /// The number that consumers know a place by: it rises from a parent to its children.
+    public func sequence(of position: StreamPosition) -> UInt64 {
+        position.number + StreamPosition(entry: self.offset).number
+    }
+
+    /// The way back; a number of an ancestor stands before every entry.
+    public func position(of sequence: UInt64) -> StreamPosition {
+        StreamPosition(number: sequence - min(sequence, StreamPosition(entry: self.offset).number))
+    }
 
     /// What the partition had written into shards when this one was opened, in bytes.
     let bytesBefore: UInt64
@@ -33,6 +47,8 @@ public struct StreamShard: Equatable, Sendable {
         writer.u8(self.images.rawValue)
         writer.u64(self.openedAt.nanoseconds)
         writer.optional(self.parent) { $0.u64($1.nanoseconds) }
+        writer.optional(self.parentPartition) { $0.partition($1) }
+        writer.varint(self.offset)
         writer.varint(self.start)
         writer.varint(self.bytesBefore)
         writer.optional(self.end) { $0.varint($1) }
@@ -45,6 +61,8 @@ public struct StreamShard: Equatable, Sendable {
         self.images = StreamImages(rawValue: try reader.u8())
         self.openedAt = WallTime(nanoseconds: try reader.u64())
         self.parent = try reader.bool() ? WallTime(nanoseconds: try reader.u64()) : nil
+        self.parentPartition = try reader.optionalVarint().map { PartitionID($0) }
+        self.offset = try reader.varint()
         self.start = try reader.varint()
         self.bytesBefore = try reader.varint()
         self.end = try reader.bool() ? try reader.varint() : nil
@@ -136,6 +154,8 @@ public struct StreamShards: Equatable, Sendable {
     public private(set) var isSealed = false
     /// When a shard was last forgotten before its time, because others needed the room.
     public private(set) var shortenedAt: WallTime?
+    /// The log entries of the partition's ancestors: with its own they count on along a key's way.
+    public private(set) var offset: UInt64 = 0
 
     public var open: StreamShard? { self.all.last.flatMap { $0.end == nil ? $0 : nil } }
     var isEmpty: Bool { self.all.isEmpty && self.catalog == 0 }
@@ -172,11 +192,28 @@ public struct StreamShards: Equatable, Sendable {
                     bytesBefore: bytes
                 )
             )
+            self.all[self.all.count - 1].offset = self.offset
         }
         self.all.removeAll { $0.end != nil && $0.start < command.keptFrom }
     }
 
+    /// Opens the first shard of an heir.
+    mutating func open(childOf parent: StreamShard, in partition: PartitionID, at index: UInt64) {
+        var child = StreamShard(
+            parent.stream,
+            parent.images,
+            openedAt: parent.closedAt ?? parent.openedAt,
+            parent: parent.openedAt,
+            start: index,
+            bytesBefore: 0
+        )
+        child.parentPartition = partition
+        child.offset = self.offset
+        self.all.append(child)
+    }
+
     func encode(into writer: inout ByteWriter) {
+        writer.varint(self.offset)
         writer.varint(self.catalog)
         writer.bool(self.isSealed)
         writer.optional(self.shortenedAt) { $0.u64($1.nanoseconds) }
@@ -184,9 +221,13 @@ public struct StreamShards: Equatable, Sendable {
         for shard in self.all { shard.encode(into: &writer) }
     }
 
-    init() {}
+    init(offset: UInt64 = 0, catalog: UInt64 = 0) {
+        self.offset = offset
+        self.catalog = catalog
+    }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
+        self.offset = try reader.varint()
         self.catalog = try reader.varint()
         self.isSealed = try reader.bool()
         self.shortenedAt = try reader.bool() ? WallTime(nanoseconds: try reader.u64()) : nil

@@ -1,0 +1,57 @@
+public import Catalog
+import Groups
+public import Placement
+public import Primitives
+import Service
+import Tables
+
+/// A replica here of a partition that serves a table, as this node's copy of the catalog has it.
+public struct ServingReplica: Sendable {
+    public var id: PartitionID
+    public var range: KeyRange
+    /// It leads, and takes writes.
+    public var isLeader: Bool
+    /// Of all its items.
+    public var digest: UInt64
+}
+
+/// What simulations look at of splits and merges.
+extension Node {
+    public var partitionMap: PartitionMap { self.catalog.map }
+    public var lineage: Lineage { self.catalog.lineage }
+
+    public func servingReplicas(of name: String) -> [ServingReplica] {
+        guard let table = self.catalog.table(named: name) else { return [] }
+        return self.catalog.partitions(of: table.id).compactMap { partition in
+            guard let group = self.groups[partition.id], let total = group.partition?.digest.total
+            else { return nil }
+            return ServingReplica(
+                id: partition.id,
+                range: partition.range,
+                isLeader: group.takesWrites,
+                digest: total
+            )
+        }
+    }
+
+    /// The partitions that have taken writes of a table: retired ones, too.
+    public func writers(of name: String) -> [PartitionID] {
+        self.catalog.table(named: name).map { self.catalog.writers(of: $0.id).map(\.id) } ?? []
+    }
+
+    /// What a split or a merge still waits for, in words; nil when none does.
+    public var unfinishedSuccession: String? {
+        if let succession = self.lineage.underWay.first {
+            return "partition \(succession.parents[0].number) is \(succession.phase) for ever"
+        }
+        for retired in self.lineage.retired {
+            let name = "retired partition \(retired.id.number)"
+            if retired.owesIndexes { return "\(name) owes indexes" }
+            if retired.owesRegions { return "\(name) owes other regions" }
+            let triggers = self.catalog.streamedTable(retired.home)?.streamReaders ?? []
+            if triggers.count > retired.triggersDone.count { return "\(name) owes a trigger" }
+            if self.groups[retired.id]?.partition?.itemCount ?? 0 > 0 { return "\(name) has items" }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,51 @@
+/// A place between two storage keys, which begin with their token and sort by their bytes.
+///
+/// Nearly all lie before the first key of a token. One that has a ``rest`` cuts an item collection.
+public struct KeyBoundary: Hashable, Comparable, Sendable {
+    public let token: Token
+    /// What follows the token in the first key behind the boundary.
+    public let rest: [UInt8]
+
+    /// Longer than any key of an item or of an index's entry.
+    public static let restBytesMax = 16 << 10
+
+    public init(_ token: Token, rest: [UInt8] = []) {
+        self.token = token
+        self.rest = rest
+    }
+
+    /// Just before a storage key, or before all that begin with these bytes.
+    public init(key: [UInt8]) { self.init(Self.token(of: key), rest: Array(key[8...])) }
+
+    /// The lowest storage key behind it.
+    public var bytes: [UInt8] { withUnsafeBytes(of: self.token.bigEndian, Array.init) + self.rest }
+
+    /// Whether a storage key lies before it.
+    public func isAbove(_ key: [UInt8]) -> Bool {
+        let token = Self.token(of: key)
+        guard token == self.token else { return token < self.token }
+        return key[8...].lexicographicallyPrecedes(self.rest)
+    }
+
+    public static func < (lhs: Self, rhs: Self) -> Bool {
+        lhs.token == rhs.token
+            ? lhs.rest.lexicographicallyPrecedes(rhs.rest) : lhs.token < rhs.token
+    }
+
+    private static func token(of key: [UInt8]) -> Token {
+        precondition(key.count >= 8, "a key begins with its token")
+        return key.withUnsafeBytes { Token(bigEndian: $0.loadUnaligned(as: Token.self)) }
+    }
+
+    public func encode(into writer: inout ByteWriter) {
+        writer.u64(self.token)
+        writer.block(self.rest)
+    }
+
+    public init(from reader: inout ByteReader) throws(DecodingError) {
+        self.init(try reader.u64(), rest: try reader.block())
+        guard self.rest.count <= Self.restBytesMax else {
+            throw DecodingError(offset: reader.offset)
+        }
+    }
+}

@@ -1,0 +1,98 @@
+/// The storage keys between two boundaries: what a partition holds.
+///
+/// Never empty.
+public struct KeyRange: Hashable, Sendable {
+    public let start: KeyBoundary
+    /// Nil behind the last key of all.
+    public let end: KeyBoundary?
+
+    public static let whole = KeyRange(first: 0, last: .max)
+
+    /// Nil where no key lies between the two.
+    public init?(start: KeyBoundary, end: KeyBoundary?) {
+        if let end, end <= start { return nil }
+        self.start = start
+        self.end = end
+    }
+
+    /// All keys of these tokens, both included.
+    public init(first: Token, last: Token) {
+        precondition(first <= last)
+        self.start = KeyBoundary(first)
+        self.end = last == .max ? nil : KeyBoundary(last + 1)
+    }
+
+    /// The lowest and the highest token of which it has keys.
+    public var first: Token { self.start.token }
+    public var last: Token {
+        guard let end = self.end else { return .max }
+        return end.rest.isEmpty ? end.token - 1 : end.token
+    }
+
+    public func contains(_ key: [UInt8]) -> Bool {
+        !self.start.isAbove(key) && self.end?.isAbove(key) != false
+    }
+
+    /// Whether it has the first key behind a boundary.
+    public func contains(_ boundary: KeyBoundary) -> Bool {
+        self.start <= boundary && self.endsBehind(boundary)
+    }
+
+    public func overlaps(_ other: KeyRange) -> Bool {
+        self.endsBehind(other.start) && other.endsBehind(self.start)
+    }
+
+    public func covers(_ other: KeyRange) -> Bool {
+        guard self.start <= other.start else { return false }
+        guard let end = self.end else { return true }
+        return other.end.map { $0 <= end } ?? false
+    }
+
+    public func intersection(_ other: KeyRange) -> KeyRange? {
+        let end = self.end.map { min($0, other.end ?? $0) } ?? other.end
+        return KeyRange(start: max(self.start, other.start), end: end)
+    }
+
+    /// The two sides of a boundary; nil unless it lies inside.
+    public func split(at boundary: KeyBoundary) -> (lower: KeyRange, upper: KeyRange)? {
+        guard let lower = KeyRange(start: self.start, end: boundary),
+            let upper = KeyRange(start: boundary, end: self.end)
+        else { return nil }
+        return (lower, upper)
+    }
+
+    /// Together with the range that follows it; nil for any other.
+    public func joined(with next: KeyRange) -> KeyRange? {
+        self.end == next.start ? KeyRange(start: self.start, end: next.end) : nil
+    }
+
+    private func endsBehind(_ boundary: KeyBoundary) -> Bool {
+        self.end.map { boundary < $0 } ?? true
+    }
+
+    /// Cuts the token space into `count` ranges whose sizes differ by at most one token.
+    public static func splitEvenly(_ count: Int) -> [KeyRange] {
+        precondition(count >= 1)
+        // `index · 2⁶⁴ / count`, rounded down.
+        func first(_ index: Int) -> Token {
+            UInt64(count).dividingFullWidth((high: UInt64(index), low: 0)).quotient
+        }
+        return (0..<count).map { index in
+            KeyRange(first: first(index), last: index == count - 1 ? .max : first(index + 1) - 1)
+        }
+    }
+
+    public func encode(into writer: inout ByteWriter) {
+        self.start.encode(into: &writer)
+        writer.optional(self.end) { $1.encode(into: &$0) }
+    }
+
+    public init(from reader: inout ByteReader) throws(DecodingError) {
+        let start = try KeyBoundary(from: &reader)
+        let end = try reader.bool() ? try KeyBoundary(from: &reader) : nil
+        guard let range = KeyRange(start: start, end: end) else {
+            throw DecodingError(offset: reader.offset)
+        }
+        self = range
+    }
+}
