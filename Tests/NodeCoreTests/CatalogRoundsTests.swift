@@ -59,6 +59,7 @@ private struct Rounds {
         case .forgetSealed(let id): return "forget \(id.number)"
         case .placeAnew(let id, _, _): return "place \(id.number) anew"
         case .registerNode(let replica, _): return "register \(replica.node.index)"
+        case .ring, .lineage: return "\(command)"
         }
     }
 }
