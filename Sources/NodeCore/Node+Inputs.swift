@@ -169,9 +169,7 @@ extension Node {
             self.nodeLost(node)
         }
         self.tickGroups()
-        if self.relief.covers(self.settings.id, now: self.turn.now) {
-            for group in self.relief.handOver(self.groups, &self.turn) { self.settle(group) }
-        }
+        if self.relief.covers(self.settings.id, now: self.turn.now) { self.handOverAll() }
         self.retryParked()
         self.retryCoordinators()
         self.recordTokens()

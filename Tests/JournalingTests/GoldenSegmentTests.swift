@@ -56,7 +56,7 @@ import Testing
         let golden = GoldenBytes("segments")
         let segments = try self.segments()
         #expect(segments.count > 1, "one of them is sealed")
-        #expect(try golden.differences(segments, from: Formats.own.written) == [])
+        try #require(try golden.differences(segments, from: Formats.own.written) == [])
         for format in Formats.own.oldest...Formats.own.written {
             let journal = try self.open(self.files(golden.lines(of: format))).journal
             let found = try journal.entries(

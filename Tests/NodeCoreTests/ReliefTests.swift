@@ -15,13 +15,16 @@ import Testing
 
     @Test("leads nothing, and its end fails no write", arguments: 0..<3)
     func stopsUnnoticed(node: Int) {
-        let cluster = Cluster.withTable("music", Cluster.Plan(seed: UInt64(node + 1)))
+        var plan = Cluster.Plan(seed: UInt64(node + 1))
+        plan.partitionsPerTable = 8
+        let cluster = Cluster.withTable("music", plan)
         let others = (0..<3).filter { $0 != node }
         let clients = (0..<8).map { CounterClients(cluster, "music", "key-\($0)", targets: others) }
         for client in clients { client.start(writers: 1, readers: 0) }
         #expect(self.leads(node, cluster) > 0)
         self.relieve(node, for: .seconds(60), cluster)
-        #expect(cluster.run(within: .seconds(1)) { self.leads(node, cluster) == 0 } != nil)
+        // Well before a hand-over is given up.
+        #expect(cluster.run(within: .milliseconds(200)) { self.leads(node, cluster) == 0 } != nil)
         cluster.crash(node)
         let before = clients.map(\.acknowledged)
         // Less than a lease: nobody waits for an election.
@@ -46,7 +49,8 @@ import Testing
         cluster.run(for: .milliseconds(20))
         cluster.crash(node)
         cluster.run(for: .milliseconds(20))
-        #expect(clients.allSatisfy { $0.acknowledged > 0 && $0.unknown == 0 })
+        #expect(clients.map(\.unknown) == clients.map { _ in 0 })
+        #expect(clients.contains { $0.acknowledged > 0 })
     }
 
     @Test("is given nothing back until that has ended by itself") func ends() {

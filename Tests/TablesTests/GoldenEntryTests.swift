@@ -82,7 +82,7 @@ import Testing
         let rig = try self.rig()
         let format = Formats.own.written
         #expect(Set(rig.log.compactMap(\.first)).count >= 12)
-        #expect(try GoldenBytes("entries").differences(rig.log, from: format) == [])
+        try #require(try GoldenBytes("entries").differences(rig.log, from: format) == [])
         #expect(try GoldenBytes("records").differences(self.records(rig), from: format) == [])
         // The log of every format makes the same items.
         for format in Formats.own.oldest...Formats.own.written {

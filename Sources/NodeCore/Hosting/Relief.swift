@@ -19,27 +19,33 @@ struct Relief {
 
     func covers(_ node: NodeID, now: Instant) -> Bool { node == self.node && now < self.until }
 
-    /// Hands over every group that has a voter with all that is committed; others wait for a later
-    /// tick.
-    ///
-    /// - Returns: the groups that were handed over.
-    func handOver(_ groups: GroupTable, _ turn: inout Turn) -> [GroupReplica] {
-        var handed: [GroupReplica] = []
-        for case let group? in groups.slots where group.serves {
-            guard !group.isChangingMembers, !group.isHandingOver else { continue }
-            let successors = group.peers.filter { status in
-                status.isVoter && status.isConfirmed && status.match >= group.committed
-                    && turn.peers.isReachable(status.peer.node, now: turn.now)
-            }
-            guard !successors.isEmpty else { continue }
-            group.handOver(to: successors[handed.count % successors.count].peer, &turn)
-            handed.append(group)
+    /// Who is to lead a group next: a voter with all that is committed, each in turn.
+    static func successor(in group: GroupReplica, _ turn: borrowing Turn, number: Int) -> ReplicaID?
+    {
+        guard group.serves, !group.isChangingMembers, !group.isHandingOver else { return nil }
+        var fit: [ReplicaID] = []
+        for status in group.peers where status.isVoter && status.isConfirmed {
+            guard status.match >= group.committed,
+                turn.peers.isReachable(status.peer.node, now: turn.now)
+            else { continue }
+            fit.append(status.peer)
         }
-        return handed
+        return fit.isEmpty ? nil : fit[number % fit.count]
     }
 }
 
 extension Node {
+    /// Hands over what is led here; a group without a successor waits for a later tick.
+    mutating func handOverAll() {
+        for case (let number, let group?) in self.groups.slots.enumerated() {
+            guard let successor = Relief.successor(in: group, self.turn, number: number) else {
+                continue
+            }
+            group.handOver(to: successor, &self.turn)
+            self.settle(group)
+        }
+    }
+
     /// The groups that are led here, and have another voter that could.
     public var transferableCount: Int {
         self.groups.slots.count { group in
