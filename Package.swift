@@ -135,7 +135,7 @@ let package = Package(
             ]
         ),
         module("Views", ["HTTP", "Primitives"], resources: [.embedInCode("Page")]),
-        module("Fleet", ["Primitives", "EventLoop", "HTTP", "Topology", "Views"]),
+        module("Fleet", ["Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views"]),
 
         module("Terminal", ["EventLoop", "HTTP", "Views", "Fleet"]),
         module(

@@ -28,9 +28,9 @@ public struct CatalogRounds {
     /// Regions that are not in the cluster any more.
     public var former: [RegionID]
     /// How long tables and indexes stay in states that pass.
-    let delay: Nanoseconds
+    public var delay: Nanoseconds
     /// How long a stream can be read that is off.
-    let streamsKeptFor: Nanoseconds
+    public var streamsKeptFor: Nanoseconds
     private(set) var now = Instant.zero
     private var wall = WallTime(nanoseconds: 0)
 

@@ -1,13 +1,15 @@
 import HTTP
 
 /// The gateway's own endpoints, on the shared port only: `GET /_atoll/status`,
-/// `POST /_atoll/endpoint`, `POST /_atoll/drain` and `POST /_atoll/remark`.
+/// `POST /_atoll/endpoint`, `POST /_atoll/drain`, `POST /_atoll/reload` and
+/// `POST /_atoll/remark`.
 extension Gateway {
     func control(_ client: ClientConnection) {
         switch (client.method, client.path) {
         case (.get, "/_atoll/status"): self.reply(client, 200, self.status())
         case (.post, "/_atoll/endpoint") where !client.isControl,
             (.post, "/_atoll/drain") where !client.isControl,
+            (.post, "/_atoll/reload") where !client.isControl,
             (.post, "/_atoll/remark") where !client.isControl:
             // Only a program sends this header; a page in a browser cannot.
             self.reply(client, 403, ["error": "POST needs the header x-atoll-control: 1"])
@@ -19,11 +21,25 @@ extension Gateway {
                 self.reply(client, 400, ["error": .string(error.message)])
             }
         case (.post, "/_atoll/drain"): self.drain(client)
+        case (.post, "/_atoll/reload"): self.reload(client)
         case (.post, "/_atoll/remark"): self.remark(client)
         default:
             let known =
-                "known are /_atoll/status, /_atoll/endpoint, /_atoll/drain and /_atoll/remark"
+                "known are /_atoll/status, /_atoll/endpoint, /_atoll/drain, /_atoll/reload "
+                + "and /_atoll/remark"
             self.reply(client, 404, ["error": .string(known)])
+        }
+    }
+
+    private func reload(_ client: ClientConnection) {
+        guard let read = self.configuration.reload else {
+            return self.reply(client, 409, ["error": "this gateway has nothing to read again"])
+        }
+        do throws(GatewayError) {
+            try self.follow(try read())
+            self.reply(client, 200, ["ok": true])
+        } catch {
+            self.reply(client, 409, ["error": .string(error.message)])
         }
     }
 

@@ -11,7 +11,11 @@ import HTTP
 public final class Gateway {
     let loop: EventLoop
     let limits: GatewayLimits
-    let regions: [Region]
+    /// The first one answers requests that name none.
+    private(set) var regions: [Region]
+    /// Those that have left; connections that are closing still refer to them.
+    private var former: [Region] = []
+    let configuration: GatewayConfiguration
     var writer: ResponseWriter
     /// The shared port.
     public private(set) var port: UInt16
@@ -32,6 +36,7 @@ public final class Gateway {
         on loop: EventLoop
     ) {
         self.loop = loop
+        self.configuration = configuration
         self.limits = configuration.limits
         self.port = configuration.port
         self.address = configuration.address
@@ -67,6 +72,37 @@ public final class Gateway {
         guard let recorder = self.recorder else { return }
         self.loop.onTurnEnd = nil
         recorder.close()
+    }
+
+    /// Serves these regions, by these nodes, from now on; faults in force stay so.
+    ///
+    /// - Throws: when the port of a new region cannot be had; all else is done even so.
+    public func follow(_ wanted: [GatewayConfiguration.Region]) throws(GatewayError) {
+        precondition(!wanted.isEmpty, "a gateway needs a region")
+        let before = self.regions
+        for region in before where !wanted.contains(where: { $0.name == region.name }) {
+            var refusal = EndpointFaults.none
+            refusal.refuses = true
+            try self.setFaults(refusal, of: region.name)
+            region.follow([], on: self.loop)
+            self.former.append(region)
+        }
+        self.regions = wanted.map { configuration in
+            if let known = before.first(where: { $0.name == configuration.name }) {
+                known.follow(configuration.nodes, on: self.loop)
+                return known
+            }
+            let region = Region(configuration, self.loop, self.configuration)
+            for node in region.nodes { node.start() }
+            return region
+        }
+        for region in self.regions where region.listeners.isEmpty && !region.faults.refuses {
+            do throws(LoopError) {
+                try self.listen(for: region)
+            } catch {
+                throw .cannotListen(error.description)
+            }
+        }
     }
 
     public func port(of region: String) -> UInt16? {

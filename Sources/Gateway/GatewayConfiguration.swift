@@ -6,10 +6,13 @@ public struct GatewayConfiguration: Sendable {
     public struct Node: Sendable {
         public var name: String
         public var port: UInt16
+        /// It drains for good.
+        public var isLeaving: Bool
 
-        public init(name: String, port: UInt16) {
+        public init(name: String, port: UInt16, isLeaving: Bool = false) {
             self.name = name
             self.port = port
+            self.isLeaving = isLeaving
         }
     }
 
@@ -37,6 +40,8 @@ public struct GatewayConfiguration: Sendable {
     public var address = ListenAddress.loopback
     /// What of it reads items and what changes them, for the figures of a region's traffic.
     public var operations = OperationKinds()
+    /// Reads the regions anew when `POST /_atoll/reload` says that they have changed.
+    public var reload: (@Sendable () throws(GatewayError) -> [Region])?
 
     public init(port: UInt16, regions: [Region], limits: GatewayLimits = GatewayLimits()) {
         precondition(!regions.isEmpty, "a gateway needs a region")

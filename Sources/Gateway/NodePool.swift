@@ -35,7 +35,8 @@ final class NodePool {
     /// Those in the middle of a long answer, the oldest first; only the first few are read.
     private var long: [NodeConnection] = []
 
-    var isDraining: Bool { self.draining != nil }
+    var isLeaving: Bool
+    var isDraining: Bool { self.draining != nil || self.isLeaving }
     var connectionCount: Int { self.all.count }
     /// Requests that it has not answered, whether or not their clients still wait.
     var askedCount: Int { self.all.count + self.connecting - self.idle.count }
@@ -49,6 +50,7 @@ final class NodePool {
         self.region = region
         self.name = node.name
         self.port = node.port
+        self.isLeaving = node.isLeaving
         self.loop = loop
         self.limits = limits
     }

@@ -5,6 +5,8 @@ final class Region {
     let name: String
     let nameBytes: [UInt8]
     private(set) var nodes: [NodePool] = []
+    /// Of nodes that have left; connections that are closing still refer to them.
+    private var former: [NodePool] = []
     /// What the configuration asks for; the listener's own port once it listens.
     var port: UInt16
     var listeners: [TCPListener] = []
@@ -39,6 +41,22 @@ final class Region {
         self.limits = gateway.limits
         self.traffic = Traffic(gateway.operations)
         self.nodes = configuration.nodes.map { NodePool($0, of: self, loop, gateway.limits) }
+    }
+
+    /// Serves by these nodes from now on; those that it has already keep their connections.
+    func follow(_ nodes: [GatewayConfiguration.Node], on loop: EventLoop) {
+        let before = self.nodes
+        self.nodes = nodes.map { node in
+            let known = before.first { $0.name == node.name && $0.port == node.port }
+            known?.isLeaving = node.isLeaving
+            return known ?? NodePool(node, of: self, loop, self.limits)
+        }
+        for pool in self.nodes where !before.contains(where: { $0 === pool }) { pool.start() }
+        self.redistribute()
+        for pool in before where !self.nodes.contains(where: { $0 === pool }) {
+            pool.stop()
+            self.former.append(pool)
+        }
     }
 
     /// Takes no more connections.

@@ -28,6 +28,8 @@ extension GroupReplica {
     ///
     /// - Returns: whether it was time to look.
     public func sweepExpired(by attribute: [UInt8], _ turn: inout Turn) -> Bool {
+        // The period may have become shorter.
+        self.expiry.nextAt = min(self.expiry.nextAt, turn.now + turn.settings.expiryPeriod)
         guard self.takesWrites, self.expiry.nextAt <= turn.now, let partition = self.partition
         else {
             return false

@@ -29,6 +29,8 @@ public enum Event: Sendable {
     case rollShards([OpenShard])
     /// Who is in the cluster from now on; one that is not later than the last changes nothing.
     indirect case layout(ClusterLayout)
+    /// Other settings, of which a node takes those that can change while it runs.
+    indirect case settings(NodeSettings)
     /// An operator wants partitions split or merged; only the catalog's leader can see to it.
     case reshape(Reshaping)
 }

@@ -22,6 +22,7 @@ extension Node {
             self.streamOpened(node)
         case .disconnected(let node): if self.outbox.lists(node) { self.streamClosed(node) }
         case .layout(let layout): self.take(layout)
+        case .settings(let settings): self.take(settings)
         case .tick: self.tick()
         case .exactClock(let zero): self.turn.clocks.hybrid.setExact(zero: zero, now: self.turn.now)
         case .probe(let node, let id):

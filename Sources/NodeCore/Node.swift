@@ -121,6 +121,24 @@ public struct Node: ~Copyable {
         self.outbox.end(&effects)
     }
 
+    /// Takes over the settings that can change while it runs.
+    mutating func take(_ later: NodeSettings) {
+        self.settings.partitionsPerTable = later.partitionsPerTable
+        self.settings.leadersAnswerReads = later.leadersAnswerReads
+        self.settings.controlPlaneDelay = later.controlPlaneDelay
+        self.settings.replicationDelay = later.replicationDelay
+        self.settings.expiryPeriod = later.expiryPeriod
+        self.settings.shards = later.shards
+        self.settings.streamBytesMax = later.streamBytesMax
+        self.rounds.delay = later.controlPlaneDelay
+        self.rounds.streamsKeptFor = later.shards.keptFor
+        self.turn.settings.replicationDelay = later.replicationDelay
+        self.turn.settings.expiryPeriod = later.expiryPeriod
+        // Each replica's share of the bytes is worked out again and again.
+        self.turn.settings.shards.ageMax = later.shards.ageMax
+        self.turn.settings.shards.keptFor = later.shards.keptFor
+    }
+
     /// The turn's pending batch is durable: what was applied in it can be read from the store.
     public mutating func turnCommitted() {
         self.turn.schedule.committed()

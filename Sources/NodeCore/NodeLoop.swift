@@ -14,7 +14,7 @@ public struct NodeLoop: ~Copyable {
     /// A turn waits for its commit.
     public private(set) var isStalled = false
     /// What happened during the stall and comes no second time: streams that opened or broke, the
-    /// last of each node, how calls of functions ended, and later layouts.
+    /// last of each node, how calls of functions ended, and later layouts and settings.
     private var missed: [Event] = []
 
     public init(_ node: consuming Node) { self.node = node }
@@ -36,7 +36,7 @@ public struct NodeLoop: ~Copyable {
                 self.missed.removeAll { $0.isHeard(node) }
                 self.missed.append(event)
                 return true
-            case .answered, .layout:
+            case .answered, .layout, .settings:
                 self.missed.append(event)
                 return true
             default: return false

@@ -1,6 +1,3 @@
-import NodeCore
-import Placement
-import Primitives
 import RocksStore
 import Tables
 import Topology
@@ -31,7 +28,12 @@ struct NodeCharter {
                     + "\(options.charter ?? "") gives; start it with the charter of its own cluster"
             )
         }
-        let base = told ?? stored ?? Charter(founding: topology, cluster: options.cluster)
+        // Who is told a charter is one of the nodes that it names, whatever the file says.
+        if let told {
+            self.charter = told
+            return
+        }
+        let base = stored ?? Charter(founding: topology, cluster: options.cluster)
         let mismatches = base.mismatches(with: topology)
         guard mismatches.isEmpty else {
             let list = mismatches.map { "\($0.key): \($0.made), not \($0.asked)" }
@@ -46,6 +48,33 @@ struct NodeCharter {
         self.charter = charter
     }
 
+    /// What a node that runs is to go by now: a later version of its charter, which still has it.
+    static func later(than former: Charter, _ options: NodeOptions) throws(NodeHostError) -> Charter
+    {
+        guard let told = try Self.told(options) else { return former }
+        guard told.continues(former),
+            told.id(ofNode: options.node) == former.id(ofNode: options.node)
+        else {
+            throw NodeHostError("\(options.charter ?? "") does not go on from this node's charter")
+        }
+        do throws(StoreError) {
+            try StoreIdentity.note(charter: told.text, in: options.data)
+        } catch {
+            // It is only a copy, for the case that the cluster's is lost.
+            log("cannot note the charter: \(error.message)")
+        }
+        return told
+    }
+
+    /// The topology's file as it is now.
+    static func file(_ options: NodeOptions) throws(NodeHostError) -> Topology {
+        do throws(TopologyError) {
+            return try Topology.load(nameOrPath: options.topology, defaultName: options.cluster)
+        } catch {
+            throw NodeHostError(error.description)
+        }
+    }
+
     private static func told(_ options: NodeOptions) throws(NodeHostError) -> Charter? {
         guard let path = options.charter else { return nil }
         do throws(TopologyError) {
@@ -53,24 +82,5 @@ struct NodeCharter {
         } catch {
             throw NodeHostError(error.description)
         }
-    }
-}
-
-extension ClusterLayout {
-    /// Who is in the cluster, and who ever was.
-    init(_ charter: Charter) {
-        self.init(
-            regions: charter.regionNames,
-            members: charter.members.enumerated().map { id, member in
-                Member(
-                    id: NodeID(UInt16(id)),
-                    name: member.name,
-                    region: RegionID(UInt8(member.rank)),
-                    zone: member.zone
-                )
-            },
-            former: charter.regions.indices.filter { charter.regions[$0].isGone }
-                .map { RegionID(UInt8($0)) }
-        )
     }
 }

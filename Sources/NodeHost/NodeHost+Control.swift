@@ -25,6 +25,7 @@ extension NodeHost {
         case (false, "digest"): self.digest(request)
         case (false, "arrivals"): self.tellArrivals(request)
         case (false, "copies"): self.tellCopies(request)
+        case (false, "ring"): self.tellRing(request)
         case (false, "streams"): self.reply(request, self.streams())
         case (true, _): self.change(request, name)
         default:
@@ -32,8 +33,8 @@ extension NodeHost {
                 request,
                 404,
                 "no such page; there are status, lag, changes, conflicts, transactions, streams, "
-                    + "triggers, digest, arrivals, copies, links, clock, replication, shards, "
-                    + "relief, probe, load and finals"
+                    + "triggers, digest, arrivals, copies, ring, links, clock, replication, "
+                    + "shards, reload, relief, probe, load and finals"
             )
         }
     }
@@ -48,10 +49,20 @@ extension NodeHost {
         case "replication": self.setPaused(request, body)
         case "relief": self.relieve(request, body)
         case "shards": self.rollShards(request, body)
+        case "reload": self.reload(request)
         case "probe": self.probe(request, body)
         case "load": self.load(request, body)
         case "finals": self.tellFinals(request)
         default: self.refuse(request, 404, "no such control: \(name)")
+        }
+    }
+
+    private func reload(_ request: ClientFront.ControlRequest) {
+        do throws(NodeHostError) {
+            try self.reload()
+            self.reply(request, ["version": .integer(self.charter.version)])
+        } catch {
+            self.refuse(request, 409, error.description)
         }
     }
 

@@ -67,8 +67,10 @@ public struct NodeHostError: Error, CustomStringConvertible, Sendable {
 public final class NodeHost {
     let loop: EventLoop
     /// In the numbers of the data.
-    let topology: Topology
-    let charter: Charter
+    private(set) var topology: Topology
+    private(set) var charter: Charter
+    /// Of the charter; every message is held against it.
+    @exclusivity(unchecked) private var layout: ClusterLayout
     let options: NodeOptions
     let member: Topology.Node
     let isSynced: Bool
@@ -127,23 +129,16 @@ public final class NodeHost {
         } catch {
             throw NodeHostError("\(error)")
         }
-        let topology: Topology
-        do {
-            topology = try Topology.load(nameOrPath: options.topology, defaultName: options.cluster)
-        } catch {
-            throw NodeHostError(error.description)
-        }
-        guard topology.node(named: options.node) != nil else {
+        let file = try NodeCharter.file(options)
+        let found = try NodeCharter(options, file)
+        self.charter = found.charter
+        self.layout = found.charter.layout
+        self.topology = file.numbered(by: found.charter)
+        guard let member = self.topology.node(named: options.node) else {
             throw NodeHostError(
                 "topology \(options.topology) has no node '\(options.node)'; it has: "
-                    + topology.nodes.map(\.name).joined(separator: ", ")
+                    + self.topology.presentNodes.map(\.name).joined(separator: ", ")
             )
-        }
-        let found = try NodeCharter(options, topology)
-        self.charter = found.charter
-        self.topology = topology.numbered(by: found.charter)
-        guard let member = self.topology.node(named: options.node) else {
-            preconditionFailure("the charter has every node of the topology")
         }
         self.options = options
         self.member = member
@@ -181,7 +176,7 @@ public final class NodeHost {
                     )
                 }
                 let disk = try NodeDisk.none
-                let settings = Self.settings(options, found.charter, topology, member, 0)
+                let settings = NodeSettings(options, found.charter, topology, member, 0)
                 let node = try Node(settings: settings, storage: disk.storage, now: instant)
                 return Opened(disk: disk, node: node)
             }
@@ -193,7 +188,7 @@ public final class NodeHost {
                 isSynced: topology.durability == .disk,
                 lastStart: options.lastStart
             )
-            let settings = Self.settings(options, found.charter, topology, member, incarnation)
+            let settings = NodeSettings(options, found.charter, topology, member, incarnation)
             let node = try Node(settings: settings, storage: disk.storage, now: instant)
             return Opened(disk: disk, node: node)
         } catch {
@@ -212,37 +207,6 @@ public final class NodeHost {
             incarnation: incarnation,
             charter: charter.text
         )
-    }
-
-    private static func settings(
-        _ options: NodeOptions,
-        _ charter: Charter,
-        _ topology: Topology,
-        _ member: Topology.Node,
-        _ incarnation: UInt32
-    ) -> NodeSettings {
-        var settings = NodeSettings(
-            id: member.id,
-            incarnation: incarnation,
-            layout: ClusterLayout(charter),
-            replicationFactor: topology.replicationFactor,
-            partitionsPerTable: topology.partitionsPerTable,
-            stampsAreHybrid: topology.stamps == .hybrid,
-            seed: UInt64(member.id.index) &+ processSeed()
-        )
-        settings.replicationDelay = options.replicationDelay ?? topology.replication
-        settings.controlPlaneDelay = topology.tables.controlPlaneDelay
-        settings.expiryPeriod = topology.tables.expiryPeriod
-        settings.collectionBytesMax = topology.tables.collectionBytesMax
-        settings.shards.ageMax = topology.tables.shardAge
-        settings.shards.keptFor = topology.tables.streamRetention
-        settings.streamBytesMax = topology.tables.streamBytesMax
-        settings.hasKinesis = topology.tables.kinesisPort != nil
-        settings.leadersAnswerReads = topology.tables.eventualReads == .leader
-        settings.recordsApplies = options.applyLog != nil
-        settings.recordsSweeps = options.applyLog != nil
-        settings.exactClockZero = SkewedClock.exactZero
-        return settings
     }
 
     private func start() throws(NodeHostError) {
@@ -316,13 +280,8 @@ public final class NodeHost {
     }
 
     private func makeNetwork() -> PeerNetwork {
-        let links = self.topology.nodes.map { other in
-            other.id == self.member.id
-                ? .instant : self.topology.linkSettings(from: other.id, to: self.member.id)
-        }
-        let layout = self.turns.node.settings.layout
         // Nodes that number regions otherwise must not understand each other.
-        let key = XXHash64.hash(Array("\(self.options.portOffset)/\(self.charter.numbering)".utf8))
+        let key = XXHash64.hash(Array("\(self.options.portOffset)/\(self.charter.origin)".utf8))
         return PeerNetwork(
             loop: self.loop,
             selfID: self.member.id,
@@ -330,16 +289,16 @@ public final class NodeHost {
             terms: FormatTerms(self.disk.formats) { [unowned self] format in
                 (try? self.disk.raise(to: format)) != nil
             },
-            ports: self.topology.nodes.map { $0.peerPort == 0 ? 0 : self.port($0.peerPort) },
+            ports: self.peerPorts,
             names: self.topology.nodes.map(\.name),
-            links: links,
+            links: self.inboundLinks,
             fault: { [unowned self] message, sender in
                 switch message {
                 // Operations are checked where they are read.
                 case .operation, .operationAnswer(_, .answered): return nil
                 default:
                     let wall = self.wallClock.now(self.loop.now)
-                    return message.fault(from: sender, in: layout, wall: wall)
+                    return message.fault(from: sender, in: self.layout, wall: wall)
                 }
             },
             deliver: { [unowned self] message, sender, now in
@@ -347,6 +306,37 @@ public final class NodeHost {
             },
             changed: { [unowned self] event in self.take(event) },
             report: { log($0) }
+        )
+    }
+
+    private var peerPorts: [UInt16] {
+        self.topology.nodes.map { $0.isGone ? 0 : self.port($0.peerPort) }
+    }
+
+    private var inboundLinks: [LinkSettings] {
+        self.topology.nodes.map { self.topology.linkSettings(from: $0.id, to: self.member.id) }
+    }
+
+    /// Reads charter and topology again, and goes by them from now on.
+    ///
+    /// Links and the clock stay as they are: the supervisor sets them, with the faults in force.
+    func reload() throws(NodeHostError) {
+        let file = try NodeCharter.file(self.options)
+        self.charter = try NodeCharter.later(than: self.charter, self.options)
+        self.topology = file.numbered(by: self.charter)
+        self.layout = self.charter.layout
+        let incarnation = self.turns.node.incarnation
+        self.take(.layout(self.layout))
+        self.take(
+            .settings(
+                NodeSettings(self.options, self.charter, self.topology, self.member, incarnation)
+            )
+        )
+        self.peerLanes.grow(to: self.topology.nodes.count)
+        self.network.follow(
+            ports: self.peerPorts,
+            names: self.topology.nodes.map(\.name),
+            links: self.inboundLinks
         )
     }
 
@@ -400,7 +390,7 @@ public final class NodeHost {
 
     /// Puts on disk what bursts of writes left in memory, and gives memory back once after each.
     private func trimIfIdle() {
-        self.disk.reclaimSpace(among: self.topology.nodes.count)
+        self.disk.reclaimSpace(among: self.topology.presentNodes.count)
         if self.hasCommitted {
             self.hasCommitted = false
             self.owesTrim = true
@@ -539,7 +529,7 @@ public final class NodeHost {
                 lastStart: self.options.lastStart
             )
             try disk.raise(to: self.disk.formats.written)
-            let settings = Self.settings(
+            let settings = NodeSettings(
                 self.options,
                 self.charter,
                 self.topology,

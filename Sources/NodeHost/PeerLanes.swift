@@ -13,8 +13,9 @@ public final class PeerLanes {
     public static let backlogBytesMax = 4 << 20
 
     /// By node.
-    private let items: [Lane]
-    private let pages: [Lane]
+    private var items: [Lane] = []
+    private var pages: [Lane] = []
+    private let make: (Int) -> Lane
 
     /// `backlog` tells the bytes that wait to be sent to a node.
     public init(
@@ -25,13 +26,18 @@ public final class PeerLanes {
     ) {
         var limits = Lane.Limits()
         limits.patience = NodeLimits.forwardPatience
-        let make = { [limits] (index: Int) in
+        self.make = { [limits] (index: Int) in
             Lane(loop, limits, bytesRead: bytesRead) {
                 backlog(NodeID(UInt16(index))) <= Self.backlogBytesMax
             }
         }
-        self.items = (0..<nodes).map(make)
-        self.pages = (0..<nodes).map(make)
+        self.grow(to: nodes)
+    }
+
+    /// Makes lanes for the nodes that have joined.
+    func grow(to nodes: Int) {
+        self.items += (self.items.count..<nodes).map(self.make)
+        self.pages += (self.pages.count..<nodes).map(self.make)
     }
 
     /// Nil for what is taken in at once, in the order of its stream.

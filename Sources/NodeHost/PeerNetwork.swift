@@ -31,8 +31,8 @@ public final class PeerNetwork {
     public private(set) var terms: FormatTerms
     /// How often a stream of a known sender was closed for what came on it, and why last.
     private(set) var refusals: (count: Int, last: String?) = (0, nil)
-    private let ports: [UInt16]
-    private let names: [String]
+    private var ports: [UInt16]
+    private var names: [String]
     private let fault: (Message, NodeID) -> MessageFault?
     private let deliver: (Message, NodeID, Instant) -> Void
     private let changed: (Event) -> Void
@@ -122,6 +122,24 @@ public final class PeerNetwork {
         }
     }
 
+    /// Dials the nodes that have joined, and ends the streams of those that are gone.
+    ///
+    /// The arguments are those of the initializer, as they are by now. Links that there are stay
+    /// as they were set.
+    func follow(ports: [UInt16], names: [String], links: [LinkSettings]) {
+        for index in self.ports.count..<ports.count {
+            self.outgoing.append(Outgoing())
+            self.links.append(
+                Link(links[index], seed: UInt64(self.selfID.index) << 32 | UInt64(index))
+            )
+        }
+        (self.ports, self.names) = (ports, names)
+        for index in ports.indices where index != Int(self.selfID.index) {
+            if ports[index] == 0 { self.outgoing[index].connection?.abort() }
+            self.dial(NodeID(UInt16(index)))
+        }
+    }
+
     var now: Instant { Instant(nanoseconds: self.loop.now) }
 
     // MARK: Sending
@@ -165,7 +183,9 @@ public final class PeerNetwork {
         self.loop.connect(port: self.ports[slot]) { [unowned self] result in
             self.outgoing[slot].isDialling = false
             switch result {
-            case .success(let connection) where self.isSuspended: connection.abort()
+            // The port of a node that is gone may be another's by now.
+            case .success(let connection) where self.isSuspended || self.ports[slot] == 0:
+                connection.abort()
             case .success(let connection): self.dialled(connection, node)
             case .failure: self.dialLater(node)
             }

@@ -30,7 +30,7 @@ public enum StoppedNode {
             let settings = NodeSettings(
                 id: NodeID(UInt16(id)),
                 incarnation: identity.incarnation,
-                layout: ClusterLayout(charter),
+                layout: charter.layout,
                 replicationFactor: charter.replicationFactor,
                 partitionsPerTable: 1,
                 stampsAreHybrid: true,

@@ -45,6 +45,15 @@ public struct StoreIdentity: Equatable, Sendable, CustomStringConvertible {
         try record.write(path)
         return format
     }
+
+    /// Gives a data directory that is in use the charter that has come of its own.
+    public static func note(charter: String, in path: String) throws(StoreError) {
+        guard var record = try IdentityRecord.read(path), record.identity.charter != charter else {
+            return
+        }
+        record.identity.charter = charter
+        try record.write(path)
+    }
 }
 
 /// The identity file: lines of text, the last one a checksum of the lines above.

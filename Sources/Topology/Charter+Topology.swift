@@ -11,18 +11,9 @@ public struct CharterMismatch: Equatable, Sendable {
 }
 
 extension Charter {
-    /// The charter of a cluster that begins: numbers in the order of the file.
-    public init(founding topology: Topology, cluster: String) {
-        self.init(
-            cluster: cluster,
-            replicationFactor: topology.replicationFactor,
-            regions: topology.regions.map { Region(name: $0.name, nodes: topology.names(of: $0)) }
-        )
-    }
-
     /// What a topology would have to change about data that are there; every key at once.
     ///
-    /// The order of regions and nodes does not matter, and new regions are welcome.
+    /// The order of regions and the names of nodes do not matter, and new regions are welcome.
     public func mismatches(with topology: Topology) -> [CharterMismatch] {
         var found: [CharterMismatch] = []
         if self.replicationFactor != topology.replicationFactor {
@@ -46,16 +37,16 @@ extension Charter {
                 )
                 continue
             }
-            let names = topology.names(of: asked)
-            guard names.sorted() != region.nodes.sorted() else { continue }
-            let isCount = names.count != region.nodes.count
-            let rank = self.rank(of: region.name)
-            let zones = self.members.filter { $0.rank == rank }.map(\.zone)
+            let zones = self.zonesOfNodes(in: region.name)
+            guard zones.sorted() != topology.zonesOfNodes(in: region.name).sorted() else {
+                continue
+            }
+            let isCount = zones.count != asked.nodes.count
             found.append(
                 CharterMismatch(
                     key: "\(isCount ? "nodes" : "zones") of \(region.name)",
-                    made: isCount ? "\(region.nodes.count)" : Self.list(zones),
-                    asked: isCount ? "\(names.count)" : Self.list(asked.zones),
+                    made: isCount ? "\(zones.count)" : zones.distinct.joined(separator: " "),
+                    asked: isCount ? "\(asked.nodes.count)" : asked.zones.joined(separator: " "),
                     region: region.name
                 )
             )
@@ -66,63 +57,56 @@ extension Charter {
     /// The same data with the topology's new regions; nil when there are no numbers left.
     public func admitting(_ topology: Topology) -> Charter? {
         var charter = self
-        for region in topology.regions where charter.rank(of: region.name) == nil {
-            charter.add(region.name, nodes: topology.names(of: region))
-        }
-        let fits =
-            charter.regions.count <= TopologyLimits.ranksMax
-            && charter.members.count <= TopologyLimits.nodeIDsMax
-        return fits ? charter : nil
+        charter.found(topology.regions.filter { self.rank(of: $0.name) == nil }, of: topology)
+        return charter.isWithinLimits ? charter : nil
     }
 
-    private static func list(_ zones: [String]) -> String {
-        var seen: [String] = []
-        for zone in zones where !seen.contains(zone) { seen.append(zone) }
-        return seen.joined(separator: " ")
-    }
-}
-
-extension Charter {
-    public static func load(path: String) throws(TopologyError) -> Charter {
-        let bytes = try TopologyFiles.bytes(of: path)
-        guard let charter = Charter(text: String(decoding: bytes, as: UTF8.self)) else {
-            let fault = TopologyFault(path: path, message: "is not the charter of a cluster")
-            throw TopologyError(faults: [fault])
-        }
-        return charter
+    /// The zone of each node that stays in a region.
+    func zonesOfNodes(in region: String) -> [String] {
+        self.nodes(of: region).filter(\.stays).map(self.zone)
     }
 }
 
 extension Topology {
-    func names(of region: Region) -> [String] { region.nodes.map { self.node($0).name } }
+    /// The zone of each node of a region.
+    public func zonesOfNodes(in region: String) -> [String] {
+        self.region(named: region)?.nodes.map { self.node($0).zone } ?? []
+    }
 
-    /// The topology in the numbers of the data, which must fit it.
+    /// The cluster as it is: the charter's regions and nodes, with all else as this file says.
     ///
     /// What is gone has its places all the same, without ports and links, so that ranks and ids
-    /// stay positions.
+    /// stay positions. A region that the file lacks is leaving; its links have no delay.
     public func numbered(by charter: Charter) -> Topology {
         var numbered = self
-        numbered.nodes = charter.members.enumerated().map { id, member in
-            let node = self.node(named: member.name)
+        let known = charter.regionNames.map { self.region(named: $0) }
+        numbered.nodes = zip(charter.nodes, charter.nodeNames).enumerated().map { id, entry in
+            let (node, name) = entry
+            let port = { (first: UInt16) in
+                node.isGone ? 0 : UInt16(clamping: Int(first) + node.slot)
+            }
             return Node(
                 id: NodeID(UInt16(id)),
-                name: member.name,
-                region: RegionID(UInt8(member.rank)),
-                zone: member.zone,
-                clientPort: node?.clientPort ?? 0,
-                peerPort: node?.peerPort ?? 0,
-                clock: node?.clock ?? .exact
+                name: name,
+                region: RegionID(UInt8(node.rank)),
+                zone: charter.zone(of: node),
+                clientPort: port(self.firstPorts.clients),
+                peerPort: port(self.firstPorts.peers),
+                clock: self.node(named: name)?.clock ?? known[node.rank]?.clock ?? .exact
             )
         }
-        let known = charter.regionNames.map { self.region(named: $0) }
         numbered.regions = charter.regionNames.enumerated().map { rank, name in
-            let id = RegionID(UInt8(rank))
+            let region = charter.regions[rank]
+            let nodes = numbered.presentNodes.filter { Int($0.region.rank) == rank }
             return Region(
-                id: id,
+                id: RegionID(UInt8(rank)),
                 name: name,
-                zones: known[rank]?.zones ?? [],
-                nodes: numbered.nodes.filter { $0.region == id }.map(\.id),
-                port: known[rank]?.port ?? 0
+                zones: nodes.map(\.zone).distinct,
+                nodes: nodes.map(\.id),
+                port: region.isGone
+                    ? 0 : UInt16(clamping: Int(self.firstPorts.regions) + region.slot),
+                clock: known[rank]?.clock ?? .exact,
+                possibleZones: known[rank]?.possibleZones ?? []
             )
         }
         numbered.regionLinks = known.map { source in
@@ -131,8 +115,16 @@ extension Topology {
                 return self.linkSettings(from: source.id, to: target.id)
             }
         }
-        let rank = charter.rank(of: self.region(self.defaultRegion).name)
-        if let rank { numbered.defaultRegion = RegionID(UInt8(rank)) }
+        let home = numbered.region(named: self.region(self.defaultRegion).name)
+        numbered.defaultRegion = (home ?? numbered.presentRegions.first)?.id ?? RegionID(0)
         return numbered
+    }
+}
+
+extension [String] {
+    /// Each once, in the order in which they first come.
+    var distinct: [String] {
+        var seen: Set<String> = []
+        return self.filter { seen.insert($0).inserted }
     }
 }

@@ -111,6 +111,11 @@ extension TopologyReader {
             defaultRegion: defaultRegion,
             gatewayPort: UInt16(ports.first("gateway")),
             controlPort: UInt16(ports.first("control")),
+            firstPorts: Topology.FirstPorts(
+                regions: UInt16(ports.first("regions")),
+                clients: UInt16(ports.first("nodes")),
+                peers: UInt16(ports.first("peers"))
+            ),
             zoneLatency: self.network.zoneLatency,
             regionLinks: self.network.links
         )
@@ -193,7 +198,9 @@ extension Topology {
                     name: draft.name,
                     zones: draft.zones,
                     nodes: (firstNode..<self.nodes.count).map { NodeID(UInt16($0)) },
-                    port: UInt16(ports.first("regions") + rank)
+                    port: UInt16(ports.first("regions") + rank),
+                    clock: clocks[draft.name] ?? .exact,
+                    possibleZones: draft.namesZones ? draft.zones : RegionDraft.zonesDefault
                 )
             )
         }

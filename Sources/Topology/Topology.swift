@@ -54,6 +54,20 @@ public struct Topology: Equatable, Sendable {
         public var nodes: [NodeID]
         /// The gateway's port for this region alone.
         public var port: UInt16
+        /// Of its nodes, unless the file says otherwise of one.
+        var clock: ClockSettings
+        /// Where nodes go that are added without a word about it.
+        var possibleZones: [String]
+
+        /// It only keeps its rank taken.
+        public var isGone: Bool { self.port == 0 }
+    }
+
+    /// Where the runs of ports begin.
+    struct FirstPorts: Equatable, Sendable {
+        var regions: UInt16
+        var clients: UInt16
+        var peers: UInt16
     }
 
     /// One replica node process.
@@ -68,6 +82,9 @@ public struct Topology: Equatable, Sendable {
         /// Where other nodes connect.
         public var peerPort: UInt16
         public var clock: ClockSettings
+
+        /// It only keeps its id taken.
+        public var isGone: Bool { self.peerPort == 0 }
     }
 
     public internal(set) var name: String
@@ -75,7 +92,7 @@ public struct Topology: Equatable, Sendable {
     public internal(set) var path: String
     /// By rank.
     public internal(set) var regions: [Region]
-    /// By id; those of a region are neighbours.
+    /// By id.
     public internal(set) var nodes: [Node]
     public internal(set) var replicationFactor: Int
     public internal(set) var partitionsPerTable: Int
@@ -85,6 +102,7 @@ public struct Topology: Equatable, Sendable {
     public internal(set) var defaultRegion: RegionID
     public internal(set) var gatewayPort: UInt16
     public internal(set) var controlPort: UInt16
+    var firstPorts: FirstPorts
     /// One-way delay between two zones of a region.
     public internal(set) var zoneLatency: Nanoseconds
     /// Directed, by ranks: row `from`, column `to`.
@@ -98,18 +116,28 @@ public struct Topology: Equatable, Sendable {
     public func node(_ id: NodeID) -> Node { self.nodes[Int(id.index)] }
     public func region(_ id: RegionID) -> Region { self.regions[Int(id.rank)] }
 
-    public func node(named name: String) -> Node? { self.nodes.first { $0.name == name } }
-    public func region(named name: String) -> Region? { self.regions.first { $0.name == name } }
+    /// Without those that are gone.
+    public var presentRegions: [Region] { self.regions.filter { !$0.isGone } }
+    public var presentRanks: [Int] { self.presentRegions.map { Int($0.id.rank) } }
+    public var presentNodes: [Node] { self.nodes.filter { !$0.isGone } }
+
+    public func node(named name: String) -> Node? {
+        self.nodes.first { $0.name == name && !$0.isGone }
+    }
+
+    public func region(named name: String) -> Region? {
+        self.regions.first { $0.name == name && !$0.isGone }
+    }
 
     /// The nodes that a word on a command line means: a node, a region, a zone (`us-east-1a` or
     /// `us-east-1/a`), or `all`.
     ///
     /// - Returns: nil when the word means nothing here.
     public func nodes(matching word: String) -> [NodeID]? {
-        if word == "all" { return self.nodes.map(\.id) }
+        if word == "all" { return self.presentNodes.map(\.id) }
         if let region = self.region(named: word) { return region.nodes }
         if let node = self.node(named: word) { return [node.id] }
-        let found = self.nodes.filter { node in
+        let found = self.presentNodes.filter { node in
             let region = self.region(node.region).name
             return word == region + node.zone || word == region + "/" + node.zone
         }
@@ -119,7 +147,7 @@ public struct Topology: Equatable, Sendable {
     /// Every word that ``nodes(matching:)`` knows, for messages and completion.
     public var selectorWords: [String] {
         let zones = self.regions.flatMap { region in region.zones.map { region.name + $0 } }
-        return self.regions.map(\.name) + self.nodes.map(\.name) + zones + ["all"]
+        return self.presentRegions.map(\.name) + self.presentNodes.map(\.name) + zones + ["all"]
     }
 
     // MARK: Network

@@ -17,8 +17,8 @@ public enum TopologyLimits {
     public static let regionsMax = 32
     /// Regions that a cluster may ever have had: a rank is one byte of a stamp.
     public static let ranksMax = 256
-    /// Nodes that a cluster may ever have had.
-    public static let nodeIDsMax = 65_536
+    /// Nodes that a cluster may ever have had: each keeps a place in every table of links.
+    public static let nodeIDsMax = 1_024
     public static let zonesPerRegionMax = 16
     public static let nodesPerRegionMax = 64
     public static let nodesMax = 256

@@ -28,6 +28,7 @@ struct RegionDraft {
     var line: Int
     var zones: [String]
     var nodeCount: Int
+    var namesZones = false
 
     static let zonesDefault = ["a", "b", "c"]
     static let nodesDefault = 3
@@ -119,7 +120,8 @@ extension TopologyReader {
             name: name,
             line: nameNode.line,
             zones: zones ?? Array(RegionDraft.zonesDefault.prefix(nodeCount)),
-            nodeCount: nodeCount
+            nodeCount: nodeCount,
+            namesZones: zones != nil
         )
     }
 
@@ -215,7 +217,7 @@ extension TopologyReader {
 
     // MARK: Clocks
 
-    /// Clocks by node name, region settings first and node settings over them.
+    /// Clocks by the names of regions and nodes, region settings first and node settings over them.
     mutating func clocks(_ node: YAMLNode?) -> [String: ClockSettings] {
         guard let node, let entries = self.entries(node, of: "clocks", under: " under clocks")
         else { return [:] }
@@ -227,6 +229,7 @@ extension TopologyReader {
         for entry in entries {
             guard let region = self.regions.first(where: { $0.name == entry.key }) else { continue }
             let clock = self.clock(entry, over: .exact)
+            clocks[region.name] = clock
             for index in 0..<region.nodeCount { clocks[region.nodeName(index)] = clock }
         }
         for entry in entries where !self.regions.contains(where: { $0.name == entry.key }) {

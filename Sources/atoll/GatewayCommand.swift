@@ -9,30 +9,27 @@ import Topology
 /// `atoll gateway`: the endpoints of all regions, until it is told to stop.
 enum GatewayCommand {
     static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError) -> Int32 {
-        let file = try command.required("--topology")
-        let offset = try command.portOffset()
-        do throws(TopologyError) {
-            // A cluster keeps its topology's file in a folder of the cluster's name.
-            let folder = file.split(separator: "/").dropLast().last.map { String($0) }
-            let topology = try Topology.load(nameOrPath: file, defaultName: folder)
-            guard let ports = ClusterPorts(topology, offset: offset) else {
-                console.error(
-                    "with --port-offset \(offset) some ports leave 1024 to 65535",
-                    hint: "atoll topology show lists the ports."
-                )
-                return ExitCode.failed
-            }
-            var configuration = self.configuration(topology, ports)
-            // Stamps name regions by the numbers of the data.
-            let charter = try command.value("--charter").map { (path) throws(TopologyError) in
-                try Charter.load(path: path)
+        let files = Source(
+            topology: try command.required("--topology"),
+            charter: command.value("--charter"),
+            portOffset: try command.portOffset()
+        )
+        do throws(ClusterError) {
+            let (topology, first) = try files.read()
+            var configuration = first
+            configuration.reload = { () throws(GatewayError) in
+                do throws(ClusterError) {
+                    return try files.read().configuration.regions
+                } catch {
+                    throw .malformed(error.message)
+                }
             }
             let history = command.value("--record").map { folder in
                 HistorySettings(
                     file: Recording(folder).clients,
                     recording: command.value("--recording"),
                     topology: topology.name,
-                    regions: charter?.regionNames ?? topology.regions.map(\.name)
+                    regions: topology.regions.map(\.name)
                 )
             }
             if let address = command.value("--listen").flatMap({ ListenAddress($0) }) {
@@ -40,8 +37,40 @@ enum GatewayCommand {
             }
             return self.serve(configuration, history, command, console)
         } catch {
-            console.error(error.description, hint: "Check a file: atoll topology check FILE")
+            console.error(error.message, hint: error.hint)
             return ExitCode.failed
+        }
+    }
+
+    /// The files that say whom the gateway serves.
+    private struct Source {
+        var topology: String
+        var charter: String?
+        var portOffset: Int
+
+        /// The topology is in the numbers of the data, by which stamps name regions.
+        func read() throws(ClusterError) -> (
+            topology: Topology, configuration: GatewayConfiguration
+        ) {
+            let topology: Topology
+            let charter: Charter
+            do throws(TopologyError) {
+                // A cluster keeps its topology's file in a folder of the cluster's name.
+                let folder = self.topology.split(separator: "/").dropLast().last.map { String($0) }
+                let file = try Topology.load(nameOrPath: self.topology, defaultName: folder)
+                let told = try self.charter.map { (path) throws(TopologyError) in
+                    try Charter.load(path: path)
+                }
+                charter = told ?? Charter(founding: file, cluster: file.name)
+                topology = file.numbered(by: charter)
+            } catch {
+                throw ClusterError(
+                    error.description,
+                    hint: "Check a file: atoll topology check FILE"
+                )
+            }
+            let ports = try ClusterPorts.checked(topology, offset: self.portOffset)
+            return (topology, GatewayCommand.configuration(topology, charter, ports))
         }
     }
 
@@ -72,9 +101,10 @@ enum GatewayCommand {
     /// The default region first, which also answers unsigned requests.
     private static func configuration(
         _ topology: Topology,
+        _ charter: Charter,
         _ ports: ClusterPorts
     ) -> GatewayConfiguration {
-        let others = topology.regions.filter { $0.id != topology.defaultRegion }
+        let others = topology.presentRegions.filter { $0.id != topology.defaultRegion }
         let regions = [topology.region(topology.defaultRegion)] + others
         var configuration = GatewayConfiguration(
             port: ports.gateway,
@@ -85,7 +115,8 @@ enum GatewayCommand {
                     nodes: region.nodes.map { id in
                         GatewayConfiguration.Node(
                             name: topology.node(id).name,
-                            port: ports.clients[Int(id.index)]
+                            port: ports.clients[Int(id.index)],
+                            isLeaving: !charter.nodes[Int(id.index)].stays
                         )
                     }
                 )

@@ -15,7 +15,7 @@ private final class StoppedCluster {
         var charter = Charter(founding: try Self.topology(file), cluster: cluster)
         for region in charter.regions { charter.settle(region.name) }
         self.charter = charter
-        for node in charter.members { try self.write("x", self.path(node.name) + "/identity") }
+        for node in charter.nodes { try self.write("x", self.path(node.name) + "/identity") }
         try self.write(charter.text, self.directory.charterFile)
     }
 
@@ -44,7 +44,7 @@ private final class StoppedCluster {
         renewed: [String] = []
     ) throws -> Admission {
         let (charter, tables, data) = (self.charter, self.tables, self.path)
-        let paths = Dictionary(uniqueKeysWithValues: charter.members.map { (data($0.name), $0) })
+        let paths = Dictionary(uniqueKeysWithValues: charter.nodes.map { (data($0.name), $0) })
         return try Admission(
             try Self.topology(text),
             cluster: cluster,
@@ -88,25 +88,25 @@ private final class StoppedCluster {
         #expect(more.joining == ["sa"] && more.charter.rank(of: "sa") == 3)
     }
 
-    @Test("what tables need is refused, every key at once, with values and ways out")
+    @Test("what would lose data is refused, every reason at once, with ways out")
     func refused() throws {
         let cluster = try StoppedCluster(Self.file)
-        // The table is on its way to eu, which knows nothing of it yet.
-        cluster.tables = ["us": [Self.music]]
-        let error = try cluster.refusal(
-            "replication-factor: 1\nregions: [{name: us, nodes: 1}, {name: ap, nodes: 1}]"
-        )
-        for line in [
-            "replication-factor 3 1", "nodes of us 3 1 tables music",
-            "regions eu without it tables music",
-        ] {
-            let lines = error.message.split(separator: "\n").map {
-                $0.split(separator: " ").joined(separator: " ")
-            }
-            #expect(lines.contains(line), "\(error.message)")
-        }
-        #expect(!error.message.contains("nodes of ap"), "no table is there")
-        #expect(error.hint.contains("--cluster NAME") && error.hint.contains("--fresh"))
+        cluster.tables = ["us": [Self.music], "eu": [Self.music]]
+        let error = try cluster.refusal("replication-factor: 1\nregions: [{name: ap, nodes: 1}]")
+        for part in [
+            "replication-factor is 3 and cannot become 1", "us has table music, and no region",
+            "eu has table music, and no region", "atoll up t.yaml --cluster NAME", "--fresh",
+        ] { #expect(error.message.contains(part), "\(error.message)") }
+    }
+
+    @Test("regions with tables come and go once the cluster serves, and so do their nodes")
+    func later() throws {
+        let cluster = try StoppedCluster("regions: [us, eu]")
+        cluster.tables = ["us": [Self.music], "eu": [Self.music]]
+        let admission = try cluster.admit("regions: [{name: us, nodes: 4}, sa]")
+        #expect(admission.charter.regions.map(\.standing) == [.settled, .leaving, .new])
+        #expect(admission.charter.regions[2].awaitedTables == ["music"])
+        #expect(admission.charter.nodes(of: "us").count == 3 && admission.discarded == [])
     }
 
     @Test("a region that is begun anew joins the others as a new one, whatever it held")
@@ -141,14 +141,14 @@ private final class StoppedCluster {
         #expect(try cluster.admit(other).beginsAnew)
         cluster.tables = ["us": [Self.music]]
         #expect(try cluster.admit(other, isFresh: true).charter.regionNames == ["mars"])
-        #expect(try cluster.refusal(other).message.contains("regions"))
+        #expect(try cluster.refusal(other).message.contains("us has table music"))
     }
 
     @Test("data that are lost may have held tables")
     func lostData() throws {
         let cluster = try StoppedCluster(Self.file)
         try FileManager.default.removeItem(atPath: cluster.path("ap-c"))
-        #expect(try cluster.refusal("regions: [us, eu]").message.contains("data of ap-c are lost"))
+        #expect(try cluster.refusal("regions: [us, eu]").message.contains("can say what ap holds"))
     }
 
     @Test("a copy under another name is refused")

@@ -373,3 +373,20 @@ def test_a_folder_that_cannot_be_made_is_told_at_once(cluster_factory):
     assert result.returncode == 1
     told = result.stdout + result.stderr
     assert "No such file or directory" in told and "--record FOLDER" in told
+
+
+def test_a_history_goes_on_while_nodes_come_and_go():
+    cluster = RecordedCluster("two-small")
+    try:
+        cluster.create_table("moved", regions=[EU])
+        with NamedLoad(cluster, "moved", [US, EU]):
+            cluster.atoll("node", "add", US, timeout=240)
+            cluster.atoll("node", "remove", f"{US}-a", timeout=240)
+        (cluster.directory / "more.yaml").write_text(regions_text(*REGIONS))
+        assert "a history is recorded" in cluster.atoll("apply", "more.yaml", check=False).stdout
+        cluster.stop()
+        assert cluster.state["historyGap"] is None
+        assert any(event["type"] == "final" for event in cluster.events(cluster.recording / f"{US}-b.jsonl"))
+        cluster.check()
+    finally:
+        cluster.close()

@@ -1,19 +1,25 @@
 """Data that are there go on under a changed topology, or the change is refused; nothing is hidden."""
+import json
 import pathlib
 import shutil
+import urllib.request
 
 import pytest
-from conftest import is_running, regions_text, wait_until
+from conftest import error_of, is_running, regions_text, wait_until
+from workload import CountedLoad
 
-US, EU, AP = "us-east-1", "eu-west-1", "ap-northeast-1"
+US, EU, AP, SA = "us-east-1", "eu-west-1", "ap-northeast-1", "sa-east-1"
 KEYS = {f"key-{number}" for number in range(100)}
+
+
+def write(cluster, text):
+    pathlib.Path(cluster.topology).write_text(text)
 
 
 def change(cluster, text):
     """Stops the cluster and gives it another topology."""
     cluster.stop()
-    with open(cluster.topology, "w") as file:
-        file.write(text)
+    write(cluster, text)
 
 
 def start(cluster, text):
@@ -56,6 +62,7 @@ def test_what_can_change_hides_nothing(filled):
         regions_text(US, AP, EU, network="{zones: 1ms}"),
     ]:
         start(filled, text)
+        filled.atoll("wait")
         for region in (US, EU):
             items = filled.items("kept", region)
             assert set(items) == KEYS and {i["region"] for i in items.values()} == {US}
@@ -65,21 +72,18 @@ def test_what_can_change_hides_nothing(filled):
         filled.client(US).delete_item(TableName="kept", Key={"pk": {"S": "conflict"}})
         filled.converged("kept")
     assert filled.conflicts("kept") == []
-    # The region that came later takes part like any other.
-    filled.add_replica("kept", EU, AP)
-    filled.converged("kept")
+    # The region that came later was given what all others have.
     assert set(filled.items("kept", AP)) == KEYS
     assert {len(filled.partitions("kept", region)) for region in (US, EU, AP)} == {4}
 
 
 def test_what_cannot_change_is_refused_before_anything_starts(filled):
     before = filled.cluster_directory.joinpath("topology.yaml").read_text()
+    filled.create_table("alone", EU)
     change(filled, regions_text(US, AP, nodes=3))
     text = refused(filled)
-    lines = [" ".join(line.split()) for line in text.splitlines()]
-    assert "replication-factor 1 3" in lines
-    assert f"nodes of {US} 1 3 tables kept" in lines
-    assert f"regions {EU} without it tables kept" in lines
+    assert "replication-factor is 1 and cannot become 3" in text
+    assert f"{EU} has table alone, and no region that stays has a replica" in text
     assert "--cluster NAME" in text and "--fresh" in text
     assert filled.cluster_directory.joinpath("topology.yaml").read_text() == before
     # The first way out: put it back.
@@ -99,11 +103,14 @@ def test_a_node_started_by_hand_refuses_too(filled):
 
 def test_regions_without_tables_are_free(filled):
     """A region may come and go, and the whole cluster may, while no table is there."""
-    start(filled, regions_text(US, EU, AP))
-    start(filled, regions_text(EU, US))
+    # It is not in all regions any more, so that a new one gets no replica.
+    write(filled, regions_text(US, EU, SA))
+    filled.atoll("apply", "--without-replicas")
+    start(filled, regions_text(US, EU, SA, AP))
+    start(filled, regions_text(EU, US, SA))
     assert set(filled.items("kept", US)) == KEYS
     assert not filled.data(f"{AP}-a").exists()
-    start(filled, regions_text(AP, US, EU))
+    start(filled, regions_text(AP, US, EU, SA))
     filled.add_replica("kept", US, AP)
     filled.converged("kept")
     assert set(filled.items("kept", AP)) == KEYS
@@ -136,3 +143,76 @@ def test_an_interrupted_first_start_binds_nobody(cluster_factory):
     cluster.create_table("new", US)
     cluster.put("new", US, "key", n=1)
     assert cluster.get("new", US, "key") == {"pk": "key", "n": 1}
+
+
+def applied(cluster, text):
+    """Edits the file and applies it; a probe of a busy machine may leave it unproved."""
+    write(cluster, text)
+    planned = cluster.json("plan")["differences"]
+    report = json.loads(cluster.atoll("apply", "--json", check=False, timeout=240).stdout)
+    assert report["differences"] == planned and report["change"]["failures"] == [], report
+    assert all(proof["ok"] for proof in report["change"]["proof"] if "→" not in proof["what"]), report
+    assert "nothing to change" in cluster.atoll("plan").stdout
+    return [row["what"] for row in planned]
+
+
+def test_regions_come_and_go_with_their_replicas_while_clients_write(filled):
+    with CountedLoad(filled, "kept", [US]) as load:
+        # A fault in force holds for those who join, too.
+        filled.fault("clock", "all", "--offset", "+50ms")
+        assert applied(filled, regions_text(US, EU, AP)) == [f"region {AP}"]
+        assert filled.control(f"{AP}-a", "status")["clock"]["offsetNs"] == 50_000_000
+        assert filled.replicas("kept", AP) == dict.fromkeys([US, EU, AP], "ACTIVE")
+
+        # What only the region that leaves has is waited for.
+        filled.fault("pause-replication", EU, "--one-way", "--for", "2s")
+        filled.put("kept", EU, "last-word")
+        former = filled.node(f"{EU}-a")["pid"]
+        assert applied(filled, regions_text(US, AP)) == [f"region {EU}"]
+        assert not is_running(former) and not filled.data(f"{EU}-a").exists()
+        load.go_on()
+    assert load.failures == []
+    filled.converged("kept")
+    assert load.check(US) == load.check(AP) == KEYS | {"last-word"}
+    assert set(filled.replicas("kept", US)) == {US, AP}
+    assert EU in error_of(filled.client(EU, retries=0).list_tables)[1]
+    assert [region["name"] for region in filled.json("status")["regions"]] == [US, AP]
+    assert filled.heal()["left"] == []
+
+
+def test_links_clocks_and_defaults_change_without_a_restart(filled):
+    processes = filled.processes()
+    text = regions_text(
+        US, EU, partitions_per_table=2, network="{latency: 150ms}", default_region=EU,
+        clocks=f"{{{EU}: {{offset: +2s}}}}")
+    assert applied(filled, text) == [
+        f"link {US} ⇄ {EU}", f"clock of {EU}", "default-region", "partitions-per-table"]
+    assert min(filled.probe(f"{US}-a", f"{EU}-a")[0]) >= 300
+    assert filled.control(f"{EU}-a", "status")["clock"]["offsetNs"] == 2_000_000_000
+    with urllib.request.urlopen(filled.endpoint, timeout=10) as answer:
+        assert EU in answer.read().decode()
+    filled.create_table("later", US)
+    assert [len(filled.partitions(table, US)) for table in ("kept", "later")] == [4, 2]
+    assert filled.processes() == processes
+
+    # Of a file that cannot be applied nothing is.
+    filled.client(EU).update_table(TableName="kept", DeletionProtectionEnabled=True)
+    for text, reason in [
+        (regions_text(US, EU, durability="disk"), "durability cannot change while the cluster runs"),
+        (regions_text(EU), f"{US} has table later, and no region that stays"),
+        (regions_text(US), f"table kept is protected against deletion in {EU}"),
+    ]:
+        write(filled, text)
+        for command in ("plan", "apply"):
+            done = filled.atoll(command, check=False)
+            assert done.returncode == 1 and reason in done.stdout, done.stdout
+    assert filled.control(f"{EU}-a", "status")["clock"]["offsetNs"] == 2_000_000_000
+
+
+def test_a_start_carries_out_what_was_edited(filled):
+    start(filled, f"name: made-for-a-test\nregions: [{{name: {US}, nodes: 3}}]\nreplication-factor: 1\n")
+    report = filled.json("wait", timeout=240)["change"]
+    assert report["state"] == "done", report
+    assert [node["name"] for node in filled.nodes()] == [f"{US}-{zone}" for zone in "abc"]
+    assert len(set(filled.leaders("kept", US).values())) > 1
+    assert set(filled.items("kept", US)) == KEYS and filled.replicas("kept", US) == {}

@@ -368,3 +368,46 @@ class NamedLoad(Load):
             wait_until(
                 lambda: self.outcomes[region, "acknowledged"] >= goal, seconds,
                 f"{count} more operations in {region}; outcomes: {self.outcomes}")
+
+
+class CountedLoad(Load):
+    """Writers of ever new keys, each write sent once and read back: all that was acknowledged must stay."""
+
+    def __init__(self, cluster, table, regions, writers=2, rate=25):
+        self.cluster = cluster
+        self.table = table
+        self.regions = regions
+        self.pause = 1 / rate
+        self.acknowledged = []
+        self.failures = []
+        self.misread = []
+        super().__init__()
+        self.threads = [
+            threading.Thread(
+                target=self.run, args=(cluster.client(region, retries=0, timeout=20), f"{region}.{number}"))
+            for region in regions for number in range(writers)]
+
+    def run(self, client, name):
+        for number in itertools.count():
+            # The rate of the load: the pause between two writes of one writer.
+            if self.ended.wait(self.pause):
+                return
+            item = {"pk": {"S": f"counted.{name}.{number}"}}
+            try:
+                client.put_item(TableName=self.table, Item=item)
+                self.acknowledged.append(item["pk"]["S"])
+                if "Item" not in client.get_item(TableName=self.table, Key=item, ConsistentRead=True):
+                    self.misread.append(item)
+            except Exception as error:
+                self.failures.append(repr(error))
+
+    def go_on(self, count=20):
+        """Waits until so many more writes are acknowledged."""
+        goal = len(self.acknowledged) + count
+        wait_until(lambda: len(self.acknowledged) >= goal, 60, "further writes")
+
+    def check(self, region=None):
+        """Holds a region against what was acknowledged; the keys that others have written."""
+        keys = set(self.cluster.items(self.table, region or self.regions[0]))
+        assert self.acknowledged and set(self.acknowledged) - keys == set() and self.misread == []
+        return {key for key in keys if not key.startswith("counted.")}

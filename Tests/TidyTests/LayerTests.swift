@@ -65,7 +65,7 @@ import Testing
             "Synchronization",
         ],
         "Views": ["HTTP", "Primitives"],
-        "Fleet": ["Primitives", "EventLoop", "HTTP", "Topology", "Views", "Glibc"],
+        "Fleet": ["Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views", "Glibc"],
         "Terminal": ["EventLoop", "HTTP", "Views", "Fleet", "Glibc"],
         "Shell": [
             "CEdit", "EventLoop", "HTTP", "Fleet", "PartiQL", "Primitives", "Topology", "Glibc",

@@ -26,7 +26,8 @@ import Topology
             "", "atoll charter 1\n", charter.text + "\n", String(charter.text.dropLast()),
             charter.text.replacing("gone us", with: "here us"),
             charter.text.replacing("factor 3", with: "factor 0"),
-            charter.text + "new eu eu-a\n", charter.text.replacing("us-a", with: "../us"),
+            charter.text.replacing("ap-a ap-a 2", with: "ap-a ap-a 3"),
+            charter.text.replacing("us-a", with: "../us"),
         ] { #expect(Charter(text: broken) == nil, "\(broken)") }
     }
 
@@ -45,13 +46,13 @@ import Topology
         #expect(charter.admitting(other) == charter)
         let numbered = other.numbered(by: charter)
         #expect(numbered.regions.map(\.name) == ["us", "eu", "ap"])
-        #expect(numbered.regions.map(\.port) == [8003, 8002, 8001])
+        #expect(numbered.regions.map(\.port) == [8001, 8002, 8003])
         #expect(numbered.nodes.map(\.name) == (try Self.read(Self.file)).nodes.map(\.name))
         for (index, node) in numbered.nodes.enumerated() {
             let asked = try #require(other.node(named: node.name))
             #expect(Int(node.id.index) == index)
             #expect(numbered.region(node.region).nodes.contains(node.id))
-            #expect(node.zone == asked.zone && node.peerPort == asked.peerPort)
+            #expect(node.zone == asked.zone && node.peerPort == 8200 + index)
         }
         #expect(numbered.node(named: "eu-b")?.clock.offsetNanoseconds == 3_000_000_000)
         #expect(numbered.linkSettings(from: RegionID(2), to: RegionID(0)).latency == 9_000_000)
@@ -71,8 +72,7 @@ import Topology
         #expect(admitted.id(ofNode: "us-c") == 2)
         #expect(admitted.id(ofNode: "eu-a") == nil)
         #expect(admitted.id(ofNode: "eu-x3") == 15)
-        let members = admitted.members
-        #expect(members[3].name == "eu-a#1" && members[15].zone == "x")
+        #expect(admitted.nodeNames[3] == "eu-a#3" && admitted.zone(of: admitted.nodes[15]) == "x")
     }
 
     @Test("what is gone has its place in the numbered topology, and no port")
@@ -81,7 +81,7 @@ import Topology
         var charter = try self.founded("regions: [us, eu]")
         charter.retire("us")
         let numbered = topology.numbered(by: charter)
-        #expect(numbered.nodes.map(\.peerPort) == [0, 0, 0, 8200, 8201, 8202])
+        #expect(numbered.nodes.map(\.peerPort) == [0, 0, 0, 8203, 8204, 8205])
         #expect(numbered.region(named: "eu")?.id == RegionID(1))
         #expect(numbered.region(named: "us") == nil)
     }

@@ -38,7 +38,7 @@ def parts(cluster):
     return found
 
 
-def fill(cluster, items):
+def fill(cluster, items, name=TABLE):
     region = cluster.regions[0]
     with Connection(cluster.region_port(region), 30) as connection:
         for first in range(0, items, BATCH):
@@ -48,11 +48,11 @@ def fill(cluster, items):
             while left:
                 try:
                     answer = connection.call(
-                        "BatchWriteItem", {"RequestItems": {TABLE: left}}, region)
+                        "BatchWriteItem", {"RequestItems": {name: left}}, region)
                 except ServiceError:
                     # As SDKs do: to put the same items again changes nothing.
                     continue
-                left = answer["UnprocessedItems"].get(TABLE, [])
+                left = answer["UnprocessedItems"].get(name, [])
 
 
 def restart(cluster):

@@ -139,13 +139,13 @@ def run(settings):
     }, targets, time.monotonic() - start
 
 
-def final_check(cluster, region, load):
+def final_check(cluster, region, load, name=TABLE):
     """Acknowledged increments that a last strong read misses."""
     lost = 0
     with Connection(cluster.gateway_port) as connection:
         for key, counter in load.counters.items():
             answer = connection.call("GetItem", {
-                "TableName": TABLE, "Key": {"pk": {"S": key}}, "ConsistentRead": True}, region)
+                "TableName": name, "Key": {"pk": {"S": key}}, "ConsistentRead": True}, region)
             value = int(answer.get("Item", {}).get("n", {}).get("N", "0"))
             if value > counter.attempted:
                 raise BenchError(f"{key} counts {value} after {counter.attempted} increments")

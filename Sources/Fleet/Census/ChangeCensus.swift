@@ -6,18 +6,27 @@ public import HTTP
 /// heard of before, and the others know what they took in of it: the difference is the least that
 /// is missing. What nobody ever heard of stays unknown.
 public struct ChangeCensus: Sendable {
-    /// The region of each node.
-    private let regions: [String]
+    /// The region of each node; nil of one that is gone.
+    private var regions: [String?]
     private var voices: [NodeVoice?]
     /// Who answered when all were asked last.
     private var present: [Bool]
     private var askedAt: UInt64 = 0
     private(set) var accounts: [RegionAccount] = []
 
-    public init(regions: [String]) {
+    public init(regions: [String?]) {
         self.regions = regions
         self.voices = regions.map { _ in nil }
         self.present = regions.map { _ in false }
+        self.settle()
+    }
+
+    /// Takes in that nodes have come or gone; all keep their positions.
+    mutating func follow(_ regions: [String?]) {
+        let added = regions.dropFirst(self.regions.count)
+        self.voices += added.map { _ in nil }
+        self.present += added.map { _ in false }
+        self.regions = regions
         self.settle()
     }
 
@@ -44,7 +53,7 @@ public struct ChangeCensus: Sendable {
 
     private mutating func settle() {
         var accounts: [RegionAccount] = []
-        for (node, region) in self.regions.enumerated() {
+        for case (let node, let region?) in self.regions.enumerated() {
             let place = accounts.firstIndex { $0.name == region } ?? accounts.count
             if place == accounts.count { accounts.append(RegionAccount(name: region)) }
             guard let voice = self.voices[node] else { continue }

@@ -20,14 +20,17 @@ public enum ListeningPace {
 @FleetLoop final class ChangeWatch {
     private let loop: EventLoop
     private let http: HTTPClient
-    private let nodes: [NodeProcess]
+    /// By id, also those that are gone.
+    var nodes: [NodeProcess] {
+        didSet { self.census.follow(self.nodes.map { $0.isGone ? nil : $0.region }) }
+    }
     private(set) var census: ChangeCensus
 
     init(_ nodes: [NodeProcess], _ http: HTTPClient, on loop: EventLoop) {
         self.loop = loop
         self.http = http
         self.nodes = nodes
-        self.census = ChangeCensus(regions: nodes.map(\.region))
+        self.census = ChangeCensus(regions: nodes.map { $0.isGone ? nil : $0.region })
     }
 
     /// Asks every node that runs, now.

@@ -67,9 +67,13 @@ public struct ArgumentParser: Sendable {
     /// for a group of commands.
     private func command(in words: [String]) throws(UsageError) -> CommandSpec? {
         let matches = self.commands.filter { words.starts(with: $0.path) }
-        if let spec = matches.max(by: { $0.path.count < $1.path.count }) { return spec }
-        try self.checkFormerNames(words)
         let group = self.commands.filter { $0.path.count > 1 && $0.path[0] == words[0] }
+        if let spec = matches.max(by: { $0.path.count < $1.path.count }) {
+            // People who write "atoll node" mean the group, and not the process of that name.
+            let isOfProcess = words.count > 1 && words[1].hasPrefix("--") && words[1] != "--help"
+            if !spec.isInternal || group.isEmpty || isOfProcess { return spec }
+        }
+        try self.checkFormerNames(words)
         if group.isEmpty {
             let known = self.commands.filter { !$0.isInternal }.map { $0.path[0] } + ["help"]
             throw UsageError(

@@ -2,7 +2,9 @@
 public enum CommandCatalog {
     /// As ``CommandSpec/all(in:)`` reads them.
     public static let all = CommandSpec.all(
-        in: [lifecycle, observation, faults, outages, files, processes].joined(separator: "\n\n")
+        in: [lifecycle, changes, observation, faults, outages, files, processes].joined(
+            separator: "\n\n"
+        )
     )
 
     private static let cluster = """
@@ -67,6 +69,57 @@ public enum CommandCatalog {
         operations: every operation of DynamoDB, and what it does here
         --markdown: as docs/OPERATIONS.md has it
         $ atoll operations # name, area, and whether it is here
+        """
+
+    private static let outcomes = """
+        = done, and proved
+        = refused, or given up
+        = done, and not all of it could be proved
+        """
+    private static let wish = """
+        [TOPOLOGY]: a file, or a name under topologies/ (default: the one that it runs by)
+        --without-replicas: new regions get no replicas of the tables that all others have
+        \(clusterAndJSON)
+        """
+
+    private static let changes = """
+        node add: give a region more nodes while it serves; they get their share of its replicas
+        REGION: a region
+        --zone ZONE: such as a (default: the one with the fewest nodes)
+        --count N: so many (default 1)
+        \(clusterAndJSON)
+        $ atoll node add us-east-1 --count 3 # one more in each zone
+        $ atoll node add eu-west-1 --zone d # a fourth zone
+        \(outcomes)
+
+        node remove: hand a node's replicas to the others, then end it and delete its data
+        NODE: a node, alive or dead; one that is still joining is called back
+        \(clusterAndJSON)
+        $ atoll node remove us-east-1-a2 # refused where too few nodes or zones would be left
+        \(outcomes)
+
+        node replace: hand a node's replicas to a new one in its zone, then end it
+        NODE: a node, alive or dead
+        \(clusterAndJSON)
+        $ atoll node replace us-east-1-b # us-east-1-b2 takes its place
+        \(outcomes)
+
+        plan: show what would change if the cluster were made what its topology file says
+        \(wish)
+        $ atoll plan # after the file was edited
+        $ atoll plan five-regions # against another file
+        = it can be applied, or nothing differs
+        = it would be refused
+
+        apply: make the cluster what its topology file says, while it serves
+        \(wish)
+        $ atoll apply # nodes, regions, links, clocks and settings
+        \(outcomes)
+
+        wait: follow the change of nodes or regions that is under way, or show the last one
+        \(clusterAndJSON)
+        $ atoll wait # after Ctrl-C, or after "atoll up" with a changed file
+        \(outcomes)
         """
 
     private static let observation = """
@@ -285,7 +338,7 @@ public enum CommandCatalog {
         --topology FILE: the topology; needed
         --node NAME: which of its nodes; needed
         --data DIR: where its data lives; needed
-        --bootstrap: first start of a new cluster
+        --bootstrap: first start of a new cluster, or of a node that joins one
         --cluster NAME: the cluster's name (default atoll)
         \(charter)
         \(recording)

@@ -13,8 +13,11 @@ public struct HelpText {
     /// Help for one command, for a group such as `fault`, or for everything.
     public func text(for path: [String]) throws(UsageError) -> String {
         if path.isEmpty { return self.overview() }
-        if let spec = self.commands.first(where: { $0.path == path }) { return self.help(spec) }
-        let group = self.commands.filter { $0.path.starts(with: path) }
+        let group = self.commands.filter { $0.path.starts(with: path) && $0.path != path }
+        if let spec = self.commands.first(where: { $0.path == path }) {
+            let others = spec.isInternal && !group.isEmpty ? self.list(group) + "\n" : ""
+            return others + self.help(spec)
+        }
         if !group.isEmpty {
             return self.list(group) + "\n\"atoll \(path.joined(separator: " ")) "
                 + "\(group[0].path.last ?? "") --help\" explains one.\n"

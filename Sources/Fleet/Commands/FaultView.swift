@@ -59,6 +59,7 @@ public struct FaultView {
         case .byItself: "had healed by itself: "
         case .healed: "was healed by another command: "
         case .restarted: "was over, since its nodes were started again: "
+        case .removed: "was over, as what it broke has left the cluster: "
         case .withoutEffect: "did not take effect, and nothing is left of it: "
         }
     }

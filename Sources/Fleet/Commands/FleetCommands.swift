@@ -57,6 +57,10 @@ public struct FleetCommands {
                 console: self.console,
                 cluster: cluster
             ).run()
+        case "node add", "node remove", "node replace", "plan", "apply", "wait":
+            let client = try Self.client(self.command)
+            return try ChangeCommand(command: self.command, console: self.console, client: client)
+                .run()
         case "diff": return try self.diff()
         case "faults":
             return try self.show("/v1/faults") { json, style in

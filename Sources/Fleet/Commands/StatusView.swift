@@ -26,6 +26,7 @@ public struct StatusView {
             if let hint = group["hint"]?.string { text += self.style.dim("  \(hint)\n") }
         }
         text += ProgramView(self.json.list("programs")).notice(self.style)
+        text += ChangeView(json: self.json["change"] ?? .null, style: self.style).status
         text += StrandedView.text(self.json, self.style)
         text += StreamTable.shortened(self.json.list("shortStreams"), self.style)
         if self.hasPartitions { text += "\n" + self.partitionTable }
@@ -138,7 +139,9 @@ public struct StatusView {
     private static func state(_ node: JSONValue) -> TableCell {
         let state = node["state"]?.string ?? "?"
         switch state {
-        case "ready": return .good(state)
+        case "ready":
+            let standing = node["standing"]?.string ?? "member"
+            return standing == "member" ? .good(state) : .warning("ready, \(standing)")
         case "refilling":
             // Leaders know how much is placed there; none may be left to ask.
             guard let copies = node["copies"], let placed = copies["placed"]?.int, placed > 0 else {

@@ -32,12 +32,7 @@ public struct UpCommand {
             try self.checkCanRun(topology)
             let topology = try self.delayed(topology)
             let offset = try self.portOffset()
-            guard let ports = ClusterPorts(topology, offset: offset) else {
-                throw ClusterError(
-                    "with --port-offset \(offset) some ports leave 1024 to 65535",
-                    hint: "atoll topology show lists the ports."
-                )
-            }
+            _ = try ClusterPorts.checked(topology, offset: offset)
             let name = try self.clusterName(topology)
             let directory = ClusterDirectory(cluster: name)
             let start = StartCommand(self.command)
@@ -57,6 +52,15 @@ public struct UpCommand {
                 renewed: self.command.values("--fresh-region"),
                 reader
             )
+            if recording != nil,
+                let region = admission.charter.regions.first(where: { $0.standing == .leaving })
+            {
+                throw ClusterError(
+                    "\(region.name) cannot leave while a history is recorded: its first line names "
+                        + "the regions",
+                    hint: "Start once without: \(start.line(without: ["--record"]))"
+                )
+            }
             let options = SupervisorOptions(
                 cluster: name,
                 admission: admission,
@@ -66,7 +70,12 @@ public struct UpCommand {
                 program: Self.program,
                 recording: recording,
                 address: try self.address(),
-                diesWithParent: self.command.has("--die-with-parent")
+                diesWithParent: self.command.has("--die-with-parent"),
+                replication: self.command.has("--replication") ? topology.replication : nil
+            )
+            let ports = try ClusterPorts.checked(
+                topology.numbered(by: admission.charter),
+                offset: offset
             )
             if self.command.has("--detach") {
                 return try Detachment.run(options, self.console)

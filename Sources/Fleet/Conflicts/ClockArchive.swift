@@ -16,6 +16,9 @@ import Topology
         self.log.take(text, endedBy: TimeText.now)
     }
 
+    /// Nodes have come or gone: the region of each that is there.
+    func follow(regions: [String]) { self.log.follow(regions: regions) }
+
     /// Clocks are about to be set.
     func begin(_ clocks: [(node: NodeProcess, effect: ClockSettings)]) {
         self.change { log in

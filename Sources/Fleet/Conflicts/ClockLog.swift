@@ -40,7 +40,7 @@ public struct ClockLog: Equatable, Sendable {
     }
 
     /// How many nodes each region has.
-    private let sizes: [String: Int]
+    private var sizes: [String: Int]
     public private(set) var spans: [Span] = []
 
     private static let spansMax = 2_000
@@ -49,6 +49,9 @@ public struct ClockLog: Equatable, Sendable {
     public init(regions: [String]) {
         self.sizes = Dictionary(regions.map { ($0, 1) }, uniquingKeysWith: +)
     }
+
+    /// Nodes have come or gone.
+    mutating func follow(regions: [String]) { self.sizes = ClockLog(regions: regions).sizes }
 
     // MARK: Recording
 

@@ -20,14 +20,14 @@ public struct LedgerNodes {
 
 extension LedgerNodes {
     /// The nodes of a cluster that runs.
-    @FleetLoop init(_ changes: ChangeWatch, _ http: HTTPClient, ports: [UInt16]) {
+    @FleetLoop init(_ changes: ChangeWatch, _ http: HTTPClient) {
         self.look = {
             await changes.look()
             return changes.census
         }
         self.page = { node, partition, after in
             let page = "/_atoll/conflicts?partition=\(partition)&after=\(after)"
-            let request = HTTPClient.Request("GET", page, port: ports[node])
+            let request = HTTPClient.Request("GET", page, port: changes.nodes[node].port)
             guard case .success(let answer) = await http.send(request), answer.status == 200,
                 let entries = answer.json?["conflicts"]?.array, !entries.isEmpty
             else { return nil }

@@ -5,7 +5,8 @@ import Primitives
 /// Asks the nodes how their copies stand: what is refilled, what has no leader, what would be lost.
 @FleetLoop final class CopyWatch {
     private let loop: EventLoop
-    private let nodes: [NodeProcess]
+    /// By id, also those that are gone.
+    var nodes: [NodeProcess]
     /// Asks every node that runs for a page; nil for those that gave no answer.
     private let ask: @FleetLoop (String) async -> [JSONValue?]
     private var dead: Set<String> = []
@@ -31,7 +32,9 @@ import Primitives
     func look() async -> CopyReport { await self.look("") }
 
     private func look(_ query: String) async -> CopyReport {
-        var report = CopyReport(members: self.nodes.map { ($0.name, $0.region) })
+        var report = CopyReport(
+            members: self.nodes.filter { !$0.isGone }.map { ($0.name, $0.region) }
+        )
         self.add(await self.ask("/_atoll/copies" + query), to: &report)
         // Ids are each region's own; who is asked of another region's tells of its own.
         let unled = Set(report.regions.flatMap { report.unled(in: $0) }).sorted()

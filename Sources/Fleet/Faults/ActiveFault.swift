@@ -3,13 +3,15 @@ import HTTP
 
 /// How a fault ended, for who wanted to heal it and came too late.
 public enum FaultEnd: String, Sendable {
-    case byItself, healed, restarted, withoutEffect
+    case byItself, healed, restarted, withoutEffect, removed
 }
 
 /// A fault in force.
 @FleetLoop final class ActiveFault {
     let id: Int
-    let fault: any Fault
+    /// What was asked for; whom that means changes with the members of the cluster.
+    let request: JSONValue
+    var fault: any Fault
     /// When it took effect, on the loop's clock, nanoseconds; nil before.
     private(set) var startedAt: UInt64?
     /// When healing began to take effect, likewise.
@@ -34,7 +36,8 @@ public enum FaultEnd: String, Sendable {
     /// Nil while it is in force.
     var end: FaultEnd?
 
-    init(id: Int, _ fault: any Fault, duration: UInt64) {
+    init(id: Int, _ fault: any Fault, request: JSONValue, duration: UInt64) {
+        self.request = request
         self.id = id
         self.fault = fault
         self.duration = duration

@@ -35,12 +35,16 @@ public struct ClockFault: Fault {
         self.title = "clock \(try arguments.text("target")) \(parts.joined(separator: ", "))"
     }
 
+    public func enter(_ id: Int, into plan: inout FaultPlan) {
+        var clocks: [Int: ClockSettings] = [:]
+        for node in self.nodes { clocks[node] = self.effect }
+        plan.add(fault: id, clocks: clocks)
+    }
+
     public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         let alive = self.nodes.filter { fleet.nodes[$0].answers }
         let before = await fleet.clocks(of: alive)
-        var clocks: [Int: ClockSettings] = [:]
-        for node in self.nodes { clocks[node] = self.effect }
-        fleet.plan.add(fault: id, clocks: clocks)
+        self.enter(id, into: &fleet.plan)
         return try await fleet.settleClocks(alive, before) + self.unmeasured(alive, fleet)
     }
 
@@ -119,7 +123,7 @@ extension Supervisor {
     /// later than it was ahead. Hybrid clocks that saw such a stamp count on from there.
     fileprivate func stampsAhead(of lead: Int64) async -> [Measurement] {
         guard lead > 0 else { return [] }
-        let reports = await self.liveness(of: Array(self.nodes.indices)).map { result -> UInt64? in
+        let reports = await self.liveness(of: self.members.map(\.index)).map { result -> UInt64? in
             guard case .success(let answer) = result else { return nil }
             return answer.json?["greatestStampNs"]?.uint64
         }
@@ -127,7 +131,7 @@ extension Supervisor {
         let greatest = min(reports.compactMap { $0 }.max() ?? 0, now + UInt64(lead))
         guard greatest > now + Self.stampsAheadMin else { return [] }
         let isHybrid = self.topology.stamps == .hybrid
-        let isStillAhead = self.nodes.indices.contains { node in
+        let isStillAhead = self.members.map(\.index).contains { node in
             let clock = self.plan.clock(of: node)
             return clock.offsetNanoseconds > 0 || clock.driftPPM > 0
         }

@@ -23,6 +23,10 @@ public protocol Fault: Sendable {
     /// True when it takes the disks of its nodes: they are refilled once they run again.
     var wipes: Bool { get }
 
+    /// Enters what it does to links, clocks and replication, which also holds for nodes and
+    /// regions that join while it is in force.
+    func enter(_ id: Int, into plan: inout FaultPlan)
+
     /// Brings it about and proves it by measuring; throws when it has not taken effect.
     @FleetLoop func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError)
         -> [Measurement]
@@ -34,6 +38,7 @@ public protocol Fault: Sendable {
 extension Fault {
     public var lasts: Bool { true }
     public var wipes: Bool { false }
+    public func enter(_ id: Int, into plan: inout FaultPlan) {}
 }
 
 /// What a probe saw before and after, and whether that is what was asked for.
@@ -174,14 +179,14 @@ public struct FaultArguments: Sendable {
                     hint: "Did you mean \(region)? For the part alone: atoll fault kill \(word)"
                 )
             }
-            throw self.unknown(word, among: self.topology.regions.map(\.name))
+            throw self.unknown(word, among: self.topology.presentRegions.map(\.name))
         }
         return Int(region.id.rank)
     }
 
     /// Two disjoint groups of nodes; `rest` means all that the other does not.
     public func sides() throws(FaultError) -> (a: [Int], b: [Int]) {
-        let all = Set(self.topology.nodes.indices)
+        let all = Set(self.topology.presentNodes.map { Int($0.id.index) })
         let aIsRest = try self.text("a") == "rest"
         let bIsRest = try self.text("b") == "rest"
         guard !(aIsRest && bIsRest) else {

@@ -52,6 +52,26 @@ public struct FaultPlan: Sendable {
         self.baseClocks = clocks
     }
 
+    /// Without any fault.
+    public init(_ topology: Topology) {
+        let base = topology.nodes.map { source in
+            topology.nodes.map { topology.linkSettings(from: source.id, to: $0.id) }
+        }
+        self.init(links: LinkPlan(base: base), clocks: topology.nodes.map(\.clock))
+    }
+
+    /// The same faults of processes and endpoints over a later topology; what they do to links,
+    /// clocks and replication has to be entered again.
+    public func rebased(on topology: Topology) -> FaultPlan {
+        var plan = FaultPlan(topology)
+        plan.endpoints = self.endpoints.filter { !topology.regions[$0.region].isGone }
+        plan.processes = self.processes.compactMap { fault, nodes, effect in
+            let present = nodes.filter { !topology.nodes[$0].isGone }
+            return present.isEmpty ? nil : (fault, present, effect)
+        }
+        return plan
+    }
+
     public mutating func add(fault: Int, _ effect: ProcessEffect, nodes: [Int]) {
         self.processes.append((fault, Set(nodes), effect))
     }

@@ -58,7 +58,7 @@ extension Supervisor {
         }
         return silent.map { $0.sorted() }.sorted { $0[0] < $1[0] }.map { nodes in
             let region = self.nodes[nodes[0]].region
-            let isWhole = nodes.count == self.nodes.filter { $0.region == region }.count
+            let isWhole = nodes.count == self.members.filter { $0.region == region }.count
             return isWhole ? region : NameList.text(nodes.map { self.nodes[$0].name }, max: 3)
         }
     }

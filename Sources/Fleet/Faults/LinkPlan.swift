@@ -49,7 +49,7 @@ public struct DirectedLink: Hashable, Comparable, Sendable {
 /// Links are always computed anew from the whole list, never undone step by step, so that
 /// overlapping faults on one link cannot leave anything behind when one of them heals.
 public struct LinkPlan: Sendable {
-    private let base: [[LinkSettings]]
+    let base: [[LinkSettings]]
     private var effects: [(fault: Int, links: [DirectedLink: LinkSettings])] = []
 
     /// `base[source][target]` for every pair of nodes.

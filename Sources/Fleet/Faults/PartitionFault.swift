@@ -11,6 +11,10 @@ public struct PartitionFault: Fault {
         self.title = "partition \(try arguments.sidesText())"
     }
 
+    public func enter(_ id: Int, into plan: inout FaultPlan) {
+        plan.links.add(fault: id, self.links)
+    }
+
     public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         try await fleet.inject(id, links: self.links)
     }

@@ -15,7 +15,7 @@ public struct PauseReplicationFault: Fault {
         let others =
             hasOther
             ? [try arguments.region("b")]
-            : arguments.topology.regions.indices.filter { $0 != a }
+            : arguments.topology.presentRanks.filter { $0 != a }
         guard !others.contains(a), !others.isEmpty else {
             throw FaultError("replication needs two regions", hint: "Name two that differ.")
         }
@@ -31,10 +31,14 @@ public struct PauseReplicationFault: Fault {
         self.title = "pause-replication \(name) \(arrow) \(other)"
     }
 
+    public func enter(_ id: Int, into plan: inout FaultPlan) {
+        plan.add(fault: id, pausing: self.pairs)
+    }
+
     public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         let nodes = fleet.sources(of: self.pairs)
         let before = await fleet.pausedReplication(of: nodes)
-        fleet.plan.add(fault: id, pausing: self.pairs)
+        self.enter(id, into: &fleet.plan)
         return try await fleet.settleReplication(nodes, before) + self.unmeasured(nodes, fleet)
     }
 

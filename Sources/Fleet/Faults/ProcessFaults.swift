@@ -37,7 +37,11 @@ extension Supervisor {
         for index in alive { self.nodes[index].setStopped(self.plan.process(of: index) != nil) }
         for index in killed { await self.nodes[index].exited() }
         self.saveState()
-        if startsDead { try await self.startAgain(alive.filter { self.nodes[$0].pid == nil }) }
+        if startsDead {
+            try await self.startAgain(
+                alive.filter { self.nodes[$0].pid == nil && !self.nodes[$0].isGone }
+            )
+        }
         // What changed while they could not listen.
         let problems = await self.apply(toNodes: Set(freed))
         guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }

@@ -1,4 +1,5 @@
 import EventLoop
+import Topology
 
 /// Asking processes, and starting dead ones again among the faults that are in force.
 extension Supervisor {
@@ -84,7 +85,9 @@ extension Supervisor {
 
     /// Whether a majority of a node's region is meant to run with its disks, and to talk with it.
     func mayBeReady(_ node: NodeProcess) -> Bool {
-        let members = self.nodes.filter { $0.region == node.region }
+        let members = self.members.filter {
+            $0.region == node.region && self.standing(of: $0) != .joining
+        }
         let running = members.filter {
             $0.pid != nil && !$0.isEmpty && self.plan.process(of: $0.index) == nil
         }

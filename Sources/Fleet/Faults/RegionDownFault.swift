@@ -30,7 +30,7 @@ public struct RegionDownFault: Fault {
         case .slow: self.setLinks(LinkSettings(latency: self.outage.latency), arguments)
         // Other regions come by the same way as clients.
         case .refuse:
-            for other in arguments.topology.regions.indices where other != region {
+            for other in arguments.topology.presentRanks where other != region {
                 self.paused.insert(RegionPair(from: region, to: other))
                 self.paused.insert(RegionPair(from: other, to: region))
             }
@@ -39,7 +39,8 @@ public struct RegionDownFault: Fault {
     }
 
     private mutating func setLinks(_ effect: LinkSettings, _ arguments: FaultArguments) {
-        for other in arguments.topology.nodes.indices where !self.nodes.contains(other) {
+        let all = arguments.topology.presentNodes.map { Int($0.id.index) }
+        for other in all where !self.nodes.contains(other) {
             for node in self.nodes {
                 self.links[DirectedLink(from: node, to: other)] = effect
                 self.links[DirectedLink(from: other, to: node)] = effect
@@ -47,12 +48,16 @@ public struct RegionDownFault: Fault {
         }
     }
 
+    public func enter(_ id: Int, into plan: inout FaultPlan) {
+        if !self.links.isEmpty { plan.links.add(fault: id, self.links) }
+        if !self.paused.isEmpty { plan.add(fault: id, pausing: self.paused) }
+    }
+
     public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         let before = await self.look(at: fleet)
         fleet.plan.add(fault: id, endpoint: self.region, self.outage.endpoint)
         if let process = self.process { fleet.plan.add(fault: id, process, nodes: self.nodes) }
-        if !self.links.isEmpty { fleet.plan.links.add(fault: id, self.links) }
-        if !self.paused.isEmpty { fleet.plan.add(fault: id, pausing: self.paused) }
+        self.enter(id, into: &fleet.plan)
         let problems = await self.apply(to: fleet)
         if self.process != nil {
             try await fleet.settleProcesses(self.nodes, startsDead: false)

@@ -47,6 +47,10 @@ public struct SlowFault: Fault {
         self.title = "slow \(try arguments.sidesText()) \(parts.joined(separator: ", "))"
     }
 
+    public func enter(_ id: Int, into plan: inout FaultPlan) {
+        plan.links.add(fault: id, self.links)
+    }
+
     public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         try await fleet.inject(id, links: self.links)
     }

@@ -22,7 +22,7 @@ extension Supervisor {
         for request: ControlRequest
     ) async throws(FaultError) -> JSONValue {
         let arguments = FaultArguments(topology: self.topology, json: json)
-        let fault = try FaultRegistry.fault(arguments)
+        _ = try FaultRegistry.fault(arguments)
         let milliseconds = try arguments.count("forMs")
         guard milliseconds <= Self.durationMax else {
             throw FaultError("a fault cannot heal itself after more than a year")
@@ -34,11 +34,13 @@ extension Supervisor {
         defer { self.faultTurn.leave() }
         guard !self.isStopping else { throw FaultError("the cluster is stopping") }
         guard request.isWanted() else { throw FaultError("nobody waits for it any more") }
+        // Nodes may have come or gone while it waited for its turn.
+        let fault = try FaultRegistry.fault(FaultArguments(topology: self.topology, json: json))
         self.faultCount += 1
         let id = self.faultCount
         // Whoever is about to fall silent is heard once more.
         await self.changes.look()
-        let active = ActiveFault(id: id, fault, duration: milliseconds * 1_000_000)
+        let active = ActiveFault(id: id, fault, request: json, duration: milliseconds * 1_000_000)
         let askedAt = self.loop.now
         self.injected = active
         defer { self.injected = nil }
@@ -161,6 +163,30 @@ extension Supervisor {
         }
     }
 
+    /// Makes the faults in force mean the nodes and regions that there are now.
+    ///
+    /// Who joins a region that is cut off is cut off, too. A fault that has nobody left is over.
+    func rebaseFaults() {
+        var plan = self.plan.rebased(on: self.topology)
+        var over: [ActiveFault] = []
+        for active in self.faults where self.plan.holds(fault: active.id) {
+            let arguments = FaultArguments(topology: self.topology, json: active.request)
+            if let fault = try? FaultRegistry.fault(arguments) {
+                active.fault = fault
+                fault.enter(active.id, into: &plan)
+            }
+            if !plan.holds(fault: active.id) { over.append(active) }
+        }
+        self.plan = plan
+        for active in over {
+            active.timer?.cancel()
+            active.end = .removed
+            self.faults.removeAll { $0 === active }
+            self.film(active)
+            self.note("\(active.name) is over: what it broke has left", .heal, of: active)
+        }
+    }
+
     /// Starts the nodes that ended although no fault killed them, but for those that were `tried`;
     /// each with how it had ended.
     func startEnded(_ tried: inout Set<Int>) async -> [String] {
@@ -186,7 +212,7 @@ extension Supervisor {
     /// The nodes that do not run although no fault killed them, and were not `tried` yet.
     func ended(_ tried: Set<Int>) -> [NodeProcess] {
         guard !self.isStopping else { return [] }
-        return self.nodes.filter {
+        return self.members.filter {
             $0.pid == nil && self.plan.process(of: $0.index) != .killed
                 && !tried.contains($0.index)
         }
@@ -208,7 +234,7 @@ extension Supervisor {
 
     private func measureLeftovers() async -> [String] {
         var left: [String] = []
-        for node in self.nodes {
+        for node in self.members {
             guard let pid = node.pid else {
                 left.append("\(node.name) does not run: \(self.ending(of: node)); \(node.wayBack)")
                 continue
@@ -243,7 +269,7 @@ extension Supervisor {
                 "the gateway does not serve\(how); its log: \(self.directory.gatewayLog)"
             ]
         }
-        for region in self.topology.regions.indices {
+        for region in self.topology.presentRanks {
             let endpoint = await self.askEndpoint(region).result
             if case .success(let answer) = endpoint, answer.status == 200 { continue }
             left.append("the endpoint of \(self.topology.regions[region].name) does not answer")

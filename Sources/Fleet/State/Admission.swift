@@ -3,7 +3,8 @@ public import Topology
 /// Whether a cluster's data can go on under a topology, and under which numbers.
 ///
 /// Data that no table is in bind nobody: a cluster without tables takes any topology, and a region
-/// without tables may change or go. All else is refused before anything starts, every key at once.
+/// without tables may change or go at once. Other nodes and regions come and go once the cluster
+/// serves; what cannot be done then is refused before anything starts, every reason at once.
 public struct Admission: Equatable, Sendable {
     public var charter: Charter
     /// Nothing goes on: the cluster is new, is to be, or has no tables.
@@ -44,7 +45,7 @@ public struct Admission: Equatable, Sendable {
         }
         var charter = known
         for region in Set(renewed).sorted() {
-            guard topology.region(named: region) != nil, known.rank(of: region) != nil else {
+            guard known.rank(of: region) != nil else {
                 let names = known.regions.filter { !$0.isGone }.map(\.name)
                 throw ClusterError(
                     "there are no data of a region \(region)"
@@ -54,22 +55,22 @@ public struct Admission: Equatable, Sendable {
             }
             charter.retire(region)
         }
-        let mismatches = charter.mismatches(with: topology)
-        if !mismatches.isEmpty {
+        // Nodes that were added or removed by hand stay so, until the file says something new.
+        let mismatches = charter.mismatches(with: topology).filter { mismatch in
+            mismatch.region.map { charter.isEdited($0, in: topology) } ?? true
+        }
+        var holdings = Holdings([:])
+        if !mismatches.isEmpty
+            || topology.regions.contains(where: { known.rank(of: $0.name) == nil })
+        {
             let census = TableCensus(known, directory, reader)
-            guard !census.isEmpty else { return }
-            let binding = mismatches.filter { $0.region.map(census.binds) ?? true }
-            guard binding.isEmpty else {
-                throw Self.refusal(of: topology, cluster: cluster, binding, census)
+            guard !census.isEmpty || mismatches.isEmpty else { return }
+            for region in mismatches.compactMap(\.region) where !census.binds(region) {
+                charter.retire(region)
             }
-            for region in mismatches.compactMap(\.region) { charter.retire(region) }
+            holdings = census.holdings
         }
-        guard let admitted = charter.admitting(topology) else {
-            throw ClusterError(
-                "cluster \(cluster) has had too many regions: the numbers for them are used up",
-                hint: "Begin another one: atoll up \(topology.path) --cluster NAME"
-            )
-        }
+        let admitted = try Self.admit(topology, to: charter, formerly: known, holdings)
         self.joining = topology.regions.map(\.name).filter {
             known.rank(of: $0) == nil || renewed.contains($0)
         }
@@ -78,12 +79,42 @@ public struct Admission: Equatable, Sendable {
         self.charter = admitted
         self.beginsAnew = false
         // Found by what the data say, so that an interruption leaves nothing of a former region.
-        let emptied = renewed.flatMap(known.nodes)
+        let emptied = renewed.flatMap(known.nodes).map(\.name)
         self.discarded = Files.names(in: directory.nodesDirectory).filter { node in
             if emptied.contains(node) { return true }
             guard let proof = reader.charter(directory.dataDirectory(node)) else { return false }
             return admitted.continues(proof) && admitted.id(ofNode: node) != proof.id(ofNode: node)
         }
+    }
+
+    /// The charter with the regions that join and leave, if all that the file says can be done.
+    private static func admit(
+        _ topology: Topology,
+        to charter: Charter,
+        formerly known: Charter,
+        _ holdings: Holdings
+    ) throws(ClusterError) -> Charter {
+        let whole = TopologyPlan(topology, charter, running: nil, holdings, nodes: .edited)
+        guard whole.refusals.isEmpty else {
+            throw ClusterError(
+                "the data of cluster \(charter.cluster) cannot go on under \(topology.path)",
+                whole.refusals,
+                file: topology.path
+            )
+        }
+        // A region that is begun anew gets no more than it is asked for.
+        let isRenewed = topology.regions.contains {
+            known.rank(of: $0.name) != nil && charter.rank(of: $0.name) == nil
+        }
+        // Nodes wait until the cluster serves: only then can it be told what they moved.
+        return TopologyPlan(
+            topology,
+            charter,
+            running: nil,
+            holdings,
+            nodes: .none,
+            givesReplicas: !isRenewed
+        ).charter
     }
 
     /// The cluster's charter, or, if that is lost, the one that most nodes' data grew up to.
@@ -100,7 +131,7 @@ public struct Admission: Equatable, Sendable {
         }
         let nodes = Files.names(in: directory.nodesDirectory)
         let proofs = nodes.compactMap { reader.charter(directory.dataDirectory($0)) }
-        var latest = proofs.max { $0.regions.count < $1.regions.count }
+        var latest = proofs.max { $0.version < $1.version }
         for region in latest?.regions ?? [] { latest?.settle(region.name) }
         guard latest != nil || !nodes.contains(where: { directory.holdsData(of: $0) }) else {
             throw ClusterError(
@@ -111,28 +142,6 @@ public struct Admission: Equatable, Sendable {
             )
         }
         return latest
-    }
-
-    private static func refusal(
-        of topology: Topology,
-        cluster: String,
-        _ mismatches: [CharterMismatch],
-        _ census: TableCensus
-    ) -> ClusterError {
-        var table = ReportTable(indent: 2, headings: ["key", "made with", "now", "holds"])
-        for mismatch in mismatches {
-            table.row([
-                .plain(mismatch.key), .plain(mismatch.made), .plain(mismatch.asked),
-                .plain(mismatch.region.map(census.text) ?? ""),
-            ])
-        }
-        return ClusterError(
-            "the data of cluster \(cluster) were made with another topology than \(topology.path), "
-                + "and what differs cannot be changed yet\n" + table.rendered(.plain).dropLast(),
-            hint: "Put it back as it was; or begin another cluster beside it: atoll up "
-                + "\(topology.path) --cluster NAME; or delete the data: atoll up \(topology.path) "
-                + "--fresh"
-        )
     }
 }
 
@@ -151,7 +160,9 @@ private struct TableCensus {
         for region in charter.regions where !region.isGone {
             var found = Region(name: region.name)
             var version: UInt64 = 0
-            for node in region.nodes {
+            for node in charter.nodes(of: region.name).filter({ $0.standing != .joining }).map(
+                \.name
+            ) {
                 guard directory.holdsData(of: node) else {
                     if region.standing != .new { found.problem = "the data of \(node) are lost" }
                     continue
@@ -182,19 +193,12 @@ private struct TableCensus {
         }
     }
 
-    /// What binds a region, for people.
-    func text(_ region: String) -> String {
-        var names: [String] = []
-        for other in self.regions {
-            for table in other.tables where !names.contains(table.name) {
-                if other.name == region || table.regions.contains(region) {
-                    names.append(table.name)
-                }
-            }
+    /// Without the regions of which nobody can say.
+    var holdings: Holdings {
+        var tables: [String: [String: [String]]] = [:]
+        for region in self.regions where region.problem == nil {
+            tables[region.name] = Dictionary(region.tables.map { ($0.name, $0.regions) }) { $1 }
         }
-        if names.isEmpty { return self.regions.first { $0.name == region }?.problem ?? "" }
-        let listedMax = 3
-        let more = names.count > listedMax ? " and \(names.count - listedMax) more" : ""
-        return "tables " + names.prefix(listedMax).joined(separator: ", ") + more
+        return Holdings(tables)
     }
 }

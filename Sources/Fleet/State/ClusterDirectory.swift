@@ -1,14 +1,15 @@
 import EventLoop
 import Glibc
+import Topology
 
 /// Where a cluster keeps its files: `.atoll/<cluster>/` in the working directory, or in
 /// `$ATOLL_DIR/<cluster>/`.
 ///
 /// ```
 /// cluster.json        who runs where; what commands look for
-/// charter             which numbers the data know regions and nodes by
+/// charter             who is in the cluster, who joins and leaves, and under which numbers
 /// starts              how often each node's data were started and stopped
-/// topology.yaml       a copy of what the cluster was started with
+/// topology.yaml       a copy of the file that was started or applied last
 /// conflicts           the numbers of conflicts
 /// clocks              whose clock was off, and when
 /// supervisor.log      what a detached supervisor printed
@@ -153,6 +154,12 @@ public struct ClusterError: Error, Equatable, Sendable {
         self.hint = hint
     }
 
+    /// A plan that is not carried out: every reason, each with its way out.
+    init(_ headline: String, _ refusals: [TopologyPlan.Refusal], file: String) {
+        let lines = refusals.map { "\n  \($0.reason)\n    \($0.wayOut(file: file))" }
+        self.init(headline + lines.joined(), hint: "")
+    }
+
     /// The system has no room for another loop.
     init(_ error: LoopError) { self.init(error.description, hint: "See ulimit -a.") }
 
@@ -212,5 +219,14 @@ public enum ProcessTable {
         }
         guard words.count > 19 else { return nil }
         return (words[0], Int32(words[1]), UInt64(words[19]))
+    }
+}
+
+extension TopologyPlan.Refusal {
+    /// With the path of a file where it says `FILE`.
+    func wayOut(file: String) -> String {
+        self.wayOut.split(separator: " ").map { word in
+            word == "FILE" ? StartCommand.quoted(file) : String(word)
+        }.joined(separator: " ")
     }
 }

@@ -16,6 +16,8 @@ public struct ClusterPorts: Equatable, Sendable {
     /// Nil when the offset moves a port out of 1024…65535.
     public init?(_ topology: Topology, offset: Int) {
         func moved(_ port: UInt16) -> UInt16? {
+            // Of what is gone.
+            guard port != 0 else { return 0 }
             let moved = Int(port) + offset
             return TopologyLimits.ports.contains(moved) ? UInt16(moved) : nil
         }
@@ -31,6 +33,29 @@ public struct ClusterPorts: Equatable, Sendable {
         else { return nil }
     }
 
+    /// The ports of a cluster as it is, which may have grown beyond the runs that its file has room
+    /// for.
+    public static func checked(_ topology: Topology, offset: Int) throws(ClusterError)
+        -> ClusterPorts
+    {
+        guard let ports = ClusterPorts(topology, offset: offset) else {
+            throw ClusterError(
+                "with --port-offset \(offset) some ports leave 1024 to 65535",
+                hint: "atoll topology show lists the ports."
+            )
+        }
+        var purposes: [UInt16: String] = [:]
+        for (port, purpose) in ports.all(topology) {
+            guard let other = purposes.updateValue(purpose, forKey: port) else { continue }
+            throw ClusterError(
+                "\(other) and \(purpose) would both have port \(port)",
+                hint: "Set the runs further apart under 'ports' in \(topology.path), and start the "
+                    + "cluster with that."
+            )
+        }
+        return ports
+    }
+
     /// The next offset at which nobody holds any port; nil when there is none.
     public static func freeOffset(_ topology: Topology, from first: Int) -> Int? {
         stride(from: first, through: 40_000, by: 500).first { offset in
@@ -43,14 +68,14 @@ public struct ClusterPorts: Equatable, Sendable {
     /// Where clients ask.
     func endpoints(_ topology: Topology) -> [(port: UInt16, purpose: String)] {
         [(self.gateway, "the gateway")]
-            + topology.regions.map { (self.regions[Int($0.id.rank)], "region \($0.name)") }
+            + topology.presentRegions.map { (self.regions[Int($0.id.rank)], "region \($0.name)") }
     }
 
     /// Every port with what it is for.
     public func all(_ topology: Topology) -> [(port: UInt16, purpose: String)] {
         var ports = self.endpoints(topology) + [(self.control, "the control API")]
-        ports += topology.nodes.map { (self.clients[Int($0.id.index)], "node \($0.name)") }
-        ports += topology.nodes.map {
+        ports += topology.presentNodes.map { (self.clients[Int($0.id.index)], "node \($0.name)") }
+        ports += topology.presentNodes.map {
             (self.peers[Int($0.id.index)], "node \($0.name) for its peers")
         }
         return ports

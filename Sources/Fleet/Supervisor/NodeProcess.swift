@@ -1,5 +1,6 @@
 import EventLoop
 import Glibc
+import Primitives
 import Topology
 
 /// One node's process as the supervisor sees it.
@@ -9,7 +10,7 @@ import Topology
     }
 
     let index: Int
-    let node: Topology.Node
+    var node: Topology.Node
     let region: String
     let port: UInt16
     var condition = Condition.dead
@@ -36,16 +37,21 @@ import Topology
     var stall: String?
     /// Where in its log the last process began.
     var logStart = 0
+    /// The supervisor's revision that its process has read.
+    var revision = 0
+    /// It has just been given its number, and no process has run under it.
+    var isNew = false
     private var child: ChildProcess?
     private var exitWaiters: [CheckedContinuation<Void, Never>] = []
 
-    init(index: Int, node: Topology.Node, region: String, port: UInt16) {
-        self.index = index
+    init(_ node: Topology.Node, of topology: Topology, _ ports: ClusterPorts) {
+        self.index = Int(node.id.index)
         self.node = node
-        self.region = region
-        self.port = port
+        self.region = topology.region(node.region).name
+        self.port = ports.clients[self.index]
     }
 
+    var isGone: Bool { self.node.isGone }
     var name: String { self.node.name }
     var pid: Int32? { self.child?.pid }
     /// Runs and is not stopped: it should answer.
@@ -60,6 +66,7 @@ import Topology
         precondition(self.child == nil, "\(self.name) runs already")
         self.condition = .starting
         self.isErased = false
+        self.isNew = false
         self.startedAt = loop.now
         self.lastExit = nil
         self.isDamaged = false

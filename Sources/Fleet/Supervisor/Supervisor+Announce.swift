@@ -77,10 +77,11 @@ extension Supervisor {
 
     /// Which tables regions without any can be given, and how.
     private func tellOfNewRegions() async {
-        let joining = self.options.admission.joining
+        let served = self.charter.regions.filter { !$0.awaitedTables.isEmpty }.map(\.name)
+        let joining = self.options.admission.joining.filter { !served.contains($0) }
         guard !joining.isEmpty else { return }
         await self.changes.look()
-        let regions = self.topology.regions.map(\.name).filter { !joining.contains($0) }
+        let regions = self.regionNames.filter { !self.options.admission.joining.contains($0) }
         let donor = regions.lazy.map { region in
             (region, self.changes.census.tableNames(in: region))
         }.first { !$0.1.isEmpty }
@@ -105,13 +106,13 @@ extension Supervisor {
         var table = ReportTable(indent: 2, headings: ["region", "endpoint", "nodes", "zones"])
         table.row([
             .plain("all, by signature"), .plain("http://127.0.0.1:\(fleet.ports.gateway)"),
-            count(fleet.nodes), .plain(""),
+            count(fleet.members), .plain(""),
         ])
-        for region in fleet.topology.regions {
+        for region in fleet.topology.presentRegions {
             table.row([
                 .plain(region.name),
                 .plain("http://127.0.0.1:\(fleet.ports.regions[Int(region.id.rank)])"),
-                count(fleet.nodes.filter { $0.region == region.name }),
+                count(fleet.members.filter { $0.region == region.name }),
                 .plain(region.zones.joined(separator: " ")),
             ])
         }
@@ -129,8 +130,9 @@ extension Supervisor {
     /// again while the streams between them are still being connected.
     private func measureRoundTrips() async -> [RoundTrip] {
         var pairs: [(from: Int, to: Int)] = []
-        for from in self.topology.regions.indices {
-            for to in self.topology.regions.indices where from < to { pairs.append((from, to)) }
+        let ranks = self.topology.presentRanks
+        for from in ranks {
+            for to in ranks where from < to { pairs.append((from, to)) }
         }
         let links = pairs.map { pair in
             DirectedLink(

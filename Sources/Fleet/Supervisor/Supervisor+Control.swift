@@ -28,6 +28,7 @@ extension Supervisor {
         case (.get, "/v1/triggers"): return ControlAnswer(200, await self.triggers())
         case (.get, "/v1/faults"): return ControlAnswer(200, self.faultList)
         case (.get, "/v1/copies"): return ControlAnswer(200, await self.copyStatus())
+        case (.get, "/v1/change"): return self.desk.answer(id: request.value("id"))
         case (.get, "/v1/diff"):
             return await self.diff(request)
         case (.post, _), (.put, _), (.delete, _): return await self.change(request)
@@ -40,13 +41,13 @@ extension Supervisor {
             "GET": [
                 "/v1/status", "/v1/lag", "/v1/lag/indexes", "/v1/conflicts?limit=N",
                 "/v1/conflicts/ID", "/v1/transactions", "/v1/streams?table=T", "/v1/triggers",
-                "/v1/faults", "/v1/copies",
+                "/v1/faults", "/v1/copies", "/v1/change?id=N",
                 "/v1/diff?table=T&waitMs=N&among=A,B", "/v1/film?last=SECONDS",
                 "/v1/film/live?last=SECONDS&every=MS", "/v1/film/size", "/v1/moment?last=SECONDS",
             ],
             "POST": [
                 "/v1/faults", "/v1/heal", "/v1/streams/roll", "/v1/upgrade", "/v1/sample",
-                "/v1/shutdown",
+                "/v1/plan", "/v1/change", "/v1/shutdown",
             ],
             "PUT": ["/v1/sample", "/v1/experiment"],
             "DELETE": ["/v1/faults/ID", "/v1/faults"],
@@ -71,7 +72,7 @@ extension Supervisor {
 
     /// What is wrong with the regions that a request names, if anything.
     func unknown(_ regions: [String]) -> ControlAnswer? {
-        let known = self.topology.regions.map(\.name)
+        let known = self.regionNames
         let others = "; regions are " + known.joined(separator: ", ")
         guard !regions.isEmpty else { return .error(400, "no region is named" + others) }
         guard let unknown = regions.first(where: { !known.contains($0) }) else { return nil }
@@ -80,7 +81,7 @@ extension Supervisor {
     }
 
     private func diff(_ request: ControlRequest) async -> ControlAnswer {
-        let known = self.topology.regions.map(\.name)
+        let known = self.regionNames
         var regions = known
         if let among = request.value("among") {
             regions = among.split(separator: ",").map(String.init)
@@ -115,6 +116,8 @@ extension Supervisor {
                 answer.body["measurements"] = .array(error.measurements.map(\.json))
                 return answer
             }
+        case (.post, "/v1/plan"): return await self.desk.answer(body, isTrial: true)
+        case (.post, "/v1/change"): return await self.desk.answer(body, isTrial: false)
         case (.post, "/v1/streams/roll"): return await self.rollShards(body)
         case (.post, "/v1/upgrade"): return await Upgrade(fleet: self).answer(body, for: request)
         case (.post, "/v1/heal"):

@@ -66,7 +66,7 @@ extension Supervisor {
     }
 
     /// What is as it should be needs no room on the disk.
-    private func keep(_ bytes: [UInt8], at path: String) throws(FileError) {
+    func keep(_ bytes: [UInt8], at path: String) throws(FileError) {
         guard Files.size(path) != bytes.count || (try? Files.read(path)) != bytes else { return }
         try Files.write(bytes, to: path)
     }
@@ -93,6 +93,7 @@ extension Supervisor {
         // Whoever needs them next hears of a failure.
         try? self.prepareFiles()
         self.saveState()
+        self.briefing.catchUp()
     }
 
     private var lossOfDirectory: ClusterError {

@@ -27,15 +27,17 @@ extension Supervisor {
             defer { close(log) }
             var arguments = [
                 "gateway", "--topology", self.directory.topologyFile, "--port-offset",
-                "\(self.options.portOffset)", "--die-with-parent",
+                "\(self.options.portOffset)", "--die-with-parent", "--charter",
+                self.directory.charterFile,
             ]
+            self.briefing.gatewayRevision = self.revision
             let address = self.options.address
             if !address.isLoopback { arguments += ["--listen", address.text] }
             if self.options.recording != nil, self.gateway.historyFailure == nil {
-                arguments += self.recordingWords + ["--charter", self.directory.charterFile]
+                arguments += self.recordingWords
             }
             // From its first moment on: a request must not slip through before.
-            let faults = self.topology.regions.indices.filter {
+            let faults = self.topology.presentRanks.filter {
                 self.plan.endpoint(of: $0) != .none
             }.map { self.endpointSettings(of: $0) }
             if !faults.isEmpty {

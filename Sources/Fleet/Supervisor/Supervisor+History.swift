@@ -52,7 +52,7 @@ extension Supervisor {
 
     /// What the clients still ask would make the final states differ.
     private func refuseRequests() async {
-        for region in self.topology.regions {
+        for region in self.topology.presentRegions {
             let refusal: JSONValue = ["region": .string(region.name), "refuse": true]
             _ = await self.tellGateway("/_atoll/endpoint", refusal)
         }
@@ -70,7 +70,7 @@ extension Supervisor {
     /// Why replicas need not hold the same by now; nil when all changes have arrived everywhere.
     private func whyUnsettled() async -> String? {
         let deadline = self.loop.now + Self.settleNanoseconds
-        let all = Set(self.topology.regions.map(\.name))
+        let all = Set(self.regionNames)
         while true {
             let report = await self.compare(ComparisonRequest(regions: all, wait: 0)).body
             var reason: String?

@@ -23,16 +23,17 @@ extension Supervisor {
         try self.options.recording?.prepare()
         try self.writeState()
         try self.gateway.start()
-        for node in self.nodes { try self.startProcess(node) }
+        for node in self.members { try self.startProcess(node) }
         self.saveState()
         try await self.waitUntilReady()
         await self.apply(toNodes: Set(self.nodes.indices))
         self.settle()
         await self.announce()
+        await self.desk.resume()
         self.phase = .ready
         // Whoever started it in the background waits for this.
         try self.writeState()
-        let count = Figures.count(self.topology.regions.count, "region")
+        let count = Figures.count(self.regionNames.count, "region")
         self.camera.add(
             FilmEvent(at: self.camera.time(self.loop.now), .note, "\(count) ready")
         )
@@ -97,7 +98,7 @@ extension Supervisor {
     /// Starts a node's process.
     ///
     /// Without its former data it must not found its region again, so only a node of one that has
-    /// never served is started with `--bootstrap`.
+    /// never served is started with `--bootstrap`, and one that joins, the first time.
     func startProcess(_ node: NodeProcess) throws(ClusterError) {
         // It would be a process that nobody ends.
         guard !self.isStopping else { throw ClusterError("the cluster is stopping", hint: "") }
@@ -111,11 +112,14 @@ extension Supervisor {
                 self.directory.dataDirectory(node.name), "--cluster", self.options.cluster,
                 "--charter", self.directory.charterFile, "--port-offset",
                 "\(self.options.portOffset)", "--die-with-parent",
-                "--replication", self.topology.replication.text,
                 "--functions", self.directory.functions,
             ]
             arguments += ["--last-start", "\(self.starts.last(of: node.name))"]
-            if !self.charter.isSettled(node.region) { arguments.append("--bootstrap") }
+            if let delay = self.options.replication { arguments += ["--replication", delay.text] }
+            if !self.charter.isSettled(node.region) || node.isNew {
+                arguments.append("--bootstrap")
+            }
+            node.revision = self.revision
             arguments += self.recordingWords
             // Of faults it hears once it answers.
             let clocks = [(node: node, effect: self.plan.baseClock(of: node.index))]
@@ -149,11 +153,9 @@ extension Supervisor {
             node.isDamaged
             ? self.ending(of: node)
             : "\(node.lastExit ?? "?")" + self.tail(self.directory.nodeLog(node.name))
-        self.note(
-            self.style.red("\(node.name) ended: ") + reason
-                + "\n  it stays down; \(node.wayBack)",
-            .node
-        )
+        // What becomes of one that joins or leaves is up to its change.
+        let fate = self.standing(of: node) == .member ? "\n  it stays down; \(node.wayBack)" : ""
+        self.note(self.style.red("\(node.name) ended: ") + reason + fate, .node)
         self.saveState()
     }
 
@@ -179,16 +181,19 @@ extension Supervisor {
         node.stall != nil && self.loop.now - node.startedAt > 5_000_000_000
     }
 
+    /// The nodes that a start waits for: none that joins or leaves.
+    private var settled: [NodeProcess] { self.nodes.filter { self.standing(of: $0) == .member } }
+
     /// A region goes on without nodes whose data are damaged, as long as it has a majority.
     private func checkDead() async throws(ClusterError) {
-        if let dead = self.nodes.first(where: { $0.condition == .dead && !$0.isDamaged }) {
+        if let dead = self.settled.first(where: { $0.condition == .dead && !$0.isDamaged }) {
             throw ClusterError(
                 "\(dead.name) ended while it started: \(self.ending(of: dead))",
                 hint: "Its log: \(self.directory.nodeLog(dead.name))"
             )
         }
-        for region in self.topology.regions.map(\.name) {
-            let members = self.nodes.filter { $0.region == region }
+        for region in self.regionNames {
+            let members = self.settled.filter { $0.region == region }
             guard members.contains(where: \.isDamaged),
                 2 * members.count(where: self.isUseless) >= members.count
             else { continue }
@@ -212,7 +217,7 @@ extension Supervisor {
             adding: [("--fresh-region", region)]
         )
         let fromOthers =
-            self.topology.regions.count > 1 ? "Give it what other regions have: \(anew)\n  " : ""
+            self.regionNames.count > 1 ? "Give it what other regions have: \(anew)\n  " : ""
         let fromCopy =
             nodes.contains { self.starts.isBehind($0.name) }
             ? "If all disks of the cluster were put back from one copy, made while it was stopped: "
@@ -239,7 +244,7 @@ extension Supervisor {
                     hint: "Its log: \(self.directory.gatewayLog)"
                 )
             }
-            let waiting = await self.stillStarting(self.nodes)
+            let waiting = await self.stillStarting(self.settled)
             if waiting.isEmpty { break }
             if let stalled = waiting.first(where: { self.isStalled($0) }) {
                 throw ClusterError(
@@ -258,10 +263,10 @@ extension Supervisor {
             await self.loop.sleep(milliseconds: 20)
         }
         let dead = Set(
-            self.nodes.filter { $0.condition != .ready && !$0.isDamaged }.map(\.region)
+            self.settled.filter { $0.condition != .ready && !$0.isDamaged }.map(\.region)
         )
         let lost = await self.copies.lost()
-        guard dead.count < self.topology.regions.count else {
+        guard dead.count < self.regionNames.count else {
             throw ClusterError(
                 "too many disks are lost: nothing here can ever serve again\n  "
                     + lost.map(\.text).joined(separator: "\n  "),
@@ -285,7 +290,7 @@ extension Supervisor {
     /// What will never serve again although the cluster does, and the way out.
     private func tell(_ lost: [LeaderlessGroups], dead: Set<String>) {
         for groups in lost { self.note(self.style.red("lost: ") + groups.text) }
-        for region in self.topology.regions.map(\.name) {
+        for region in self.regionNames {
             if dead.contains(region) {
                 self.say(
                     "  nothing serves in \(region); other regions have all that had reached them"
@@ -315,15 +320,15 @@ extension Supervisor {
         without dead: Set<String>
     ) async throws(ClusterError) {
         // Their neighbours are not heard by all.
-        let damaged = self.nodes.filter(\.isDamaged)
+        let absent = self.members.filter { $0.isDamaged || self.standing(of: $0) != .member }
         while true {
             let answer = await self.http.send(.status(of: self.ports.gateway))
             if case .success(let answer) = answer, let regions = answer.json?["regions"]?.array {
                 let served = regions.filter { !dead.contains($0["region"]?.string ?? "") }
                 let isReached = served.flatMap { $0.list("nodes") }.allSatisfy { node in
                     let health = node["health"]?.string
-                    return health == "healthy" || !damaged.isEmpty && health == "partial"
-                        || damaged.contains { $0.name == node["node"]?.string }
+                    return health == "healthy" || !absent.isEmpty && health == "partial"
+                        || absent.contains { $0.name == node["node"]?.string }
                 }
                 if isReached { return }
             }

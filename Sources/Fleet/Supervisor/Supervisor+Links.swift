@@ -13,6 +13,9 @@ extension Supervisor {
     @discardableResult
     func apply(toNodes targets: Set<Int>, endpoints: [Int] = []) async -> [String] {
         if !endpoints.isEmpty { _ = await self.gateway.serves(withinMilliseconds: 2_000) }
+        // Who has not heard of a node refuses what is said of it.
+        await self.briefing.tell(targets.map { self.nodes[$0] })
+        let endpoints = endpoints.filter { !self.topology.regions[$0].isGone }
         var names = endpoints.map { _ in "the gateway" }
         var requests = endpoints.map { region -> HTTPClient.Request in
             let body = self.endpointSettings(of: region)
@@ -49,7 +52,8 @@ extension Supervisor {
 
     /// The requests that set links, clock and replication of a node.
     private func settings(of node: Int) -> [(target: String, body: JSONValue)] {
-        let links = self.plan.links.inbound(to: node).map { source, settings -> JSONValue in
+        let inbound = self.plan.links.inbound(to: node).filter { !self.nodes[$0.source].isGone }
+        let links = inbound.map { source, settings -> JSONValue in
             [
                 "from": .string(self.nodes[source].name),
                 "latencyUs": .integer(settings.latency / 1_000),

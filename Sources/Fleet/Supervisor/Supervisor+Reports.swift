@@ -22,13 +22,14 @@ extension Supervisor {
         let (copies, gateway, _) = await (copyReport, gatewayReport, changes)
         let leaderless = copies.leaderless
         let withoutCatalog = leaderless.regionsWithoutCatalog
-        let regions = self.topology.regions.map { region -> JSONValue in
+        let regions = self.topology.presentRegions.map { region -> JSONValue in
             let nodes = region.nodes.map { id -> JSONValue in
                 let index = Int(id.index)
                 let node = self.nodes[index]
                 return self.status(
                     of: node,
-                    answers[index],
+                    // It may have joined since all were asked.
+                    index < answers.count ? answers[index] : nil,
                     hasCatalog: !withoutCatalog.contains(node.region)
                 )
             }
@@ -61,7 +62,10 @@ extension Supervisor {
             "uptimeMs": .integer((now - self.startedAt) / 1_000_000),
             "gatewayPort": .integer(self.ports.gateway),
             "gateway": gateway, "regions": .array(regions),
-            "programs": self.programs.json(zip(self.nodes, answers).map { ($0.name, $1) }),
+            "programs": self.programs.json(
+                zip(self.nodes, answers).filter { !$0.0.isGone }.map { ($0.name, $1) }
+            ),
+            "change": self.desk.json,
             "stranded": self.stranded(), "leaderless": self.json(told),
             "shortStreams": await streams.shortened,
             "faults": .array(self.inForce.map { $0.json(now: now) }),
@@ -84,6 +88,7 @@ extension Supervisor {
         return [
             "name": .string(node.name), "zone": .string(node.node.zone),
             "port": .integer(node.port), "pid": node.pid.map { .integer($0) } ?? .null,
+            "standing": .string(self.standing(of: node).rawValue),
             "state": .string(state.text), "wiped": .bool(node.isErased),
             "lastExit": node.lastExit.map { .string($0) } ?? .null, "report": answer ?? .null,
             "copies": node.filling?.json ?? .null,
@@ -95,7 +100,7 @@ extension Supervisor {
         let report = await self.lookAtCopies()
         return [
             "nodes": .array(
-                self.nodes.map { node in
+                self.members.map { node in
                     [
                         "name": .string(node.name), "region": .string(node.region),
                         "copies": node.filling?.json ?? .null,
@@ -133,7 +138,9 @@ extension Supervisor {
     /// Asks now and then, since perhaps nobody else does while these are refilled.
     func watchRefills(of nodes: [Int]) async {
         var pause: UInt64 = 500
-        while !self.isStopping, nodes.contains(where: { self.nodes[$0].lacksCopies }) {
+        while !self.isStopping,
+            nodes.contains(where: { self.nodes[$0].lacksCopies && !self.nodes[$0].isGone })
+        {
             await self.loop.sleep(milliseconds: pause)
             // What is lost for good is never whole.
             pause = min(2 * pause, 30_000)
@@ -154,7 +161,7 @@ extension Supervisor {
         let now = self.loop.now
         var report = LagReport(
             backlogs: census.backlogs(now: now),
-            silent: Set(self.topology.regions.map(\.name).filter { !census.isPresent($0) })
+            silent: Set(self.regionNames.filter { !census.isPresent($0) })
         )
         let answers = await self.askAll("/_atoll/lag")
         for case let answer? in answers { report.addArrivals(answer) }
@@ -207,8 +214,10 @@ extension Supervisor {
 
     /// The regions of which no node has answered.
     func silent(_ answers: [JSONValue?]) -> JSONValue {
-        let silent = self.topology.regions.filter { region in
-            region.nodes.allSatisfy { answers[Int($0.index)] == nil }
+        let silent = self.topology.presentRegions.filter { region in
+            region.nodes.allSatisfy {
+                Int($0.index) >= answers.count || answers[Int($0.index)] == nil
+            }
         }
         return .array(silent.map { .string($0.name) })
     }

@@ -1,7 +1,7 @@
 public import EventLoop
 import Glibc
 import HTTP
-import Primitives
+public import Primitives
 public import Topology
 import Views
 
@@ -23,6 +23,8 @@ public struct SupervisorOptions: Sendable {
     public var address = ListenAddress.loopback
     /// Whether everything ends when standard input closes.
     public var diesWithParent = false
+    /// Goes over what any file says.
+    public var replication: ReplicationDelay?
     /// The processes must be gone so soon after they were asked to stop.
     public var graceMilliseconds: UInt64 = 5_000
     public var readyMilliseconds: UInt64 = 60_000
@@ -36,20 +38,29 @@ public struct SupervisorOptions: Sendable {
 /// dashboard share.
 @FleetLoop public final class Supervisor {
     let loop: EventLoop
-    let topology: Topology
     let options: SupervisorOptions
-    /// Under which numbers the data know regions and nodes.
+    /// The file that was started or applied last.
+    var file: Topology
+    /// Who is in the cluster.
     var charter: Charter
+    /// Both together.
+    ///
+    /// Positions are the charter's numbers and stay for ever: what is gone keeps its own, so that
+    /// none which somebody holds while he waits comes to mean something else.
+    var topology: Topology
+    /// Counts what processes have to be told of file and charter.
+    var revision = 0
     var starts: StartLedger
     var programs: ProgramChoice
-    /// The topology's file as it was at the start.
+    /// The bytes of the file.
     var topologyText: [UInt8] = []
     var isStateSaved = true
-    let ports: ClusterPorts
+    var ports: ClusterPorts
     let directory: ClusterDirectory
     let http: HTTPClient
     let style: TextStyle
-    let nodes: [NodeProcess]
+    /// By id, also those that are gone.
+    var nodes: [NodeProcess]
     let changes: ChangeWatch
     let wrongClocks: ClockArchive
     let conflicts: ConflictArchive
@@ -58,6 +69,8 @@ public struct SupervisorOptions: Sendable {
     }
     private(set) lazy var gateway = self.makeGatewayKeeper()
     private(set) lazy var camera = self.makeCamera()
+    private(set) lazy var briefing = Briefing(of: self)
+    private(set) lazy var desk = ChangeDesk(of: self)
     var plan: FaultPlan {
         // What is in it is in force: nodes are told at once, and probed only then.
         didSet {
@@ -88,13 +101,15 @@ public struct SupervisorOptions: Sendable {
     private static let eventsMax = 100
 
     public init(
-        _ topology: Topology,
+        _ file: Topology,
         _ ports: ClusterPorts,
         _ options: SupervisorOptions,
         style: TextStyle,
         on loop: EventLoop
     ) {
         self.loop = loop
+        let topology = file.numbered(by: options.admission.charter)
+        self.file = file
         self.topology = topology
         self.options = options
         self.charter = options.admission.charter
@@ -105,28 +120,27 @@ public struct SupervisorOptions: Sendable {
         self.programs = ProgramChoice(self.directory, origin: options.program)
         self.http = HTTPClient(loop)
         self.startedAt = loop.now
-        self.nodes = topology.nodes.enumerated().map { index, node in
-            NodeProcess(
-                index: index,
-                node: node,
-                region: topology.region(node.region).name,
-                port: ports.clients[index]
-            )
-        }
+        self.nodes = topology.nodes.map { NodeProcess($0, of: topology, ports) }
         self.changes = ChangeWatch(self.nodes, self.http, on: loop)
         self.wrongClocks = ClockArchive(
-            regions: self.nodes.map(\.region),
+            regions: self.nodes.filter { !$0.isGone }.map(\.region),
             path: self.directory.wrongClocks
         )
         self.conflicts = ConflictArchive(
-            LedgerNodes(self.changes, self.http, ports: ports.clients),
+            LedgerNodes(self.changes, self.http),
             self.wrongClocks,
             path: self.directory.conflictNumbers
         )
-        let base = topology.nodes.map { source in
-            topology.nodes.map { topology.linkSettings(from: source.id, to: $0.id) }
-        }
-        self.plan = FaultPlan(links: LinkPlan(base: base), clocks: topology.nodes.map(\.clock))
+        self.plan = FaultPlan(topology)
+    }
+
+    /// The nodes that are not gone.
+    var members: [NodeProcess] { self.nodes.filter { !$0.isGone } }
+    /// The names of the regions that are not gone.
+    var regionNames: [String] { self.topology.presentRegions.map(\.name) }
+
+    func standing(of node: NodeProcess) -> Charter.NodeStanding {
+        self.charter.nodes[node.index].standing
     }
 
     /// Starts everything, serves until told to stop, ends everything; returns the exit status.
@@ -246,10 +260,10 @@ public struct SupervisorOptions: Sendable {
             gatewayPid: self.gateway.pid,
             portOffset: self.options.portOffset,
             topology: Files.withoutLinks(self.topology.path),
-            regions: self.topology.regions.map {
+            regions: self.topology.presentRegions.map {
                 ClusterState.Region(name: $0.name, port: self.ports.regions[Int($0.id.rank)])
             },
-            nodes: self.nodes.map {
+            nodes: self.members.map {
                 ClusterState.Node(
                     name: $0.name,
                     region: $0.region,

@@ -57,6 +57,12 @@ import Views
             let names = self.fleet.inForce.map(\.name).joined(separator: ", ")
             throw FaultError("faults are in force: \(names)", hint: "Heal them: atoll heal --all")
         }
+        if let change = self.fleet.desk.underWay {
+            throw FaultError(
+                "a change is under way: \(change)",
+                hint: "Wait for its end: atoll wait"
+            )
+        }
         let shelf = self.fleet.programs.shelf
         guard shelf.has(build) else {
             throw FaultError("this cluster has no such build", hint: "atoll upgrade --binary FILE")
@@ -70,7 +76,7 @@ import Views
     }
 
     private func nodes(named names: [String]) throws(FaultError) -> [NodeProcess] {
-        let nodes = self.fleet.nodes.filter { names.contains($0.name) }
+        let nodes = self.fleet.members.filter { names.contains($0.name) }
         guard nodes.count == names.count, nodes.count == 1 || nodes.allSatisfy(self.isAiling) else {
             throw FaultError("the nodes have changed since the upgrade began")
         }
@@ -86,7 +92,7 @@ import Views
     }
 
     private func plan(_ program: Program, _ body: JSONValue) async throws(FaultError) -> JSONValue {
-        var wanted = self.fleet.nodes
+        var wanted = self.fleet.members
         if body["only"] != nil {
             let indices = try FaultArguments(topology: self.fleet.topology, json: body).nodes(
                 "only"
@@ -127,7 +133,7 @@ import Views
         let processes = self.fleet.nodes
         let copies = await self.fleet.copies.look()
         let reports = await self.fleet.askAll("/_atoll/status", timeoutMilliseconds: 5_000)
-        let nodes = zip(processes, reports).map { process, report in
+        let nodes = zip(processes, reports).filter { !$0.0.isGone }.map { process, report in
             var node = ClusterSight.Node(
                 process.name,
                 report: report,
@@ -229,7 +235,7 @@ import Views
     /// The command that takes nodes away from a build again; nil while none was given it.
     private func wayBack(from build: String) -> String? {
         let programs = self.fleet.programs
-        let formers = self.fleet.nodes.filter { programs.program(of: $0.name).build == build }
+        let formers = self.fleet.members.filter { programs.program(of: $0.name).build == build }
             .compactMap { programs.former(of: $0.name) }
         guard let former = formers.first(where: { $0.build != build }) else { return nil }
         return "To go back: atoll upgrade --binary "
@@ -259,7 +265,7 @@ import Views
         func request(_ node: NodeProcess) -> HTTPClient.Request {
             HTTPClient.Request("POST", "/_atoll/relief", port: node.port, body: body)
         }
-        let others = self.fleet.nodes.filter {
+        let others = self.fleet.members.filter {
             $0.region == node.region && $0 !== node && $0.answers
         }
         _ = await self.fleet.http.gather(others.map(request))

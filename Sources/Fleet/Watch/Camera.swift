@@ -8,6 +8,7 @@ import Views
 /// Who watches closely gets a moment more often; what is kept has one a second.
 @FleetLoop final class Camera {
     private(set) var film: Film
+    private(set) var cast: Cast
     private var maker: MomentMaker
     let viewers = Viewers()
     private let loop: EventLoop
@@ -15,9 +16,9 @@ import Views
     private let changes: ChangeWatch
     private let conflicts: ConflictWatch
     private var triggers: TriggerWatch
-    let sample: SampleItem
+    private(set) var sample: SampleItem
     private let gatewayPort: UInt16
-    private let standing: () -> MomentMaker.Standing
+    private let standing: (Film, Cast) -> MomentMaker.Standing
     private var clock: FilmClock
     private var keptAt: UInt64 = 0
     /// Something was broken or mended: people want to see it at once.
@@ -30,16 +31,18 @@ import Views
 
     init(
         _ film: Film,
+        _ cast: Cast,
         _ changes: ChangeWatch,
         _ conflicts: ConflictArchive,
         _ sample: SampleItem,
         gatewayPort: UInt16,
         startedAt: UInt64,
         on loop: EventLoop,
-        standing: @escaping () -> MomentMaker.Standing
+        standing: @escaping (Film, Cast) -> MomentMaker.Standing
     ) {
         self.film = film
-        self.maker = MomentMaker(film)
+        self.cast = cast
+        self.maker = MomentMaker(film, ids: cast.nodes)
         self.changes = changes
         self.conflicts = ConflictWatch(conflicts, film, on: loop)
         self.triggers = TriggerWatch(film)
@@ -55,6 +58,28 @@ import Views
     func time(_ at: UInt64) -> UInt64 { self.clock.time(at) }
 
     // MARK: Filming
+
+    /// Goes on with a film of other nodes, and with another sample if the regions are others, too.
+    ///
+    /// Moments and faults name nodes by their places, so those of the past are not taken over.
+    func recast(_ film: Film, _ cast: Cast, _ sample: SampleItem?) {
+        let former = self.film
+        (self.film, self.cast) = (film, cast)
+        self.film.experiment = former.experiment
+        // Conflicts name regions by their places.
+        for event in former.events where sample == nil || event.kind != .conflict {
+            self.film.add(event)
+        }
+        self.maker = MomentMaker(film, ids: cast.nodes)
+        if let sample {
+            self.sample = sample
+            self.conflicts.regions = film.regions.map(\.name)
+            self.triggers = TriggerWatch(film)
+        }
+        self.viewers.send("film", self.film.bytes())
+        self.viewers.send("sample", self.sample.json)
+        self.isHurried = true
+    }
 
     /// Goes on until the cluster ends.
     func run(until isOver: @escaping @FleetLoop () -> Bool) {
@@ -93,7 +118,7 @@ import Views
             at: self.time(now),
             self.changes.census,
             gateway,
-            self.standing(),
+            self.standing(self.film, self.cast),
             now: now
         )
         moment.conflicts = self.conflicts.total

@@ -5,7 +5,8 @@ import Views
 /// Tells of writes that lost to another region's, when there are new ones.
 @FleetLoop final class ConflictWatch {
     private let archive: ConflictArchive
-    private let regions: [String]
+    /// Of the film.
+    var regions: [String]
     private let loop: EventLoop
     /// What all ledgers counted together when they were read last.
     private var counted: UInt64?

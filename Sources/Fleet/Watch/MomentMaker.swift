@@ -21,7 +21,8 @@ struct MomentMaker {
     }
 
     private let regions: [String]
-    /// The region of each node.
+    /// The id and the region of each node.
+    private let ids: [Int]
     private let homes: [Int]
     private let ways: [(from: Int, to: Int)]
     private var reads: [Rate]
@@ -30,7 +31,8 @@ struct MomentMaker {
     /// By node, then by source region.
     private var arrivals: [[Rate]]
 
-    init(_ film: Film) {
+    init(_ film: Film, ids: [Int]) {
+        self.ids = ids
         self.regions = film.regions.map(\.name)
         self.homes = film.nodes.map(\.region)
         self.ways = film.ways
@@ -61,7 +63,7 @@ struct MomentMaker {
             region.outage = standing.outages[index]
             return region
         }
-        let voices = self.homes.indices.map { census.presentVoice(of: $0) }
+        let voices = self.ids.map { census.presentVoice(of: $0) }
         moment.nodes = voices.indices.map { index in
             var state = standing.states[index]
             state.report = voices[index]?.health

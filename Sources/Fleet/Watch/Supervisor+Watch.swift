@@ -9,29 +9,19 @@ extension Supervisor {
     func makeCamera() -> Camera {
         let now = self.loop.now
         let ago = (now - min(now, self.startedAt)) / 1_000_000
-        let film = Film(
-            .cluster,
-            title: self.options.cluster,
-            beganAtMilliseconds: TimeText.now / 1_000_000 - ago,
-            regions: self.topology.regions.map {
-                Film.Region($0.name, port: self.ports.regions[Int($0.id.rank)])
-            },
-            nodes: self.nodes.map {
-                Film.Node($0.name, region: Int($0.node.region.rank), zone: $0.node.zone)
-            }
-        )
-        let base = self.plan
+        let cast = Cast(self.topology)
         return Camera(
-            film,
+            self.makeFilm(of: cast, beganAt: TimeText.now / 1_000_000 - ago),
+            cast,
             self.changes,
             self.conflicts,
             self.makeSampleItem(),
             gatewayPort: self.ports.gateway,
             startedAt: self.startedAt,
             on: self.loop
-        ) { [unowned self] in
+        ) { [unowned self] film, cast in
             MomentMaker.Standing(
-                states: self.nodes.map { node in
+                states: cast.nodes.map { self.nodes[$0] }.map { node in
                     var state = NodeState(phase: node.condition.rawValue, report: nil)
                     state.isRunning = node.pid != nil
                     state.isFrozen = node.isStopped
@@ -39,21 +29,42 @@ extension Supervisor {
                     state.filling = node.filling
                     return state
                 },
-                outages: self.topology.regions.indices.map { region in
+                outages: cast.regions.map { region in
                     let endpoint = self.plan.endpoint(of: region)
                     return endpoint.outage ?? (endpoint.latency > 0 ? "answers late" : nil)
                 },
-                links: self.plan.links(film, base: base)
+                links: self.plan.links(film, cast)
             )
         }
     }
 
+    /// Lets the film show the nodes and regions that there are now.
+    func recastFilm() {
+        let (camera, cast) = (self.camera, Cast(self.topology))
+        guard cast != camera.cast else { return }
+        let film = self.makeFilm(of: cast, beganAt: camera.film.beganAtMilliseconds)
+        camera.recast(film, cast, cast.regions == camera.cast.regions ? nil : self.makeSampleItem())
+        for active in self.faults { self.film(active) }
+    }
+
+    private func makeFilm(of cast: Cast, beganAt: UInt64?) -> Film {
+        Film(
+            .cluster,
+            title: self.options.cluster,
+            beganAtMilliseconds: beganAt,
+            regions: cast.regions.map {
+                Film.Region(self.topology.regions[$0].name, port: self.ports.regions[$0])
+            },
+            nodes: cast.nodes.map { self.topology.nodes[$0] }.map { node in
+                let region = cast.regions.firstIndex(of: Int(node.region.rank))!
+                return Film.Node(node.name, region: region, zone: node.zone)
+            }
+        )
+    }
+
     private func makeSampleItem() -> SampleItem {
-        SampleItem(
-            self.topology.regions.map(\.name),
-            TableClient(self.state, on: self.loop),
-            on: self.loop
-        ) { [unowned self] region in
+        SampleItem(self.regionNames, TableClient(self.state, on: self.loop), on: self.loop) {
+            [unowned self] region in
             self.nodes.first { $0.region == region && $0.answers }?.port
         }
     }
@@ -64,7 +75,7 @@ extension Supervisor {
     func film(_ active: ActiveFault) {
         guard let startedAt = active.startedAt else { return }
         if self.plan.holds(fault: active.id) {
-            active.reach = self.plan.reach(of: active.id, self.camera.film)
+            active.reach = self.plan.reach(of: active.id, in: self.topology)
         }
         var band = FaultBand(
             id: active.name,
@@ -78,7 +89,7 @@ extension Supervisor {
             band.to = self.camera.time(active.endedAt ?? self.loop.now)
         }
         band.until = active.expiresAt.map(self.camera.time)
-        (band.nodes, band.regions) = active.reach
+        (band.nodes, band.regions) = self.camera.cast.places(of: active.reach)
         band.proof = active.proof.map(\.json)
         if active.end != nil { band.healProof = active.measurements.map(\.json) }
         self.camera.put(band)

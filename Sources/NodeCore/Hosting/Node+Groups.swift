@@ -153,7 +153,8 @@ extension Node {
 
     /// Leaders with something to send to other regions or indexes look at their timers.
     mutating func tickFeeds() {
-        if !self.settings.replicationDelay.isNone {
+        // Changes may still be held by a delay that has been taken away.
+        if !self.settings.replicationDelay.isNone || self.rhythm.isDue(every: 25) {
             for case let group? in self.groups.slots { group.releaseChanges(&self.turn) }
         }
         if self.rhythm.isDue(every: 25) { self.groups.tickRegions(&self.turn) }

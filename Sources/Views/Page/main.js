@@ -98,9 +98,10 @@ function begin(json) {
 
 function take(name, data) {
   if (!film) return name === "film" && begin(data);
-  // Another cluster, with other names and another token.
-  if (name === "film" && film.beganAtMs !== data.beganAtMs) {
-    sessionStorage.setItem(reloaded, "1");
+  // Another cluster, with other names and another token; or nodes have come or gone.
+  const cast = ({ beganAtMs, nodes }) => [beganAtMs, ...nodes.map((node) => node.name)].join();
+  if (name === "film" && cast(film) !== cast(data)) {
+    if (film.beganAtMs !== data.beganAtMs) sessionStorage.setItem(reloaded, "1");
     return location.reload();
   }
   film.take(name, data);

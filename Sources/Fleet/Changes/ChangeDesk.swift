@@ -1,0 +1,167 @@
+import HTTP
+import Topology
+import Views
+
+/// Takes requests to change the cluster, and lets one change be under way at a time.
+@FleetLoop final class ChangeDesk {
+    private unowned let fleet: Supervisor
+    /// The latest ones, the oldest first: who follows one may look only when the next has begun.
+    private var changes: [ClusterChange] = []
+    /// Under way, or the last one.
+    private var change: ClusterChange? { self.changes.last }
+
+    private static let keptMax = 16
+
+    init(of fleet: Supervisor) { self.fleet = fleet }
+
+    /// Null when nothing was changed since the start.
+    var json: JSONValue { self.change?.json ?? .null }
+
+    /// The answer to `GET /v1/change`; without an id of the latest.
+    func answer(id: String?) -> ControlAnswer {
+        guard let id else { return ControlAnswer(200, self.json) }
+        guard let change = self.changes.first(where: { "\($0.id)" == id }) else {
+            return .error(404, "no change \(id) is known: the cluster was started again since")
+        }
+        return ControlAnswer(200, change.json)
+    }
+
+    /// The title of the change that is under way.
+    var underWay: String? { self.change.flatMap { $0.isOver ? nil : $0.title } }
+
+    /// Tells the plan of a request; unless it is a trial, a plan without refusals is begun.
+    func answer(_ body: JSONValue, isTrial: Bool) async -> ControlAnswer {
+        let fleet = self.fleet
+        guard fleet.phase == .ready, !fleet.isStopping else {
+            return .error(409, "the cluster is starting, or stopping", hint: "Wait: atoll status")
+        }
+        do throws(ClusterError) {
+            let options = fleet.options
+            let request = try ChangeRequest(
+                body,
+                cluster: options.cluster,
+                replication: options.replication
+            )
+            await fleet.faultTurn.enter()
+            defer { fleet.faultTurn.leave() }
+            let trial = await ChangeTrial(request, in: fleet)
+            var json = trial.json
+            if !isTrial {
+                // Before any refusal, which may not hold any more once that is over.
+                if !trial.plan.differences.isEmpty { try self.checkIsFree(for: request) }
+                if trial.plan.refusals.isEmpty { try await self.begin(request, trial) }
+            }
+            let isFollowed = self.underWay != nil && trial.plan.refusals.isEmpty
+            json["change"] = isFollowed ? self.json : .null
+            return ControlAnswer(isTrial || trial.plan.refusals.isEmpty ? 200 : 409, json)
+        } catch {
+            return .error(409, error.message, hint: error.hint)
+        }
+    }
+
+    /// A change that is under way takes in only what frees it, or calls a newcomer back.
+    private func checkIsFree(for request: ChangeRequest) throws(ClusterError) {
+        guard let change = self.change, !change.isOver, !change.isBlocked else { return }
+        if case .remove(let name, false) = request, let id = self.fleet.charter.id(ofNode: name),
+            self.fleet.charter.nodes[id].standing == .joining
+        {
+            return
+        }
+        throw ClusterError(
+            "another change is under way: \(change.title)",
+            hint: "Wait for its end: atoll wait"
+        )
+    }
+
+    private func begin(_ request: ChangeRequest, _ trial: ChangeTrial) async throws(ClusterError) {
+        let fleet = self.fleet
+        guard !trial.plan.differences.isEmpty else {
+            // It may be another file all the same, or lie elsewhere.
+            guard request.file != nil else { return }
+            return try await fleet.adopt(trial.plan.charter, file: request.file)
+        }
+        let next = ClusterChange(
+            (self.change?.id ?? 0) + 1,
+            request.title,
+            isResumed: false,
+            of: fleet
+        )
+        try await fleet.adopt(trial.plan.charter, file: request.file)
+        let parts = trial.plan.differences.map { request.file == nil ? $0.steps : $0.subject }
+        fleet.note("\(request.title): " + NameList.text(parts, max: 4), .node)
+        if let change = self.change, change.state == .underWay {
+            return change.add(trial.accounts, title: request.title)
+        }
+        self.run(next, trial.accounts)
+    }
+
+    private func run(_ change: ClusterChange, _ accounts: [RingAccount]) {
+        change.add(accounts)
+        self.changes = self.changes.suffix(Self.keptMax - 1) + [change]
+        FleetLoop.start { await change.run() }
+    }
+
+    // MARK: At a start
+
+    /// Goes on with what the charter says is under way, and begins what was edited of nodes.
+    func resume() async {
+        let fleet = self.fleet
+        await fleet.faultTurn.enter()
+        defer { fleet.faultTurn.leave() }
+        let request = ChangeRequest.file(
+            fleet.file,
+            text: fleet.topologyText,
+            .edited,
+            givesReplicas: true
+        )
+        if fleet.charter.isChanging { await self.takeOver() }
+        if fleet.regionNames.contains(where: {
+            fleet.file.region(named: $0) != nil && fleet.charter.isEdited($0, in: fleet.file)
+        }) {
+            await self.beginEdits(request)
+        }
+        if self.underWay != nil {
+            fleet.say("  that goes on while it serves; follow it: atoll wait")
+        }
+        for mismatch in fleet.charter.mismatches(with: fleet.file) {
+            guard let region = mismatch.region, !fleet.charter.isEdited(region, in: fleet.file)
+            else { continue }
+            fleet.say(
+                "  \(mismatch.key): \(mismatch.made) as they were left, not \(mismatch.asked) "
+                    + "as the file says; see: atoll plan"
+            )
+        }
+    }
+
+    private func takeOver() async {
+        let (fleet, charter) = (self.fleet, self.fleet.charter)
+        let moving = charter.nodes.filter { $0.standing == .joining || $0.standing == .leaving }
+        var accounts: [RingAccount] = []
+        for rank in Set(moving.map(\.rank)).sorted() {
+            let region = charter.regions[rank].name
+            let report = await RingReport(of: region, in: fleet, withGroups: true)
+            accounts.append(RingAccount(region, report, charter))
+        }
+        let steps =
+            moving.map { $0.name + ($0.stays ? " joins" : " leaves") }
+            + charter.regions.filter { $0.standing == .leaving }.map { "\($0.name) leaves" }
+            + charter.regions.filter { $0.standing == .new || !$0.awaitedTables.isEmpty }
+            .map { "\($0.name) joins" }
+        let title = steps.joined(separator: ", ")
+        fleet.note("under way: " + title, .node)
+        self.run(ClusterChange(1, title, isResumed: !moving.isEmpty, of: fleet), accounts)
+    }
+
+    private func beginEdits(_ request: ChangeRequest) async {
+        let trial = await ChangeTrial(request, in: self.fleet)
+        do throws(ClusterError) {
+            guard trial.plan.refusals.isEmpty else {
+                let path = self.fleet.file.path
+                throw ClusterError("the nodes stay as they are", trial.plan.refusals, file: path)
+            }
+            try await self.begin(request, trial)
+        } catch {
+            self.fleet.note(self.fleet.style.yellow("warning: ") + error.message)
+        }
+    }
+}

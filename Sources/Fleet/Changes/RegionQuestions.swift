@@ -1,0 +1,44 @@
+import HTTP
+
+/// Asks regions about tables at their nodes, past the faults of endpoints and the history.
+@FleetLoop struct RegionQuestions {
+    let fleet: Supervisor
+
+    /// The status of a replica as another region has it: empty when there is none, nil when that
+    /// one does not say.
+    func replica(of table: String, in region: String, by other: String) async -> String? {
+        guard let description = await self.describe(table, in: other) else { return nil }
+        let replica = description.list("Replicas").first { $0["RegionName"]?.string == region }
+        return replica?["ReplicaStatus"]?.string ?? ""
+    }
+
+    func describe(_ table: String, in region: String) async -> JSONValue? {
+        await self.ask("DescribeTable", ["TableName": .string(table)], in: region)?["Table"]
+    }
+
+    /// - Returns: why it is refused, where asking again would not help.
+    func update(_ table: String, _ action: String, _ region: String, by other: String) async
+        -> String?
+    {
+        var update: JSONValue = [:]
+        update[action] = ["RegionName": .string(region)]
+        let body: JSONValue = ["TableName": .string(table), "ReplicaUpdates": [update]]
+        let answer = await self.ask("UpdateTable", body, in: other)
+        guard answer?["__type"]?.string?.hasSuffix("ValidationException") == true else {
+            return nil
+        }
+        return answer?["message"]?.string ?? answer?["Message"]?.string ?? "it is refused."
+    }
+
+    private func ask(_ operation: String, _ body: JSONValue, in region: String) async -> JSONValue?
+    {
+        let ready = self.fleet.members.filter {
+            $0.region == region && $0.answers && $0.condition == .ready
+        }
+        for node in ready {
+            let answer = try? await self.fleet.http.dynamoDB(operation, body, port: node.port).get()
+            if let answer, answer.status < 500 { return answer.json }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,43 @@
+import EventLoop
+import Glibc
+import HTTP
+import NodeCore
+import Placement
+import Primitives
+
+/// How far the replicas of the region are from where its ring wants them, as this node knows.
+extension NodeHost {
+    /// Answers `GET /_atoll/ring`; `groups=all` adds where each group lies.
+    func tellRing(_ request: ClientFront.ControlRequest) {
+        let now = Instant(nanoseconds: self.loop.now)
+        let ring = self.turns.node.ringStatus(now: now)
+        var answer: JSONValue = [
+            "pid": .integer(getpid()), "adoptedVersion": .integer(ring.adoptedVersion),
+            "catalogVersion": .integer(ring.catalogVersion),
+            "leadsCatalog": .bool(ring.leadsCatalog), "atRest": .bool(ring.isAtRest),
+            "movesDone": .integer(ring.movesDone), "movesUndone": .integer(ring.movesUndone),
+            "movesLeft": .integer(ring.movesLeft), "bytesReceived": .integer(ring.bytesReceived),
+            "leadsForOthers": .integer(ring.leadsForOthers), "mayStop": .bool(ring.mayStop),
+            "waitsFor": .array(ring.waitsFor.map(self.name)),
+            "members": .array(ring.members.map(Self.json)),
+        ]
+        if Self.parameter("groups", of: request.query) != nil {
+            answer["groups"] = .array(
+                self.turns.node.placedGroups.map { group in
+                    [
+                        "token": .integer(group.token),
+                        "nodes": .array(group.nodes.map { .integer($0.index) }),
+                    ]
+                }
+            )
+        }
+        self.reply(request, answer)
+    }
+
+    private static func json(_ member: RingStatus.Member) -> JSONValue {
+        [
+            "id": .integer(member.node.index), "phase": .string(member.phase.description),
+            "replicas": .integer(member.replicas),
+        ]
+    }
+}

@@ -1,0 +1,38 @@
+import EventLoop
+import NodeCore
+import Primitives
+import Tables
+import Topology
+
+extension NodeSettings {
+    /// What the core of a node is told; `topology` is in the numbers of the charter.
+    init(
+        _ options: NodeOptions,
+        _ charter: Charter,
+        _ topology: Topology,
+        _ member: Topology.Node,
+        _ incarnation: UInt32
+    ) {
+        self.init(
+            id: member.id,
+            incarnation: incarnation,
+            layout: charter.layout,
+            replicationFactor: topology.replicationFactor,
+            partitionsPerTable: topology.partitionsPerTable,
+            stampsAreHybrid: topology.stamps == .hybrid,
+            seed: UInt64(member.id.index) &+ processSeed()
+        )
+        self.replicationDelay = options.replicationDelay ?? topology.replication
+        self.controlPlaneDelay = topology.tables.controlPlaneDelay
+        self.expiryPeriod = topology.tables.expiryPeriod
+        self.collectionBytesMax = topology.tables.collectionBytesMax
+        self.shards.ageMax = topology.tables.shardAge
+        self.shards.keptFor = topology.tables.streamRetention
+        self.streamBytesMax = topology.tables.streamBytesMax
+        self.hasKinesis = topology.tables.kinesisPort != nil
+        self.leadersAnswerReads = topology.tables.eventualReads == .leader
+        self.recordsApplies = options.applyLog != nil
+        self.recordsSweeps = options.applyLog != nil
+        self.exactClockZero = SkewedClock.exactZero
+    }
+}

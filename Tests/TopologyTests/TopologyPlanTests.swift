@@ -1,0 +1,201 @@
+import Placement
+import Testing
+import Topology
+
+/// A cluster that has served, and whose plans are carried out at once.
+private struct Cluster {
+    var file: Topology
+    var charter: Charter
+    var tables: [String: [String: [String]]] = [:]
+
+    init(_ text: String) throws {
+        self.file = try Self.read(text)
+        self.charter = Charter(founding: self.file, cluster: "c")
+        for region in self.file.regions {
+            self.charter.settle(region.name)
+            self.tables[region.name] = [:]
+        }
+    }
+
+    static func read(_ text: String) throws -> Topology {
+        let whole = text + (text.contains("network:") ? "" : "\nnetwork: {latency: none}\n")
+        return try Topology(yaml: Array(whole.utf8), path: "t.yaml")
+    }
+
+    var topology: Topology { self.file.numbered(by: self.charter) }
+
+    func adding(_ count: Int = 1, to region: String = "us", zone: String? = nil) -> TopologyPlan {
+        TopologyPlan(adding: count, to: region, zone: zone, self.topology, self.charter)
+    }
+
+    func removing(_ node: String, isReplaced: Bool = false) -> TopologyPlan {
+        TopologyPlan(removing: node, isReplaced: isReplaced, self.topology, self.charter)
+    }
+
+    func plan(_ text: String, nodes: TopologyPlan.NodeScope = .all) throws -> TopologyPlan {
+        let holdings = Holdings(self.tables)
+        return TopologyPlan(
+            try Self.read(text),
+            self.charter,
+            running: self.file,
+            holdings,
+            nodes: nodes
+        )
+    }
+
+    mutating func begin(_ plan: TopologyPlan) {
+        #expect(plan.refusals == [] && plan.charter.continues(self.charter))
+        #expect(Charter(text: plan.charter.text) == plan.charter)
+        self.charter = plan.charter
+    }
+
+    mutating func finish(_ plan: TopologyPlan) {
+        self.begin(plan)
+        for node in self.charter.nodes where !node.isGone {
+            self.charter.set(node.name, node.stays ? .member : .gone)
+        }
+    }
+}
+
+extension TopologyPlan {
+    fileprivate var rows: [String] {
+        self.differences.map { "\($0.subject): \($0.now), \($0.wished)" }
+    }
+    fileprivate var steps: String { self.differences.map(\.steps).joined(separator: "; ") }
+    fileprivate var reasons: String { self.refusals.map(\.reason).joined(separator: "; ") }
+}
+
+@Suite("Plans: what it takes to make a cluster what somebody wishes")
+struct TopologyPlanTests {
+    @Test("new nodes go to the emptiest zones, and nobody's number or port shifts")
+    func adding() throws {
+        var cluster = try Cluster("regions: [us, eu]")
+        let before = cluster.topology.nodes
+        cluster.finish(cluster.adding(zone: "b"))
+        let plan = cluster.adding(3)
+        #expect(plan.steps == "us-a2 joins, us-c2 joins, us-a3 joins")
+        #expect(plan.rows == ["nodes of us: 4 (a b b c), 7 (a a a b b c c)"])
+        cluster.begin(plan)
+        #expect(Array(cluster.topology.nodes.prefix(6)) == before)
+        #expect(cluster.topology.node(named: "us-a3")?.clientPort == 8109)
+        #expect(cluster.charter.layout.members.map(\.isFounder).count { $0 } == 6)
+        let small = try Cluster("regions: [{name: us, nodes: 1}]\nreplication-factor: 1")
+        #expect(small.adding(2).steps == "us-b joins, us-c joins")
+    }
+
+    @Test("a later node takes the name and the ports of one that is gone, and never its number")
+    func namesakes() throws {
+        var cluster = try Cluster("regions: [{name: us, nodes: 4}]")
+        let origin = cluster.charter.origin
+        cluster.finish(cluster.removing("us-a"))
+        #expect(cluster.topology.nodes(matching: "all")?.count == 3)
+        cluster.finish(cluster.adding(zone: "a"))
+        #expect(cluster.charter.id(ofNode: "us-a") == 4 && cluster.charter.nodeNames[0] == "us-a#0")
+        #expect(cluster.topology.nodes.map(\.peerPort) == [0, 8201, 8202, 8203, 8200])
+        #expect(cluster.charter.origin == origin)
+    }
+
+    @Test("a replacement takes the places of the old node, and no later one takes them too")
+    func replacing() throws {
+        var cluster = try Cluster("regions: [us]")
+        let plan = cluster.removing("us-b", isReplaced: true)
+        #expect(plan.steps == "us-b leaves, us-b2 joins")
+        cluster.finish(plan)
+        cluster.finish(cluster.adding(zone: "b"))
+        let ring = cluster.charter.ringMembers(of: "us", [.member])
+        #expect(ring.map(\.name) == ["us-a", "us-c", "us-b", "us-b2"])
+    }
+
+    @Test("a newcomer that is called back leaves the old node in its place")
+    func goingBack() throws {
+        var cluster = try Cluster("regions: [us]")
+        cluster.begin(cluster.removing("us-b", isReplaced: true))
+        #expect(cluster.removing("us-b2").steps == "us-b stays, us-b2 leaves")
+        #expect(cluster.removing("us-b").differences == [])
+    }
+
+    @Test("what copies, zones or limits forbid is refused")
+    func refusals() throws {
+        var cluster = try Cluster("regions: [us]")
+        #expect(cluster.removing("us-a").reasons.contains("2 nodes, and replication-factor is 3"))
+        #expect(cluster.removing("us-x").reasons == "there is no node us-x")
+        #expect(cluster.adding(zone: "A1").reasons.contains("cannot name a zone"))
+        #expect(cluster.adding(TopologyLimits.nodesPerRegionMax - 2).reasons.contains("at most"))
+        cluster.begin(cluster.adding())
+        #expect(cluster.removing("us-a").refusals.count == 1, "who is still joining holds nothing")
+        cluster.charter.set("us-a2", .member)
+        #expect(cluster.removing("us-a").refusals == [])
+        #expect(cluster.removing("us-b").reasons.contains("last node of zone b"))
+    }
+
+    @Test("a file is matched by zones; a start leaves what was done by hand, until it is edited")
+    func nodesOfFiles() throws {
+        var cluster = try Cluster("regions: [us, eu]")
+        cluster.finish(cluster.removing("us-b", isReplaced: true))
+        #expect(try cluster.plan("regions: [eu, us]").differences == [])
+        cluster.finish(cluster.adding())
+        #expect(try cluster.plan("regions: [us, eu]").steps == "us-a2 leaves")
+        let edited = "regions: [us, {name: eu, zones: [a, b, d]}]"
+        #expect(try cluster.plan(edited, nodes: .edited).steps == "eu-c leaves, eu-d joins")
+        #expect(try cluster.plan(edited, nodes: .none).charter == cluster.charter)
+    }
+
+    @Test("a new region gets the tables that all have; one that leaves takes none with it")
+    func regions() throws {
+        var cluster = try Cluster("regions: [us, eu, ap]")
+        let (all, two) = (["ap", "eu", "us"], ["eu", "us"])
+        cluster.tables = [
+            "us": ["all": all, "two": two], "eu": ["all": all, "two": two],
+            "ap": ["all": all, "own": []],
+        ]
+        #expect(try cluster.plan("regions: [us, eu, ap, sa]").steps == "joins; gets table all")
+        #expect(try cluster.plan("regions: [us, eu]").reasons.hasPrefix("ap has table own,"))
+        #expect(try cluster.plan("regions: [ap]").refusals.count == 2)
+        cluster.begin(try cluster.plan("regions: [us, ap]"))
+        #expect(cluster.charter.regions[1].standing == .leaving && cluster.charter.isChanging)
+        #expect(try !cluster.plan("regions: [us, eu, ap]").charter.isChanging)
+        cluster.tables["ap"] = nil
+        #expect(try cluster.plan("regions: [us]").reasons.hasPrefix("nobody can say what ap holds"))
+    }
+
+    @Test("links, clocks and settings are told as the file has them")
+    func settings() throws {
+        let cluster = try Cluster("regions: [us, eu, ap]\nnetwork: {latency: 5ms}")
+        let plan = try cluster.plan(
+            """
+            regions: [us, eu, ap]
+            network:
+              latency: 5ms
+              round-trip: {us: {eu: 80ms}}
+              links: [{from: ap, to: us, loss: 1%}]
+            clocks: {eu: {offset: +2s}, ap-b: {drift: 40ppm}}
+            partitions-per-table: 8
+            """
+        )
+        #expect(
+            plan.rows == [
+                "link us ⇄ eu: 5ms, 40ms", "link ap → us: 5ms, 5ms, loss 1%",
+                "clock of eu: exact, +2s", "clock of ap-b: exact, 40ppm",
+                "partitions-per-table: 4, 8",
+            ]
+        )
+        #expect(plan.refusals == [] && plan.charter == cluster.charter)
+    }
+
+    @Test(
+        "every other key is a difference, and is refused where processes cannot take it",
+        arguments: [
+            ("replication-factor: 2", false), ("durability: disk", false), ("stamps: wall", false),
+            ("ports: {peers: 9200}", false), ("kinesis: http://localhost:4566", false),
+            ("item-collection-limit: 4096", false), ("default-region: eu", true),
+            ("replication: aws", true), ("control-plane-delay: 1s", true), ("ttl-sweep: 1s", true),
+            ("eventual-reads: leader", true), ("shard-age: 1s", true),
+            ("stream-retention: 1s", true),
+            ("stream-limit: 2000000", true), ("network: {latency: none, zones: 1ms}", true),
+        ]
+    )
+    func keys(line: String, isLive: Bool) throws {
+        let plan = try Cluster("regions: [us, eu]").plan("regions: [us, eu]\n" + line)
+        #expect(plan.differences.count == 1 && plan.refusals.isEmpty == isLive)
+    }
+}
