@@ -1,5 +1,6 @@
 public import Consensus
 public import Primitives
+import Replication
 import Tables
 
 /// How the replica drives its member of the Raft group, and carries out what that asks for.
@@ -150,6 +151,10 @@ extension GroupReplica {
     /// Whether it may answer a read that has to show the latest.
     public func answersStrongly(_ peers: Peers, now: Instant) -> Bool {
         if self.raft.bug == .readAfterDemotion, self.hasLed { return true }
+        // Reads go to the store, which shows what former leaders committed only after the turn.
+        if let shown = self.partition?.settled.index, shown < self.raft.readyAt?.value ?? 0 {
+            return false
+        }
         return self.leadsAlone(peers, now: now)
     }
 
@@ -195,7 +200,10 @@ extension GroupReplica {
         if let failure = self.stored.log.failure { turn.failure = failure }
     }
 
-    public func turnCommitted() { self.partition?.turnCommitted() }
+    public func turnCommitted() {
+        self.partition?.turnCommitted()
+        if !self.showsInheritance { self.showsInheritance = self.partition?.stage != .inheriting }
+    }
 
     /// How many entries are kept for followers that fall behind: some may be large.
     private func retained(_ settings: GroupSettings) -> UInt64 {
@@ -234,6 +242,8 @@ extension GroupReplica {
 
     /// What readers held back may go once they are further, also where nothing is written any more.
     public func tendLog(_ turn: inout Turn) {
+        // The log may have refused the entry that ends a hand-over.
+        if self.partition?.handover?.isEmptied == false { self.openHandover(&turn) }
         if !self.refills.isEmpty {
             self.endRefills(retained: self.retained(turn.settings), now: turn.now)
         }

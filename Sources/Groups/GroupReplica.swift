@@ -30,6 +30,8 @@ public final class GroupReplica {
     @exclusivity(unchecked) public internal(set) var kin = Kin()
     /// It is a parent, or an heir that does not serve yet.
     @exclusivity(unchecked) public internal(set) var isInSuccession = false
+    /// The store shows all that the partition has inherited.
+    @exclusivity(unchecked) var showsInheritance: Bool
     /// The partition's stage when its readers were last opened.
     @exclusivity(unchecked) var stageFollowed = Partition.Stage.open
 
@@ -94,6 +96,7 @@ public final class GroupReplica {
         self.home = home
         self.stored = stored
         self.partition = partition
+        self.showsInheritance = partition?.stage != .inheriting
         self.recordedThrough = restored.applied
         let seed = turn.random.next()
         self.raft = Replica(id: identity, restored: restored, seed: seed, stored.log)

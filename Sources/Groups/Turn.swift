@@ -140,8 +140,8 @@ public enum GroupOutput {
     case ship(Shipment)
     /// Part of a batch for another partition of the region.
     case feed(FeedOrigin, FeedBatch, PartitionID)
-    /// The partition is closed, and its heirs have everything.
-    case handedOver
+    /// The partition has come a step further with its heirs.
+    case progressed
 }
 
 /// Names what a node answers once a log entry is applied.

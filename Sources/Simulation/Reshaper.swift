@@ -8,7 +8,7 @@ public struct ReshapePlan: Equatable, Sendable {
     public var seed: UInt64
     /// Between two orders in a region, on average.
     public var pause: Nanoseconds
-    /// A table or index that has so many partitions is only merged.
+    /// A table or index that has so many partitions is seldom split, with twice as many never.
     public var partitionsMax: Int
 }
 
@@ -75,7 +75,11 @@ final class Reshaper {
         let table = self.random.chance(1, outOf: 3) ? 0 : self.number(below: map.tables.count)
         let partitions = map.tables[table].partitions
         let place = self.number(below: partitions.count)
-        if self.number(below: self.plan.partitionsMax - 1) < partitions.count - 1 {
+        let isCrowded = self.number(below: self.plan.partitionsMax - 1) < partitions.count - 1
+        // Those of a table with a stream are never merged, and are to be split all the same.
+        if isCrowded,
+            partitions.count >= 2 * self.plan.partitionsMax || self.random.chance(3, outOf: 4)
+        {
             let lower = min(place, partitions.count - 2)
             return .merge(partitions[lower].id, partitions[lower + 1].id)
         }

@@ -21,9 +21,9 @@ extension Catalog {
         }
     }
 
-    /// Whether a trigger has to wait in a partition until it has had the changes of its ancestors.
-    public func awaitsAncestors(_ trigger: UInt64, in partition: PartitionID) -> Bool {
-        self.ancestors(of: partition).contains { !$0.triggersDone.contains(trigger) }
+    /// Whether the keys that led to a partition of a table lead to others by now.
+    public func isSucceeded(_ id: PartitionID, in table: TableID) -> Bool {
+        !self.map.serves(id) && self.map.partitions(of: table) != nil
     }
 
     public func ancestors(of id: PartitionID) -> [RetiredPartition] {
@@ -52,16 +52,13 @@ extension Catalog {
     mutating func apply(_ command: LineageCommand) -> LineageChange? {
         switch command {
         case .begin(let reshaping, let cause, let time): return self.begin(reshaping, cause, time)
-        case .close(let id):
-            guard let place = self.place(ofSuccession: id, in: .filling),
-                !self.isHindered(self.lineage.underWay[place])
-            else { return nil }
-            self.lineage.underWay[place].phase = .closing
-            return LineageChange(home: self.lineage.underWay[place].home)
+        case .drain(let id): return self.advance(id, from: .filling, to: .draining)
+        case .close(let id): return self.advance(id, from: .draining, to: .closing)
         case .finish(let id, let time):
             return self.place(ofSuccession: id, in: .closing).map { self.finish($0, at: time) }
         case .abandon(let id, let time):
-            return self.place(ofSuccession: id, in: .filling).map { self.abandon($0, at: time) }
+            let place = self.lineage.underWay.firstIndex { $0.id == id && $0.phase != .closing }
+            return place.map { self.abandon($0, at: time) }
         case .discharge(let id, let discharge): return self.discharge(id, discharge)
         case .forget(let id):
             guard let retired = self.lineage.retirement(of: id) else { return nil }
@@ -90,6 +87,16 @@ extension Catalog {
 
     private func place(ofSuccession id: PartitionID, in phase: Succession.Phase) -> Int? {
         self.lineage.underWay.firstIndex { $0.id == id && $0.phase == phase }
+    }
+
+    private mutating func advance(_ id: PartitionID, from: Succession.Phase, to: Succession.Phase)
+        -> LineageChange?
+    {
+        guard let place = self.place(ofSuccession: id, in: from),
+            !self.isHindered(self.lineage.underWay[place])
+        else { return nil }
+        self.lineage.underWay[place].phase = to
+        return LineageChange(home: self.lineage.underWay[place].home)
     }
 
     private mutating func begin(_ reshaping: Reshaping, _ cause: Succession.Cause, _ time: WallTime)

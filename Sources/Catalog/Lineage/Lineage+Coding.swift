@@ -82,6 +82,7 @@ extension LineageCommand {
             writer.partition(upper)
             writer.u8(cause.rawValue)
             writer.u64(time.nanoseconds)
+        case .drain(let id): writer.begin(8, id)
         case .close(let id): writer.begin(3, id)
         case .finish(let id, let time):
             writer.begin(4, id)
@@ -110,6 +111,7 @@ extension LineageCommand {
         case 5: self = .abandon(id, at: try reader.time())
         case 6: self = .discharge(id, try Discharge(from: &reader))
         case 7: self = .forget(id)
+        case 8: self = .drain(id)
         default: throw DecodingError(offset: reader.offset)
         }
     }

@@ -30,8 +30,9 @@ public struct Lineage: Equatable, Sendable {
         self.underWay.contains { $0.heirs.contains(heir) }
     }
 
-    public func isClosing(_ parent: PartitionID) -> Bool {
-        self.underWay.contains { $0.phase == .closing && $0.parents.contains(parent) }
+    /// Whether a parent marks no more keys for transactions; it may be closed already.
+    public func isDraining(_ parent: PartitionID) -> Bool {
+        self.underWay.contains { $0.phase != .filling && $0.parents.contains(parent) }
     }
 
     public func retirement(of id: PartitionID) -> RetiredPartition? {

@@ -6,8 +6,10 @@ public enum LineageReport: Equatable, Sendable {
     /// How far a parent is with its heirs.
     public enum Progress: UInt8, Sendable {
         case copying
-        /// They have nearly everything, and nothing keeps it from closing.
+        /// They have nearly everything.
         case caughtUp
+        /// And nothing keeps it from closing.
+        case drained
         /// It is closed, and they have everything.
         case handedOver
     }
@@ -37,6 +39,8 @@ public struct LineageRounds {
 
     /// A succession is abandoned when a parent has got nowhere for so long, as its log grows.
     public static let patience: Nanoseconds = .seconds(10)
+    /// And when transactions have waited for so long; marks that nobody lifts go after two seconds.
+    private static let drainPatience: Nanoseconds = .seconds(3)
     /// So long counts that a parent has caught up.
     private static let freshness: Nanoseconds = .milliseconds(500)
     /// Longer than a request lasts: none can still be asking a partition that is forgotten.
@@ -48,6 +52,8 @@ public struct LineageRounds {
     private var words: [PartitionID: Word] = [:]
     /// Since when each retired partition has had nothing left.
     private var spentSince: [PartitionID: Instant] = [:]
+    /// Since when each succession has been seen draining.
+    private var drainingSince: [PartitionID: Instant] = [:]
     private var lastRound = Instant.zero
 
     public init(conflictsKeptFor: Nanoseconds) { self.conflictsKeptFor = conflictsKeptFor }
@@ -87,8 +93,15 @@ public struct LineageRounds {
         self.lastRound = now
         self.words = self.words.filter { !hasPaused && lineage.succession(of: $0.key) != nil }
         self.spentSince = self.spentSince.filter { lineage.retirement(of: $0.key) != nil }
+        let draining = lineage.underWay.filter { $0.phase == .draining }
+        self.drainingSince = Dictionary(
+            uniqueKeysWithValues: draining.map { ($0.id, self.drainingSince[$0.id] ?? now) }
+        )
         return lineage.underWay.filter { succession in
-            guard succession.phase == .filling else { return false }
+            guard succession.phase != .closing else { return false }
+            if now.since(self.drainingSince[succession.id] ?? now) > Self.drainPatience {
+                return true
+            }
             let heirs = succession.heirs.compactMap { catalog.map.partition($0) }
             return self.isStuck(succession, now: now) || catalog.isHindered(succession)
                 || heirs.contains(where: catalog.isUnfounded)
@@ -105,10 +118,13 @@ public struct LineageRounds {
             let isOver = words.allSatisfy { $0?.progress == .handedOver }
             return isOver ? .finish(succession.id, at: wall) : nil
         }
+        let isFilling = succession.phase == .filling
+        let awaited: LineageReport.Progress = isFilling ? .caughtUp : .drained
         let isReady = words.allSatisfy { word in
-            word.map { $0.progress == .caughtUp && now.since($0.heardAt) <= Self.freshness } == true
+            word.map { $0.progress == awaited && now.since($0.heardAt) <= Self.freshness } == true
         }
-        return isReady ? .close(succession.id) : nil
+        guard isReady else { return nil }
+        return isFilling ? .drain(succession.id) : .close(succession.id)
     }
 
     private mutating func isStuck(_ succession: Succession, now: Instant) -> Bool {

@@ -33,8 +33,10 @@ public struct Succession: Equatable, Sendable {
     public enum Cause: UInt8, Sendable { case size, heat, cold, hand }
 
     public enum Phase: UInt8, Sendable {
-        /// The parents serve, and copy what they hold to the heirs. This can be abandoned.
+        /// The parents serve, and copy what they hold to the heirs.
         case filling
+        /// They mark no more keys for transactions, so that none of them waits with the closing.
+        case draining
         /// The parents close and pass on the rest. There is no way back.
         case closing
         /// The heirs serve.
@@ -94,6 +96,7 @@ public struct Discharge: Equatable, Sendable {
 /// What the catalog's log says of splits and merges; successions are named by their `id`.
 public enum LineageCommand: Equatable, Sendable {
     case begin(Reshaping, Succession.Cause, at: WallTime)
+    case drain(PartitionID)
     case close(PartitionID)
     case finish(PartitionID, at: WallTime)
     case abandon(PartitionID, at: WallTime)

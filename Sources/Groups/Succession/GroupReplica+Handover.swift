@@ -120,6 +120,8 @@ extension GroupReplica {
             if let position = part.next { next = .copying(position) }
         } else {
             bequest = try self.changes(after: reader.read, partition)
+            // The store does not show the turn's own entries; the next turn goes on.
+            guard bequest.upTo > reader.read || self.feed.heirs?.isCaughtUp == true else { return }
             if bequest.isLast { next = .handedOver }
         }
         self.feed.heirs?.flight = HeirReader.Flight(
@@ -169,10 +171,14 @@ extension GroupReplica {
         reader.flight = nil
         reader.phase = flight.phase
         reader.read = flight.read
-        reader.heardAt = turn.now
+        reader.heard(behind: self.raft.appliedIndex.value - reader.read, now: turn.now)
         self.feed.heirs = reader
         turn.schedule.markDirty(self)
-        if reader.phase == .handedOver { turn.ask(.handedOver) }
+        // Requests wait for the last steps: these are not left to the next round of reports.
+        let progress = self.handoverProgress(now: turn.now)?.1
+        guard progress != reader.told else { return }
+        self.feed.heirs?.told = progress
+        turn.ask(.progressed)
     }
 
     /// Decides what a parent sends this heir.
@@ -186,11 +192,13 @@ extension GroupReplica {
     public func handoverProgress(now: Instant) -> (succession: PartitionID, HandoverProgress)? {
         guard let reader = self.feed.heirs else { return nil }
         if reader.phase == .handedOver { return (reader.succession, .handedOver) }
-        guard let heardAt = reader.heardAt, now.since(heardAt) <= GroupTiming.heirSilence else {
+        guard let gainedAt = reader.gainedAt, now.since(gainedAt) <= GroupTiming.heirSilence else {
             return nil
         }
-        let isReady = reader.isCaughtUp && self.abandonedTransactions(now: now).isEmpty
-        return (reader.succession, isReady ? .caughtUp : .copying)
+        guard reader.isCaughtUp else { return (reader.succession, .copying) }
+        guard self.abandonedTransactions(now: now).isEmpty else { return nil }
+        let isDrained = self.kin.isDraining && self.partition?.isFreeOfMarks == true
+        return (reader.succession, isDrained ? .drained : .caughtUp)
     }
 
     /// Of a closed partition: every index has all of it.

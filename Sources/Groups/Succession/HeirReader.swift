@@ -46,6 +46,11 @@ struct HeirReader {
     var heardAt: Instant?
     /// The last bequest took in all that there was.
     var isCaughtUp = false
+    /// When the heirs last came nearer to having everything, and by how many entries they lacked it.
+    private(set) var gainedAt: Instant?
+    private var leastBehind = UInt64.max
+    /// What the catalog's leader was told last without being asked.
+    var told: HandoverProgress?
 
     init(_ handover: Handover, now: Instant) {
         self.succession = handover.succession
@@ -55,6 +60,14 @@ struct HeirReader {
         self.recorded = handover.cursor
         self.recordedAt = now
     }
+
+    /// The heirs have taken in a bequest, and lack so many entries still.
+    mutating func heard(behind: UInt64, now: Instant) {
+        self.heardAt = now
+        let isCopying = self.phase != .following
+        if isCopying || self.isCaughtUp || behind < self.leastBehind { self.gainedAt = now }
+        self.leastBehind = isCopying || self.isCaughtUp ? .max : min(behind, self.leastBehind)
+    }
 }
 
 /// How far a parent is with its heirs, as its leader sees it.
@@ -62,5 +75,7 @@ public enum HandoverProgress: Sendable {
     case copying
     /// They have nearly everything, and no transaction is stuck here.
     case caughtUp
+    /// No key is marked any more, and none will be.
+    case drained
     case handedOver
 }

@@ -133,7 +133,7 @@ extension Node {
             case .ready: self.beginLeading(group)
             case .follows: self.cancelSnapshots(of: group.id)
             case .snapshotNeeded(let peer): self.beginSnapshot(group, to: peer)
-            case .handedOver: self.reportHandover(group)
+            case .progressed: self.reportHandover(group)
             case .ship(let shipment): self.ship(shipment, of: group)
             case .feed(let origin, let batch, let partition):
                 self.send(batch, origin, to: partition, of: group)

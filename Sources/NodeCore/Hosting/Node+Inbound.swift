@@ -14,11 +14,17 @@ extension Node {
     mutating func receive(_ message: ReplicationBatch, until: Instant? = nil) {
         guard let table = self.catalog.table(named: message.table), self.isMeant(message, table)
         else { return self.giveUp(message) }
-        // Each partition that has some of the keys gets the whole batch, and takes its own of it.
-        for partition in self.catalog.map.partitions(of: table.id, overlapping: message.keys) {
-            var share = message
-            share.keys = message.keys.intersection(partition.range) ?? message.keys
-            self.receive(share, in: partition, until: until)
+        let partitions = self.catalog.map.partitions(of: table.id, overlapping: message.keys)
+        guard partitions.count > 1 else {
+            if let only = partitions.first { self.receive(message, in: only, until: until) }
+            return
+        }
+        var reader = ByteReader(message.batch)
+        guard let batch = try? ChangeBatch(from: &reader) else { return }
+        // Each follows the stream's ordinals, so each gets a share, if only an empty one.
+        for partition in partitions {
+            guard let keys = message.keys.intersection(partition.range) else { continue }
+            self.receive(message.share(keys, of: batch), in: partition, until: until)
         }
     }
 
@@ -37,10 +43,17 @@ extension Node {
         }
         var reader = ByteReader(message.batch)
         guard let batch = try? ChangeBatch(from: &reader) else { return }
-        // The answer speaks for all keys of the partition, whichever led here.
-        var taken = message
-        taken.keys = batch.range.intersection(partition.range) ?? message.keys
-        self.take(batch, taken, group, until)
+        guard let own = batch.range.intersection(partition.range), !message.keys.covers(own) else {
+            return self.take(batch, message, group, until)
+        }
+        // A share of one parent has come to the heir of a merge, which needs the whole again.
+        guard case .following = batch.extent, let inbound = group.partition?.inbound else {
+            return self.giveUp(message)
+        }
+        let have = inbound.ordinal(source: batch.source, epoch: batch.epoch)
+        var answer = self.answer(.gap(have: have, sentAt: batch.sentAt), batch, message)
+        answer.keys = own
+        self.outbox.send(.replicated(answer), to: message.sourceNode)
     }
 
     /// Keeps changes that could not be taken in now, to be tried again.
@@ -179,5 +192,18 @@ extension Node {
     mutating func pauseReplication(to regions: [RegionID]) {
         self.turn.peers.pausedRegions = regions
         for case let group? in self.groups.slots { group.pause(to: regions, &self.turn) }
+    }
+}
+
+extension ReplicationBatch {
+    /// With only those changes of its `batch` that concern some keys.
+    fileprivate func share(_ keys: KeyRange, of batch: ChangeBatch) -> ReplicationBatch {
+        var own = batch
+        own.changes.removeAll { $0.key.count >= ItemKey.bytesMin && !keys.contains($0.key) }
+        var writer = ByteWriter(reserving: 256)
+        own.encode(into: &writer)
+        var share = self
+        (share.keys, share.batch) = (keys, writer.bytes)
+        return share
     }
 }

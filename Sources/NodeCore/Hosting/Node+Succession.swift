@@ -15,6 +15,7 @@ extension Node {
         kin.version = self.catalog.version
         if let succession = lineage.succession(of: id) {
             kin.heirs = succession.heirs.compactMap { self.catalog.map.partition($0) }
+            kin.isDraining = succession.phase != .filling
             kin.isClosing = succession.phase == .closing
             kin.isMerging = succession.isMerge
         }
@@ -25,6 +26,9 @@ extension Node {
         let ancestors = self.catalog.ancestors(of: id)
         kin.awaitsIndexes = kin.isFilled || ancestors.contains(where: \.owesIndexes)
         kin.awaitsRegions = kin.isFilled || ancestors.contains(where: \.owesRegions)
+        kin.triggersDone = ancestors.first?.triggersDone.filter { trigger in
+            ancestors.allSatisfy { $0.triggersDone.contains(trigger) }
+        }
         return kin
     }
 
@@ -70,6 +74,7 @@ extension Node {
             switch progress {
             case .copying: .copying
             case .caughtUp: .caughtUp
+            case .drained: .drained
             case .handedOver: .handedOver
             }
         self.tellCatalog(.lineage(.parent(group.id, of: succession, told)))

@@ -197,7 +197,7 @@ public struct ReplicationBatch: Equatable, Sendable {
     /// nothing that was sent to it before.
     public var joined: Stamp
     public var sourceNode: NodeID
-    /// Whose partitions it is on its way to: all keys of the source, until it is passed on.
+    /// The keys of which it has the changes: all of the source, until it is shared out.
     public var keys: KeyRange
     /// Echoed by the answer to a backfill chunk, so that the sender can tell chunks apart.
     public var chunk: UInt64

@@ -9,6 +9,7 @@ import Service
 struct BatchGetCoordinator {
     struct Part {
         var table: Int
+        var tableID: TableID
         var partition: PartitionID
         /// Positions among the table's keys.
         var positions: [Int]
@@ -37,15 +38,15 @@ struct BatchGetCoordinator {
         var work: [Coordinator.Work] = []
         for index in self.parts.indices where self.parts[index].state == .stalled {
             let part = self.parts[index]
+            guard !catalog.isSucceeded(part.partition, in: part.tableID) else {
+                self.isOutdated = true
+                return []
+            }
             let partition = catalog.map.partition(part.partition)
             if partition == nil { self.hasLostTable = true }
             guard let partition, self.deadline > now else {
                 self.parts[index].state = .done
                 continue
-            }
-            guard catalog.map.serves(partition.id) else {
-                self.isOutdated = true
-                return []
             }
             let isConsistent = self.request.tables[part.table].consistentRead ?? false
             work.append(

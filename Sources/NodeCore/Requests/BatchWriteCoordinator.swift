@@ -83,7 +83,7 @@ struct BatchWriteCoordinator {
     /// Of a long batch some parts wait until others are done: all at once they would lie before the
     /// greetings on the streams between nodes, and leaders would be given up in the middle of them.
     mutating func next(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
-        self.regroup(catalog.map)
+        self.regroup(catalog)
         var work: [Coordinator.Work] = []
         var bytes = self.parts.reduce(0) { $0 + ($1.progress == .sent ? $1.bytes : 0) }
         var held: Int?
@@ -118,17 +118,17 @@ struct BatchWriteCoordinator {
     }
 
     /// What was meant for a partition that has been split or merged since goes to its heirs.
-    private mutating func regroup(_ map: PartitionMap) {
+    private mutating func regroup(_ catalog: Catalog) {
         for index in self.parts.indices where self.parts[index].progress == .unsent {
             let part = self.parts[index]
-            guard !map.serves(part.partition), map.partition(part.partition) != nil else {
+            guard catalog.isSucceeded(part.partition, in: part.tableID) else {
                 continue
             }
             var blank = part
             (blank.positions, blank.writes) = ([], [])
             var heirs: [Part] = []
             for (position, write) in zip(part.positions, part.writes) {
-                blank.partition = map.partition(of: part.tableID, holding: write.key)!.id
+                blank.partition = catalog.map.partition(of: part.tableID, holding: write.key)!.id
                 let place = heirs.firstIndex { $0.partition == blank.partition } ?? heirs.count
                 if place == heirs.count { heirs.append(blank) }
                 heirs[place].positions.append(position)

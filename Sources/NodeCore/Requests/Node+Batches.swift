@@ -41,6 +41,7 @@ extension Node {
                     parts.append(
                         .init(
                             table: index,
+                            tableID: table.id,
                             partition: partition,
                             positions: positions,
                             keys: positions.map { keys[$0].bytes }

@@ -63,7 +63,7 @@ struct StreamCoordinator {
                 continue
             }
             self.parts[index].isOpen =
-                !catalog.lineage.isClosing(partition.id)
+                !catalog.lineage.isDraining(partition.id)
                 && catalog.lineage.retirement(of: partition.id) == nil
             work.append(
                 .init(part: index, partition: partition, work: .shards, deadline: self.deadline)

@@ -49,7 +49,7 @@ extension GroupReplica {
     /// A partition that closes begins nothing, and still tells what became of what it began.
     private func admits(_ work: TransactionWork) -> Bool {
         switch work {
-        case .prepare(let work): self.takesWrites && (work.isWhole || !self.kin.isClosing)
+        case .prepare(let work): self.takesWrites && (work.isWhole || !self.kin.isDraining)
         case .look, .claimToken, .releaseToken, .noteToken: self.takesWrites
         case .commit, .cancel, .settle, .carryOut, .forget: true
         }

@@ -23,7 +23,7 @@ extension Node {
             else { return self.confirmMissing(operation, origin, retryUntil) }
             // It would only mark keys elsewhere, and lift the marks again.
             if plan.parts.count > 1,
-                plan.parts.contains(where: { self.catalog.lineage.isClosing($0.partition) })
+                plan.parts.contains(where: { self.catalog.lineage.isDraining($0.partition) })
             {
                 return self.park(operation, origin, retryUntil)
             }

@@ -14,6 +14,7 @@ import Tables
 struct TransactGetCoordinator {
     private struct Part {
         let partition: PartitionID
+        let table: TableID
         let positions: [Int]
         var state = PartState.stalled
     }
@@ -47,7 +48,9 @@ struct TransactGetCoordinator {
         self.projections = projections
         self.keys = plan.keys
         self.deadline = deadline
-        self.parts = plan.parts.map { Part(partition: $0.partition, positions: $0.positions) }
+        self.parts = plan.parts.map {
+            Part(partition: $0.partition, table: $0.table, positions: $0.positions)
+        }
         self.sights = plan.keys.map { _ in nil }
     }
 
@@ -57,12 +60,13 @@ struct TransactGetCoordinator {
         guard self.answer == nil else { return [] }
         var work: [Coordinator.Work] = []
         for place in self.parts.indices where self.parts[place].state == .stalled {
-            guard let partition = catalog.map.partition(self.parts[place].partition) else {
-                self.answer = .failure(.requestedResourceNotFound)
+            guard !catalog.isSucceeded(self.parts[place].partition, in: self.parts[place].table)
+            else {
+                self.answer = .notLeader(hint: nil)
                 return []
             }
-            guard catalog.map.serves(partition.id) else {
-                self.answer = .notLeader(hint: nil)
+            guard let partition = catalog.map.partition(self.parts[place].partition) else {
+                self.answer = .failure(.requestedResourceNotFound)
                 return []
             }
             guard now < self.deadline else {

@@ -158,12 +158,13 @@ struct TransactWriteCoordinator {
     }
 
     private mutating func work(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+        guard self.phase != .over else { return [] }
         guard now < self.end else {
             // From here on the partitions find out among themselves.
-            switch self.phase {
-            case .over: break
-            case .cancelling: self.endCancelled(mayGoOn: false)
-            default: self.finish(.failure(.internalServer))
+            if self.phase == .cancelling {
+                self.endCancelled(mayGoOn: false)
+            } else {
+                self.finish(.failure(.internalServer))
             }
             return []
         }
@@ -205,8 +206,8 @@ struct TransactWriteCoordinator {
     /// lifted: who waited for it while holding others could wait for ever.
     private func hasMoved(_ place: Int, _ catalog: Catalog) -> Bool {
         let id = self.parts[place].partition
-        return catalog.lineage.retirement(of: id) != nil && catalog.map.partition(id) != nil
-            || !self.isWhole && catalog.lineage.isClosing(id)
+        return catalog.isSucceeded(id, in: self.parts[place].table)
+            || !self.isWhole && catalog.lineage.isDraining(id)
     }
 
     /// Whether a part is no longer worth waiting for.
@@ -223,7 +224,7 @@ struct TransactWriteCoordinator {
     private mutating func tokenWork(_ catalog: Catalog, _ now: Instant) -> [Coordinator.Work] {
         let deadline = self.begin + NodeLimits.tokenPatience
         guard self.tokenProgress == .unsent else { return [] }
-        if let id = self.tokenPartition, catalog.lineage.retirement(of: id) != nil {
+        if let id = self.tokenPartition, catalog.isSucceeded(id, in: self.parts[0].table) {
             self.finish(.notLeader(hint: nil))
             return []
         }

@@ -162,7 +162,7 @@ struct TriggerDesk {
                 Self.isCurrent(partition, groups, turn.peers, now: turn.now)
                     || bug == .callWithoutLease,
                 !self.awaitsReports(self.readers[place]),
-                !catalog.awaitsAncestors(self.readers[place].trigger.number, in: partition)
+                !group.kin.holds(self.readers[place].trigger.number)
                     || bug == .heirOvertakesTrigger
             else { continue }
             let source = self.source(of: self.readers[place].trigger, table)
