@@ -92,6 +92,7 @@ public enum LaboratoryCommands {
             --replay FILE: run a scenario that --shrink wrote
             --bug NAME: with one of the zoo's bugs in the core
             --zoo: find every bug of the zoo; say what caught it
+            --placement NODES: only the ring of so many nodes: balance and moves beside theory
             --stride N: run only every Nth of the seeds
             (--worker): print records for a parent process
             $ atoll sim --seeds 1..100 --jobs 2 # a hundred clusters, two at a time

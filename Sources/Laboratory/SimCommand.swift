@@ -27,6 +27,7 @@ public enum SimCommand {
             return self.runSeeds(options, console)
         case .shrink: return SimShrink.run(options, console)
         case .replay(let file): return self.replay(file, options, console)
+        case .placement(let nodes): return SimPlacement.run(nodes: nodes, options, console)
         case .zoo: return SimZoo.run(options, console)
         }
     }

@@ -10,6 +10,7 @@ struct SimOptions: Sendable {
         case shrink
         case replay(String)
         case zoo
+        case placement(Int)
     }
 
     var mode = Mode.seeds
@@ -138,7 +139,17 @@ struct SimOptions: Sendable {
         if let file = command.value("--replay") { self.mode = .replay(file) }
         if command.has("--shrink") { self.mode = .shrink }
         if command.has("--zoo") { self.mode = .zoo }
-        let modes = ["--replay", "--shrink", "--zoo"].filter { command.has($0) }
+        if let text = command.value("--placement") {
+            let range = PlacementStudy.nodes
+            guard let nodes = Int(text), range.contains(nodes) else {
+                throw UsageError(
+                    "--placement takes \(range.lowerBound) to \(range.upperBound) nodes, not \"\(text)\"",
+                    hint: "For example: atoll sim --placement 1000"
+                )
+            }
+            self.mode = .placement(nodes)
+        }
+        let modes = ["--replay", "--shrink", "--zoo", "--placement"].filter { command.has($0) }
         guard !self.isTraced || !self.isDrawn else {
             throw UsageError("--trace and --draw do not go together", hint: "Run it twice.")
         }

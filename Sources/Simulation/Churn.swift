@@ -72,7 +72,8 @@ final class Churn {
         self.seen = world.machines.map { _ in 0 }
         self.receipts = plan.keepsReceipts ? Receipts() : nil
         self.names = world.plan.regions.map {
-            $0.nodes <= min(3, world.plan.replicationFactor) ? NameWatch() : nil
+            $0.nodes <= min(3, world.plan.replicationFactor) && world.plan.spares.isEmpty
+                ? NameWatch() : nil
         }
         for region in world.plan.regions.indices {
             for _ in 0..<plan.operatorsPerRegion {
@@ -242,7 +243,7 @@ final class Churn {
 
     /// Lives that no machine knows any more are over, if all machines can be asked.
     private func bury() {
-        guard self.world.machines.allSatisfy(\.isAlive) else { return }
+        guard self.world.listed.allSatisfy(\.isAlive) else { return }
         let lives = self.world.machines.compactMap {
             $0.process?.loop.node.sharedTable(Self.table)?.life
         }

@@ -31,6 +31,8 @@ public struct ClusterPlan: Equatable, Sendable {
 
     public var name: String
     public var regions: [Region]
+    /// Numbered behind the nodes of all regions.
+    public var spares: [Spare] = []
     public var replicationFactor = 3
     public var partitionsPerTable = 4
     public var isHybrid = true
@@ -96,13 +98,13 @@ public struct ClusterPlan: Equatable, Sendable {
         self.clocks = (0..<regions.count * nodesPerRegion).map { _ in ClockSetting() }
     }
 
-    public var nodeCount: Int { self.regions.reduce(0) { $0 + $1.nodes } }
+    public var nodeCount: Int { self.regions.reduce(0) { $0 + $1.nodes } + self.spares.count }
 
     /// The region of every node, by node.
     public var regionOfNode: [Int] {
         self.regions.enumerated().flatMap { rank, region in
             [Int](repeating: rank, count: region.nodes)
-        }
+        } + self.spares.map(\.region)
     }
 
     /// By number.
@@ -126,6 +128,18 @@ public struct ClusterPlan: Equatable, Sendable {
                     )
                 )
             }
+        }
+        for (place, spare) in self.spares.enumerated() {
+            members.append(
+                .init(
+                    id: NodeID(UInt16(members.count)),
+                    name: "\(self.regions[spare.region].name)-\(spare.zone)-new\(place + 1)",
+                    region: RegionID(UInt8(spare.region)),
+                    zone: spare.zone,
+                    isFounder: false,
+                    ringName: spare.ringName
+                )
+            )
         }
         return ClusterLayout(regions: self.regions.map(\.name), members: members)
     }

@@ -1,6 +1,7 @@
 import Consensus
 import Groups
 import NodeCore
+import Placement
 import Primitives
 
 /// What must hold between the replicas of each Raft group, looked at after every turn.
@@ -47,6 +48,7 @@ struct CrossChecks {
     private var contested: [GroupKey] = []
     /// By machine and slot.
     private var seen: [[Seen?]]
+    private var moves = MoveChecks()
     private(set) var broken: [String] = []
 
     init(machines: Int) { self.seen = [[Seen?]](repeating: [], count: machines) }
@@ -54,6 +56,7 @@ struct CrossChecks {
     mutating func forget(_ machine: Machine) {
         for slot in self.seen[machine.index].indices { self.forget(slot, of: machine) }
         self.seen[machine.index] = []
+        self.moves.forget(machine)
     }
 
     private mutating func forget(_ slot: Int, of machine: Machine) {
@@ -87,6 +90,9 @@ struct CrossChecks {
                 continue
             }
             self.look(at: view, machine, process, world)
+        }
+        if world.census.layout.version > 0, let text = self.moves.turned(machine, world) {
+            self.complain(text)
         }
         for key in self.contested where key.region == machine.region {
             guard self.records[key]!.leading.contains(machine.index) else { continue }

@@ -57,6 +57,9 @@ public enum Fault: Equatable, Sendable {
     /// All processes end. When they start again wall clocks are later by `away`, and the monotonic
     /// one shows `uptime`.
     case reboot(away: Nanoseconds, uptime: Nanoseconds)
+    /// Nodes are added and removed, as soon as an operator would; when the fault ends, a removal
+    /// that is not through is taken back.
+    case nodes(NodeChange)
 
     /// The name by which `--faults` selects it.
     public var kind: FaultKind {
@@ -84,6 +87,7 @@ public enum Fault: Equatable, Sendable {
         case .ambush: .ambush
         case .sleep: .sleep
         case .reboot: .reboot
+        case .nodes: .nodes
         }
     }
 }
@@ -142,6 +146,7 @@ public enum FaultKind: String, CaseIterable, Sendable {
     case ambush
     case sleep
     case reboot
+    case nodes
 
     /// Those that only wild seeds draw.
     public static let wild: [FaultKind] = [.ambush, .sleep, .reboot]
@@ -178,6 +183,7 @@ public enum FaultKind: String, CaseIterable, Sendable {
         case .regionClock: "all clocks of a region are off, and are set right again"
         case .endpoint: "a region's endpoint fails its clients; drawn only when asked for"
         case .ambush: "nodes die or fall silent just as they vote, copy, decide or confirm"
+        case .nodes: "nodes are added, removed and replaced, also dead ones"
         case .sleep: "the machine sleeps: wall clocks go on, and the monotonic one does not"
         case .reboot: "all processes end, and start hours later with another monotonic clock"
         }

@@ -57,7 +57,7 @@ final class Injector {
         // A blow that has been struck lands, whatever has happened since.
         guard index >= self.plannedCount || !self.isFrozen && self.isAllowed(planned.fault) else {
             self.refusals[index] += 1
-            if planned.fault.kind == .wipe, !self.isFrozen,
+            if [.wipe, .nodes].contains(planned.fault.kind), !self.isFrozen,
                 self.refusals[index] < Self.insistence.most
             {
                 let at = self.world.now + Self.insistence.every
@@ -117,7 +117,7 @@ final class Injector {
             self.down(machines[node], .process)
             self.world.loseDisk(machines[node])
         case .regionCrash(let region):
-            for machine in self.world.machines(in: region) { self.down(machine, .process) }
+            for machine in self.all(of: region) { self.down(machine, .process) }
         case .freeze(let node): self.world.pause(machines[node])
         case .cut, .isolate, .regionCut, .regionIsolate:
             for place in self.places(of: fault) { self.world.cut(place) }
@@ -136,6 +136,7 @@ final class Injector {
         case .endpoint(let region, _): self.trouble(region)
         case .ambush(let region): self.ambush().watches[region] += 1
         case .sleep(let span): self.world.sleep(span)
+        case .nodes(let change): self.world.census.begin(change)
         case .reboot(let away, let uptime):
             for machine in machines {
                 self.down(machine, self.world.losesPower ? .power : .process)
@@ -150,12 +151,13 @@ final class Injector {
         case .crash(let node), .powerLoss(let node), .diskLoss(let node), .wipe(let node):
             self.up(machines[node])
         case .regionCrash(let region):
-            for machine in self.world.machines(in: region) { self.up(machine) }
+            for machine in self.all(of: region) { self.up(machine) }
         case .freeze(let node): self.world.resume(machines[node])
         case .cut, .isolate, .regionCut, .regionIsolate:
             for place in self.places(of: fault) { self.world.heal(place) }
         case .silence: for place in self.places(of: fault) { self.world.letGo(place) }
         case .stall, .reset, .regionReset, .bitRot, .sleep: break
+        case .nodes(let change): self.world.census.cancel(change)
         case .link(let from, let to, _): self.relink(from, to)
         case .clock, .clockStep, .regionClock: self.reclock(fault)
         case .slowDisk(let node, _): self.reslow(machines[node])
@@ -180,6 +182,11 @@ final class Injector {
     }
 
     // MARK: Processes
+
+    /// With those that are yet to come, or gone: a fault ends for all for whom it began.
+    private func all(of region: Int) -> [Machine] {
+        self.world.machines.filter { Int($0.region.rank) == region }
+    }
 
     private func down(_ machine: Machine, _ death: World.Death) {
         machine.downReasons += 1
@@ -228,6 +235,7 @@ final class Injector {
             let region = self.world.regionOfNode[node]
             let lost = self.rotten.filter { self.world.regionOfNode[$0] == region }
             return self.world.survives(losing: node, and: lost)
+        case .nodes(let change): return self.world.census.allows(change, lost: self.rotten)
         case .crash, .powerLoss, .freeze, .regionCrash, .cut, .isolate, .regionCut,
             .regionIsolate, .stall, .silence, .reset, .regionReset, .link, .clock, .clockStep,
             .regionClock, .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .rejoin, .endpoint,
@@ -286,7 +294,7 @@ final class Injector {
             let machine = self.world.machines[node]
             machine.clock.step(to: setting(machine).offset)
         case .regionClock(let region, _):
-            for machine in self.world.machines(in: region) {
+            for machine in self.all(of: region) {
                 machine.clock.set(setting(machine), now: self.world.now)
             }
         default: preconditionFailure("a fault of no clock")
@@ -297,8 +305,8 @@ final class Injector {
 
     /// The paths from one region to another, or between the nodes of one.
     private func places(_ from: Int, _ to: Int) -> [Int] {
-        self.world.machines(in: from).flatMap { sender in
-            self.world.machines(in: to).filter { $0 !== sender }.map {
+        self.all(of: from).flatMap { sender in
+            self.all(of: to).filter { $0 !== sender }.map {
                 self.world.place(sender.index, $0.index)
             }
         }
@@ -395,6 +403,7 @@ extension Fault {
         case .pauseReplication(let from, let to):
             return "pause replication \(regions[from]) > \(regions[to])"
         case .rejoin(let region): return "rejoin \(regions[region])"
+        case .nodes(let change): return change.summary(world)
         case .ambush(let region): return "ambush \(regions[region])"
         case .sleep(let span): return "sleep \(span.seconds)"
         case .reboot(let away, let uptime):

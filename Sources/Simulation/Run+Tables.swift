@@ -74,7 +74,7 @@ extension Run {
         let wanted = self.table.globals(at: self.elapsed)
         var orders: [(machine: Machine, update: IndexUpdate)] = []
         // Who is not there may have missed it.
-        var isSettled = self.world.machines.allSatisfy(\.isAlive)
+        var isSettled = self.world.listed.allSatisfy(\.isAlive)
         for machine in self.world.machines where machine.isAlive {
             let table = RequestForms.table
             guard let records = machine.process!.loop.node.indexRecords(of: table) else {

@@ -372,7 +372,7 @@ final class Run: WorldObserver {
                 && self.world.agrees(on: RequestForms.table, in: all)
                 && self.world.machines.allSatisfy { !$0.isSyncing }
                 && self.tableFault(in: all) == nil && self.churn?.fault == nil
-                && self.world.agreesOnTransactions(in: all)
+                && self.world.agreesOnTransactions(in: all) && self.ringFault == nil
                 && self.world.unfinishedSuccession(in: all) == nil
         }
         if !agrees { self.fail(.convergence, self.disagreement(all)) }
@@ -390,6 +390,13 @@ final class Run: WorldObserver {
             self.wait(patience, every: .milliseconds(1), until: isDone)
         }
         if let text = self.clients.outrages.first { self.fail(.availability, text) }
+    }
+
+    private var ringFault: String? {
+        self.world.ringFault(
+            tablesStay: self.churn == nil && self.scenario.workload.table.indexes.isEmpty
+                && !self.scenario.faults.contains { $0.fault.kind == .rejoin }
+        )
     }
 
     private func disagreement(_ regions: [Int]) -> String {
@@ -411,6 +418,7 @@ final class Run: WorldObserver {
         let backlog = self.world.backlog(among: regions)
         if backlog > 0 { parts.append("\(backlog) changes are not acknowledged") }
         if let fault = self.tableFault(in: regions) ?? self.churn?.fault { parts.append(fault) }
+        if let fault = self.ringFault { parts.append(fault) }
         if !self.world.agreesOnTransactions(in: regions) {
             parts.append("replicas know of different transactions")
         }

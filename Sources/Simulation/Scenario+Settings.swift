@@ -13,6 +13,8 @@ extension Scenario {
             // Partitions then also have to share the way to other regions.
             settings.shippedBytesMax = 16 << 10
         }
+        // So that a move takes long enough to be struck in the middle.
+        settings.moveBytesPerSecond = max(32 << 10, self.bytesWritten / 2)
         settings.recordsApplies = options.keepsHistory
         let table = self.workload.table
         settings.indexBackfillRecords = Int(clamping: table.backfillRecords)
@@ -23,13 +25,19 @@ extension Scenario {
         settings.recordsSweeps = options.keepsHistory
     }
 
+    /// At most, with all that is kept beside the items.
+    private var bytesWritten: Int {
+        2 * Int(self.duration / .seconds(1) * self.workload.rate) * (200 + self.workload.padding)
+    }
+
     /// Small, but not so small that a snapshot takes longer than the check of liveness waits: a
     /// chunk takes a round trip, and streams and ledgers may hold all that was written, twice.
     private var snapshotChunkBytes: Int {
-        let writes = self.duration / .seconds(1) * self.workload.rate
-        let bytes = 2 * Int(writes) * (200 + self.workload.padding)
         let way = self.plan.links.indices.map { self.plan.links[$0][$0].latency }.max() ?? 0
         let chunks = self.patience / 3 / max(2 * way, .milliseconds(1))
-        return min(max(1_024, bytes / Int(max(1, chunks))), NodeLimits.snapshotChunkBytes)
+        return min(
+            max(1_024, self.bytesWritten / Int(max(1, chunks))),
+            NodeLimits.snapshotChunkBytes
+        )
     }
 }

@@ -23,6 +23,10 @@ extension Scenario {
         var smaller = self
         let nodes = self.plan.regionOfNode
         smaller.plan.regions.remove(at: region)
+        smaller.plan.spares.removeAll { $0.region == region }
+        for place in smaller.plan.spares.indices where smaller.plan.spares[place].region > region {
+            smaller.plan.spares[place].region -= 1
+        }
         smaller.plan.links.remove(at: region)
         for row in smaller.plan.links.indices { smaller.plan.links[row].remove(at: region) }
         smaller.plan.clocks = self.plan.clocks.indices.filter { nodes[$0] != region }.map {
@@ -79,6 +83,7 @@ extension Fault {
         case .rejoin(let one): return region(one).map { .rejoin(region: $0) }
         case .ambush(let one): return region(one).map { .ambush(region: $0) }
         case .sleep, .reboot: return self
+        case .nodes(let change): return change.mapped(node).map { .nodes($0) }
         case .endpoint(let one, let trouble):
             return region(one).map { .endpoint(region: $0, trouble) }
         case .regionClock(let one, let by):

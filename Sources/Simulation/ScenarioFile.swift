@@ -129,6 +129,7 @@ extension ClusterPlan {
             "regions": .array(
                 self.regions.map { ["name": .string($0.name), "nodes": .integer($0.nodes)] }
             ),
+            "spares": .array(self.spares.map(\.json)),
             "replicationFactor": .integer(self.replicationFactor),
             "partitionsPerTable": .integer(self.partitionsPerTable),
             "stamps": .string(self.isHybrid ? "hybrid" : "wall"),
@@ -156,6 +157,9 @@ extension ClusterPlan {
         }
         self.init(name: json["name"]?.string ?? "scenario", regions: [], nodesPerRegion: 0)
         self.regions = regions
+        for spare in json["spares"]?.array ?? [] {
+            self.spares.append(try Spare(json: spare, regions: regions.count))
+        }
         self.replicationFactor = json["replicationFactor"]?.int ?? self.replicationFactor
         self.partitionsPerTable = json["partitionsPerTable"]?.int ?? self.partitionsPerTable
         self.isHybrid = json["stamps"]?.string != "wall"
@@ -295,6 +299,7 @@ extension PlannedFault {
         case "region-crash": return .regionCrash(region: try region())
         case "region-isolate": return .regionIsolate(region: try region())
         case "ambush": return .ambush(region: try region())
+        case "nodes": return .nodes(try NodeChange(json: json, plan))
         case "sleep": return .sleep(try json.number("time"))
         case "reboot":
             return .reboot(away: try json.number("away"), uptime: try json.number("uptime"))
@@ -358,6 +363,7 @@ extension Fault {
         case .regionIsolate(let region): return ("region-isolate", within(region))
         case .rejoin(let region): return ("rejoin", within(region))
         case .ambush(let region): return ("ambush", within(region))
+        case .nodes(let change): return ("nodes", change.json)
         case .sleep(let time): return ("sleep", ["time": .integer(time)])
         case .reboot(let away, let uptime):
             return ("reboot", ["away": .integer(away), "uptime": .integer(uptime)])

@@ -45,6 +45,16 @@ extension SteeredCluster {
         if machine.isPaused { self.world.resume(machine) }
     }
 
+    // MARK: Nodes that come and go
+
+    public func change(_ change: NodeChange) { self.world.census.begin(change) }
+
+    /// Takes the removal back.
+    public func cancel(_ change: NodeChange) { self.world.census.cancel(change) }
+
+    /// What is not yet as the last change wants it, in words.
+    public var ringFault: String? { self.world.ringFault(tablesStay: true) }
+
     // MARK: Streams
 
     /// What one node sends to another vanishes until that is healed.

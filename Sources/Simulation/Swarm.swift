@@ -113,6 +113,7 @@ public struct Swarm: Sendable {
         var wild = Swarm(random: SplitMix64(seed: self.random.next()))
         if given.isWild { wild.widen(&scenario, given) }
         if let situation { bends.bend(&scenario, to: situation, given) }
+        Self.changeNodes(&scenario, given)
         wild.holdChangesOverReboots(&scenario, given.faults)
         if situation == nil { scenario.reshaping = Self.reshaping(seed: seed, given) }
         scenario.fitTimesAway()
@@ -246,7 +247,7 @@ public struct Swarm: Sendable {
         case .swarm:
             let isCalm = self.random.chance(1, outOf: 16)
             let known = FaultKind.allCases.filter {
-                !(FaultKind.late + FaultKind.asked + FaultKind.wild).contains($0)
+                !(FaultKind.late + FaultKind.asked + FaultKind.wild + [.nodes]).contains($0)
             }
             return known.filter { kind in
                 let isDrawn = self.random.chance(2, outOf: 5)
@@ -337,6 +338,8 @@ public struct Swarm: Sendable {
             return self.otherFault(kind, scenario)
         case .wipe: return .wipe(node: self.node(plan))
         case .ambush: return .ambush(region: Int(self.random.below(UInt64(plan.regions.count))))
+        // They are drawn apart, since each depends on those before.
+        case .nodes: return nil
         case .sleep: return .sleep(self.timeAway())
         case .reboot: return .reboot(away: self.timeAway(), uptime: self.uptime())
         case .silence:
@@ -384,7 +387,7 @@ public struct Swarm: Sendable {
             let idle = plan.regions.indices.filter { !scenario.workload.regions.contains($0) }
             return idle.isEmpty ? nil : .rejoin(region: self.one(of: idle))
         case .crash, .power, .freeze, .diskLoss, .region, .partition, .regionCut, .stall, .reset,
-            .wipe, .silence, .regionClock, .endpoint, .ambush, .sleep, .reboot:
+            .wipe, .silence, .regionClock, .endpoint, .ambush, .sleep, .reboot, .nodes:
             return nil
         }
     }
@@ -409,7 +412,7 @@ extension Fault {
     /// Over as soon as it has begun.
     var isInstant: Bool {
         switch self {
-        case .reset, .regionReset, .bitRot, .sleep: true
+        case .reset, .regionReset, .bitRot, .sleep, .nodes: true
         case .crash, .powerLoss, .freeze, .diskLoss, .wipe, .regionCrash, .cut, .isolate,
             .regionCut, .regionIsolate, .stall, .silence, .link, .clock, .clockStep, .regionClock,
             .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .rejoin, .endpoint, .ambush,

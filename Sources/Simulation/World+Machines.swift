@@ -10,7 +10,7 @@ extension World {
         var settings = NodeSettings(
             id: machine.id,
             incarnation: machine.incarnation,
-            layout: self.layout,
+            layout: self.census.start(machine.index),
             replicationFactor: self.plan.replicationFactor,
             partitionsPerTable: self.plan.partitionsPerTable,
             stampsAreHybrid: self.plan.isHybrid,

@@ -145,6 +145,10 @@ extension World {
         guard sender.life == life, sender.isAlive, !sender.isSuspended,
             !self.paths[place].isOpen
         else { return }
+        guard self.census.isListed(receiver.index) else { return }
+        guard self.census.knows(sender.index, of: receiver.index),
+            self.census.knows(receiver.index, of: sender.index)
+        else { return self.dialSoon(place, Self.redial) }
         // The kernel accepts for a paused process; a paused process does not dial.
         guard receiver.isAlive, !sender.isPaused else { return self.dialSoon(place, Self.redial) }
         self.trace.note(self.now, sender.index, .dialled, UInt64(receiver.index))

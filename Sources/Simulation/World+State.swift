@@ -1,13 +1,14 @@
 import Consensus
 import Groups
 import NodeCore
+import Placement
 import Primitives
 
 /// How a cluster stands, in lines for people: printed when a run fails.
 extension World {
     var stateLines: [String] {
         var lines: [String] = []
-        for machine in self.machines {
+        for machine in self.listed {
             var words = [self.name(machine.index)]
             words.append(machine.isAlive ? "up" : machine.hasFailed ? "disk failed" : "down")
             words.append("incarnation \(machine.incarnation)")
@@ -16,9 +17,20 @@ extension World {
             if machine.isSuspended { words.append("suspended") }
             if let node = machine.process {
                 if node.loop.node.hearing(now: self.uptime) == .byFew { words.append("isolated") }
+                let ring = node.loop.node.ringStatus(now: self.uptime)
+                if ring.layoutVersion > 0 {
+                    words.append(
+                        "layout \(ring.adoptedVersion) of \(ring.layoutVersion) ("
+                            + ring.members.map { "\($0.node.index) \($0.phase)" }.joined(
+                                separator: " "
+                            )
+                            + "), \(ring.movesLeft) moves left, \(ring.underWay.count) under way"
+                    )
+                }
             }
             let unheard = self.machines.indices.filter { other in
-                other != machine.index && !self.paths[self.place(machine.index, other)].isOpen
+                other != machine.index && self.census.isListed(other)
+                    && !self.paths[self.place(machine.index, other)].isOpen
             }
             if !unheard.isEmpty {
                 words.append(

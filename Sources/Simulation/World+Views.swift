@@ -8,7 +8,7 @@ import Tables
 /// What can be said of the whole cluster from outside.
 extension World {
     func machines(in region: Int) -> [Machine] {
-        self.machines.filter { Int($0.region.rank) == region }
+        self.machines.filter { Int($0.region.rank) == region && self.census.isListed($0.index) }
     }
 
     // MARK: The gateway
@@ -40,6 +40,7 @@ extension World {
             }
             machine.hearing = hearing
         }
+        self.census.tend()
         self.planHealthCheck()
     }
 
@@ -52,7 +53,7 @@ extension World {
             machine.isAlive && !machine.isPaused && machine.incarnation > 0 && !machine.hasFailed
                 && !machine.isSuspended
         }
-        guard isUp else { return false }
+        guard isUp, self.isAtRest(region) else { return false }
         let copies = min(self.plan.replicationFactor, machines.count)
         for group in self.groups(in: region) {
             // The catalog is learned by every node and led by three, or by one.
@@ -85,15 +86,19 @@ extension World {
     /// The rule is that of `atoll fault restart NODE --wipe`: every group has a leader, and a
     /// majority of its copies is whole on other disks. What a dead node holds nobody can say.
     func survives(losing node: Int, and others: [Int]) -> Bool {
-        let region = self.regionOfNode[node]
+        let machine = self.machines[node]
+        return machine.isAlive && !machine.isPaused && machine.incarnation > 0
+            && self.survives(losing: [node] + others, in: self.regionOfNode[node])
+    }
+
+    func survives(losing nodes: [Int], in region: Int) -> Bool {
         let answering = self.machines(in: region).filter {
             $0.isAlive && !$0.isPaused && $0.incarnation > 0
         }
-        guard answering.contains(where: { $0.index == node }) else { return false }
         let lives = answering.map { ReplicaID(node: $0.id, incarnation: $0.incarnation) }
         let led = answering.flatMap { $0.process!.loop.node.groupCopies(now: self.uptime) }
-        let lost = ([node] + others).map { self.machines[$0].id }
-        return led.allSatisfy { $0.corrected(by: lives).survives(losing: lost) }
+        let lost = nodes.map { self.machines[$0].id }
+        return !led.isEmpty && led.allSatisfy { $0.corrected(by: lives).survives(losing: lost) }
             && self.groups(in: region).allSatisfy { id in led.contains { $0.id == id } }
     }
 

@@ -15,6 +15,9 @@ final class World {
     let plan: ClusterPlan
     let layout: ClusterLayout
     let regionOfNode: [Int]
+    /// Which nodes of the layout are in the cluster now.
+    private(set) lazy var census = Census(self, seed: self.seed)
+    private let seed: UInt64
     @exclusivity(unchecked) var now = World.start
     @exclusivity(unchecked) var agenda = Agenda()
     @exclusivity(unchecked) var machines: [Machine] = []
@@ -84,6 +87,7 @@ final class World {
         self.adjust = adjust
         self.losesPower = losesPower
         self.plan = plan
+        self.seed = seed
         self.uptimeLead = plan.uptime
         self.layout = plan.layout
         self.regionOfNode = plan.regionOfNode
@@ -118,7 +122,13 @@ final class World {
                 self.paths.append(path)
             }
         }
-        for machine in self.machines { self.boot(machine) }
+        for machine in self.machines {
+            if self.census.isListed(machine.index) {
+                self.boot(machine)
+            } else {
+                machine.downReasons = 1
+            }
+        }
     }
 
     /// A disk with chance of its own, so that the cluster's does not depend on what lies there.

@@ -102,9 +102,10 @@ extension Swarm.Given {
         case .snapshotWithoutMarks: Self(requests: .transactions, faults: [.wipe])
         case .leaseFromArrival: Self(faults: [.silence], rate: 5)
         case .copyCountedEarly: Self(faults: [.wipe])
-        case .votesBeforeLearning, .oldCopyDroppedEarly, .demotedBeforePromoted,
-            .staleLeaderRegroups, .nameUsedAgain:
-            Self(tables: .swarm)
+        case .votesBeforeLearning, .oldCopyDroppedEarly, .demotedBeforePromoted, .nameUsedAgain:
+            Self(tables: .plain, requests: .single, faults: [.nodes, .freeze], rate: 20)
+        case .staleLeaderRegroups:
+            Self(tables: .plain, requests: .single, faults: [.nodes, .partition], rate: 5)
         case .readWhileFilled: Self(faults: [.wipe], rate: 1_000)
         case .tombstoneDroppedByAge:
             Self(tables: .plain, requests: .single, faults: [.reboot, .replication])

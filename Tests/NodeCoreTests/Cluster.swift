@@ -18,6 +18,7 @@ extension Cluster {
         var seed: UInt64
         var regions = 1
         var nodesPerRegion = 3
+        var spares: [ClusterPlan.Spare] = []
         var replicationFactor = 3
         var partitionsPerTable = 4
         /// One way between nodes of a region, and between regions; chance adds up to half of it.
@@ -38,6 +39,7 @@ extension Cluster {
             near: LinkSettings(latency: plan.near, jitter: plan.near / 2),
             far: LinkSettings(latency: plan.far, jitter: plan.far / 2)
         )
+        for spare in plan.spares { _ = product.add(spare) }
         product.replicationFactor = plan.replicationFactor
         product.partitionsPerTable = plan.partitionsPerTable
         product.replicationDelay = plan.replicationDelay

@@ -40,11 +40,12 @@ import Testing
     @Test("a share of the seeds has them")
     func swarmVaries() {
         let count = (1...100).count { seed in
-            Swarm.scenario(seed: UInt64(seed), SeedRuns.given(60)).faults.contains {
-                FaultKind.late.contains($0.fault.kind)
-            }
+            let faults = Swarm.scenario(seed: UInt64(seed), SeedRuns.given(60)).faults
+            // Where nodes come and go more of them are aimed at these.
+            return faults.contains { FaultKind.late.contains($0.fault.kind) }
+                && !faults.contains { $0.fault.kind == .nodes }
         }
-        #expect((20...45).contains(count))
+        #expect((15...35).contains(count))
     }
 
     @Test(

@@ -96,6 +96,11 @@ extension Node {
     /// The members of a group, as its replica here knows them.
     public func configuration(slot: Int) -> Configuration? { self.groups.slots[slot]?.members }
 
+    /// Whether this node's copy of the catalog names a partition, wherever it lies.
+    public func isPlaced(_ partition: PartitionID) -> Bool {
+        self.catalog.place(of: partition) != nil
+    }
+
     /// Whether this node's copy of the catalog has a table, and has it active.
     public func isActive(_ table: String) -> Bool {
         guard let record = self.catalog.table(named: table) else { return false }

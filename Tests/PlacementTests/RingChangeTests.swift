@@ -1,0 +1,82 @@
+import Placement
+import Primitives
+import Testing
+
+@Suite("Changes of the ring") struct RingChangeTests {
+    /// A node for each letter, which is its zone.
+    private static func members(_ zones: String) -> [RingMember] {
+        zones.enumerated().map {
+            RingMember(node: NodeID(UInt16($0)), name: "n\($0)", zone: "\($1)")
+        }
+    }
+
+    private static func change(_ before: String, _ after: String, copies: Int = 3) -> RingChange {
+        let ring = HashRing(Self.members(before))
+        var random = SplitMix64(seed: 1)
+        let groups = (0..<1_200).map { _ in
+            let token = random.next()
+            return PlacedGroup(token: token, nodes: ring.replicas(for: token, count: copies))
+        }
+        return RingChange(
+            groups,
+            from: ring,
+            to: HashRing(Self.members(after)),
+            replicationFactor: copies
+        )
+    }
+
+    @Test(
+        "the ideal heeds zones, and the ring is near it",
+        arguments: [
+            ("abc", "abc", 0), ("abc", "abca", 600), ("abc", "abcd", 900), ("abc", "abcabc", 1_800),
+            ("abcabc", "abcab", 600), ("aaaa", "aaaaa", 720), ("a", "abc", 2_400),
+        ]
+    )
+    func ideal(before: String, after: String, ideal: Int) {
+        let change = Self.change(before, after)
+        #expect(change.ideal == ideal)
+        #expect(abs(change.moves - ideal) <= ideal / 8)
+        #expect(change.replicas == 3_600 && change.loads.reduce(0) { $0 + $1.after } == 3_600)
+    }
+
+    @Test("a removal is refused that takes copies or zones away") func refusals() {
+        func refusal(_ before: String, _ after: String, _ copies: Int) -> RemovalRefusal? {
+            RemovalRefusal(
+                from: Self.members(before),
+                to: Self.members(after),
+                replicationFactor: copies
+            )
+        }
+        #expect(refusal("abca", "abc", 3) == nil && refusal("abc", "ab", 2) == nil)
+        #expect(refusal("abcd", "abc", 3) == nil && refusal("aaaa", "aaa", 3) == nil)
+        #expect(refusal("abc", "ab", 3) == .tooFewNodes(left: 2, copies: 3))
+        #expect(refusal("aabc", "aab", 3) == .tooFewZones(left: 2, needed: 3))
+        #expect(refusal("a", "", 1) == .lastNode)
+    }
+
+    @Test("leadership passes through a third node where two share no partition") func leaders() {
+        var map = PartitionMap()
+        let replicas = (0..<3).map { ReplicaID(node: NodeID($0), incarnation: 1) }
+        let ring = HashRing(Self.members("abc"))
+        let ids = map.addTable(
+            TableID(1),
+            partitionCount: 3,
+            replicaCount: 2,
+            ring: ring,
+            incarnations: replicas
+        ).map(\.id)
+        func shifts(_ nodes: [[Int]]) -> [LeaderBalance.Shift] {
+            for (id, nodes) in zip(ids, nodes) {
+                _ = map.setReplicas(of: id, to: nodes.map { replicas[$0] })
+            }
+            return LeaderBalance.shifts(of: map.partitions(of: TableID(1)) ?? [], limit: 10)
+        }
+        #expect(
+            shifts([[0, 1], [0, 1], [1, 2]]) == [
+                .init(ids[2], to: NodeID(2)), .init(ids[0], to: NodeID(1)),
+            ]
+        )
+        #expect(shifts([[1, 0], [0, 1], [2, 1]]) == [])
+        #expect(shifts([[0], [0], [1, 2]]) == [])
+    }
+}

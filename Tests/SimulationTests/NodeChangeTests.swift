@@ -1,0 +1,57 @@
+import Primitives
+import Simulation
+import Testing
+
+@Suite("Nodes come and go while things break") struct NodeChangeTests {
+    private static func given() -> Swarm.Given {
+        var given = SeedRuns.given(10)
+        given.faults = .kinds([.nodes, .crash, .partition, .wipe])
+        given.rate = 30
+        return given
+    }
+
+    @Test("nothing is wrong", arguments: 1...8 as ClosedRange<UInt64>)
+    func nothingWrong(seed: UInt64) throws {
+        SeedRuns.expectNothingWrong(seed, Self.given())
+        try SeedRuns.expectSurvivesFile(seed, Self.given())
+    }
+
+    @Test("a quarter of all seeds have changes, of every kind") func swarmVaries() {
+        let seeds = (1...200).map { Swarm.scenario(seed: $0, SeedRuns.given(60)) }.map { scenario in
+            scenario.faults.compactMap {
+                if case .nodes(let change) = $0.fault { change } else { nil }
+            }
+        }
+        #expect((35...65).contains(seeds.count { !$0.isEmpty }))
+        let changes = seeds.flatMap { $0 }
+        #expect(Set(changes.map(\.end)) == Set(NodeChange.End.allCases))
+        #expect(
+            Set(changes.map { [$0.adding.count, $0.removing.count] }).isSuperset(of: [
+                [1, 0], [3, 0], [0, 1], [1, 1], [3, 3],
+            ])
+        )
+    }
+
+    @Test(
+        "mistakes in moving are found",
+        arguments: [
+            .votesBeforeLearning, .oldCopyDroppedEarly, .demotedBeforePromoted, .nameUsedAgain,
+        ] as [Primitives.Bug]
+    )
+    func mistakesAreFound(bug: Primitives.Bug) {
+        #expect(Zoo.find(bug, seeds: 1...30, SeedRuns.given(20)).failure?.source == .invariant)
+    }
+
+    @Test("a thousand nodes are loaded as theory says, and no more moves than must")
+    func placement() {
+        let study = PlacementStudy(nodes: 1_000)
+        #expect(abs(study.deviation - study.deviationInTheory) < study.deviationInTheory / 10)
+        #expect(study.most < 300 * 14 / 10 && study.least > 300 * 6 / 10)
+        for change in study.changes {
+            #expect(change.needless == 0, "\(change)")
+            // One node's share is off by up to three deviations, that of a hundred by a tenth of it.
+            let percent = change.ideal < 1_000 ? 26 : 3
+            #expect(abs(change.moves - change.ideal) <= change.ideal * percent / 100, "\(change)")
+        }
+    }
+}
