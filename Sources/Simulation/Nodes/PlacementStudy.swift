@@ -37,7 +37,7 @@ public struct PlacementStudy: Sendable {
         }
         let ring = HashRing(members(0..<count))
         let groups = (1...count).flatMap { table in
-            TokenRange.splitEvenly(Self.partitionsPerNode).map { range in
+            KeyRange.splitEvenly(Self.partitionsPerNode).map { range in
                 let token = PartitionMap.placementToken(table: TableID(UInt64(table)), range: range)
                 return PlacedGroup(
                     token: token,
