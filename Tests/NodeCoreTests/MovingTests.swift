@@ -1,7 +1,8 @@
-import Consensus
+import Groups
 import NodeCore
 import Placement
 import Primitives
+import Service
 import Simulation
 import Testing
 
