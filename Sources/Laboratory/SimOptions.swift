@@ -143,7 +143,7 @@ struct SimOptions: Sendable {
             let range = PlacementStudy.nodes
             guard let nodes = Int(text), range.contains(nodes) else {
                 throw UsageError(
-                    "--placement takes \(range.lowerBound) to \(range.upperBound) nodes, not \"\(text)\"",
+                    "--placement takes \(range.lowerBound) to \(range.upperBound) nodes",
                     hint: "For example: atoll sim --placement 1000"
                 )
             }

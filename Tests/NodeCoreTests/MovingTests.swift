@@ -107,7 +107,9 @@ private struct Region {
         #expect(status.members.map(\.preferred) == [2, 2, 2, 2, 2, 2])
         let received = (3..<6).reduce(0) { $0 + region.status($1).bytesReceived }
         #expect(received > planned.moves * 5_000)
-        #expect((0..<6).reduce(0) { $0 + region.status($1).bytesSent } >= received)
+        // A replica hears of its vote later than its leader, and counts until then.
+        let sent = (0..<6).reduce(0) { $0 + region.status($1).bytesSent }
+        #expect(sent > received / 10 * 9 && sent < received / 10 * 11)
     }
 
     @Test("all founders are replaced, and the catalog's votes go with them", arguments: [1, 3])
