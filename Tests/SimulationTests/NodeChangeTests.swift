@@ -42,7 +42,7 @@ import Testing
         #expect(Zoo.find(bug, seeds: 1...30, SeedRuns.given(20)).failure?.source == .invariant)
     }
 
-    @Test("a thousand nodes are loaded as theory says, and only what must moves")
+    @Test("a thousand nodes are loaded and relieved as theory says")
     func placement() {
         let study = PlacementStudy(nodes: 1_000)
         #expect(abs(study.deviation - study.deviationInTheory) < study.deviationInTheory / 10)
