@@ -49,7 +49,7 @@ import Testing
         #expect(study.most < 300 * 14 / 10 && study.least > 300 * 6 / 10)
         for change in study.changes {
             #expect(change.needless == 0, "\(change)")
-            // One node's share is off by up to three deviations, that of a hundred by a tenth of it.
+            // Three deviations: of one node, or of a hundred together.
             let percent = change.ideal < 1_000 ? 26 : 3
             #expect(abs(change.moves - change.ideal) <= change.ideal * percent / 100, "\(change)")
         }
