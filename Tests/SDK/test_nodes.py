@@ -153,6 +153,22 @@ def test_a_change_outlives_its_command_the_new_node_the_old_one_and_the_supervis
     assert set(load.check()) == KEYS
 
 
+def test_a_change_outlives_the_leader_of_the_catalog(cluster):
+    with CountedLoad(cluster, "kept", [US]) as load:
+        hold(cluster, "node", "add", US, "--zone", "b")
+
+        def leader():
+            return next((name for name in (A, C) if cluster.control(name, "ring")["leadsCatalog"]), None)
+
+        killed = wait_until(leader, 60, "a leader outside zone b")
+        cluster.atoll("heal", "f1")
+        os.kill(cluster.node(killed)["pid"], signal.SIGKILL)
+        report = json.loads(cluster.atoll("wait", "--json", check=False, timeout=240).stdout)["change"]
+        assert report["failures"] == [] and report["moves"][0]["moved"] > 0, report
+        load.go_on()
+    assert any(B2 in nodes for nodes in holders(cluster)) and set(load.check()) == KEYS
+
+
 def test_a_new_node_that_does_not_last_is_given_up_and_the_old_one_stays(cluster):
     with CountedLoad(cluster, "kept", [US]) as load:
         hold(cluster, "node", "replace", B)

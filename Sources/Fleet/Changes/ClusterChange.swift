@@ -30,6 +30,9 @@ import Views
     /// It was begun by an earlier process, whose figures are lost.
     private let isResumed: Bool
     private var round = ChangeRound()
+    /// Those of the last round that have lasted.
+    private var obstacles: [String] = []
+    private var obstaclesSince: [String: UInt64] = [:]
     private var failures: [String] = []
     private var proof: [Measurement] = []
     /// Nodes or regions came or went.
@@ -40,6 +43,7 @@ import Views
     private var lastNodes: JSONValue?
 
     private static let intervalMilliseconds: UInt64 = 100
+    private static let obstaclePatience: Nanoseconds = .seconds(3)
 
     init(_ id: Int, _ title: String, isResumed: Bool, of fleet: Supervisor) {
         self.id = id
@@ -52,7 +56,7 @@ import Views
 
     var isOver: Bool { self.state != .underWay && self.state != .proving }
     /// It waits for something that will not pass by itself.
-    var isBlocked: Bool { self.state == .underWay && !self.round.obstacles.isEmpty }
+    var isBlocked: Bool { self.state == .underWay && !self.obstacles.isEmpty }
 
     /// Counts what moves in further regions, too; where it counts already it goes on.
     func add(_ accounts: [RingAccount], title: String? = nil) {
@@ -74,13 +78,23 @@ import Views
                 self.failures.append(failure)
                 fleet.note(fleet.style.red(failure), .node)
             }
-            for obstacle in round.obstacles where !self.round.obstacles.contains(obstacle) {
-                fleet.say("\(self.title) waits for \(obstacle)")
-            }
+            self.note(round.obstacles)
             self.round = round
             if round.isOver, !fleet.charter.isChanging { return await self.prove() }
             await fleet.loop.sleep(milliseconds: Self.intervalMilliseconds)
         }
+    }
+
+    /// Tells of those that have lasted; an election passes by itself, and is nobody's business.
+    private func note(_ obstacles: [String]) {
+        let now = self.fleet.loop.now
+        let since = obstacles.map { self.obstaclesSince[$0] ?? now }
+        self.obstaclesSince = Dictionary(zip(obstacles, since)) { $1 }
+        let lasting = zip(obstacles, since).filter { now - $1 > Self.obstaclePatience }.map(\.0)
+        for obstacle in lasting where !self.obstacles.contains(obstacle) {
+            self.fleet.say("\(self.title) waits for \(obstacle)")
+        }
+        self.obstacles = lasting
     }
 
     private func step(_ nodes: NodeMoves, _ regions: RegionMoves) async -> ChangeRound {
@@ -133,7 +147,7 @@ import Views
             "state": .string(self.state.rawValue), "resumed": .bool(self.isResumed),
             "elapsedMs": .integer(elapsed / 1_000_000),
             "progress": .array(self.round.progress.map { .string($0) }),
-            "waitsFor": .array(self.round.obstacles.map { .string($0) }),
+            "waitsFor": .array(self.obstacles.map { .string($0) }),
             "failures": .array(self.failures.map { .string($0) }),
             "moves": .array(self.accounts.map(\.json)), "nodes": self.lastNodes ?? self.nodes,
             "proof": .array(self.proof.map(\.json)),

@@ -122,7 +122,7 @@ import Views
         }
         if !report.hasLeader, !absent.isEmpty {
             round.obstacles.append(
-                "the catalog of \(region) has no leader; bring back "
+                "a leader of the catalog of \(region); bring back "
                     + NameList.text(absent.map(\.name), max: 4) + ": atoll heal --all"
             )
         }

@@ -106,8 +106,8 @@ import Views
             guard let heir = self.holder(of: table, besides: region, among: Array(links.keys))
             else {
                 round.obstacles.append(
-                    "a region that stays to have \(table) and to answer; give it a replica, delete "
-                        + "it, \(back)"
+                    "a replica of \(table) in a region that stays and answers; make one, delete the "
+                        + "table, \(back)"
                 )
                 continue
             }
