@@ -132,7 +132,7 @@ struct TopologyPlanTests {
     func nodesOfFiles() throws {
         var cluster = try Cluster("regions: [us, eu]")
         cluster.finish(cluster.removing("us-b", isReplaced: true))
-        #expect(try cluster.plan("regions: [eu, us]").differences == [])
+        #expect(try cluster.plan("regions: [eu, us]\ndefault-region: us").differences == [])
         cluster.finish(cluster.adding())
         #expect(try cluster.plan("regions: [us, eu]").steps == "us-a2 leaves")
         let edited = "regions: [us, {name: eu, zones: [a, b, d]}]"

@@ -106,8 +106,8 @@ import Views
             guard let heir = self.holder(of: table, besides: region, among: Array(links.keys))
             else {
                 round.obstacles.append(
-                    "a replica of \(table) in a region that stays and answers; make one, delete the "
-                        + "table, \(back)"
+                    "a replica of \(table) in a region that stays and answers; make one, delete "
+                        + "the table, \(back)"
                 )
                 continue
             }
