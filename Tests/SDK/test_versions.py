@@ -74,6 +74,10 @@ def refusal(cluster, binary):
     return done.stderr
 
 
+def failures(load):
+    return sum(count for (_, how), count in dict(load.outcomes).items() if how not in HARMLESS)
+
+
 def make_table(cluster, regions):
     """With an index and a stream, so that entries of most kinds go round."""
     cluster.client(US).create_table(
@@ -119,8 +123,10 @@ def test_two_versions_serve_side_by_side_there_and_back(cluster_factory, earlier
         assert "the nodes run different binaries" in cluster.atoll("status").stdout
         check_agreements(cluster)
         # The only node of its version is given everything by those of the other.
+        before = failures(load)
         cluster.fault("restart", f"{US}-a", "--wipe", timeout=300)
         load.go_on(20)
+        by_the_wipe = failures(load) - before
         steps += upgrade(cluster, second)["steps"]
         assert set(running(cluster).values()) == {builds[1]}
         load.go_on(20)
@@ -129,10 +135,9 @@ def test_two_versions_serve_side_by_side_there_and_back(cluster_factory, earlier
         load.go_on(20)
     check_agreements(cluster)
     assert len(steps) == 6 * len(regions) and sum(step["handedOver"] for step in steps) > 0
-    print(dict(load.outcomes), steps)
-    # The wipe is a crash, and a stalled machine loses leases; the upgrades fail none.
-    failed = sum(count for (_, outcome), count in load.outcomes.items() if outcome not in HARMLESS)
-    assert failed <= 0.1 * sum(load.outcomes.values()), load.outcomes
+    print(f"{failures(load)} failed, {by_the_wipe} of them by the wipe:", dict(load.outcomes))
+    # Upgrades fail none, but a machine that stalls loses leases.
+    assert failures(load) - by_the_wipe < len(steps), load.outcomes
     if len(regions) > 1:
         cluster.converged("mixed")
     expected = cluster.items("mixed", US)
@@ -167,7 +172,8 @@ def test_the_choice_outlives_restarts_and_the_file(cluster_factory, twin):
     os.kill(cluster.node(f"{US}-c")["pid"], signal.SIGKILL)
     wait_until(lambda: cluster.node(f"{US}-c")["pid"] is None)
     cluster.heal()
-    assert set(running(cluster).values()) == {build}
+    cluster.atoll("node", "add", US, timeout=300)
+    assert list(running(cluster).values()) == [build] * 4
 
 
 def test_what_cannot_go_well_is_refused_before_anything_is_touched(cluster_factory, twin, tmp_path):
