@@ -18,7 +18,8 @@ import Testing
     }
 
     @Test("every kind of message has a sample") func samplesAreComplete() {
-        #expect(Set(MessageSamples.all.map { Self.encoded($0)[0] }) == Set(1...25))
+        let kinds: Set<UInt8> = Set(1...25).union([30, 60])
+        #expect(Set(MessageSamples.all.map { Self.encoded($0)[0] }) == kinds)
     }
 
     @Test(arguments: MessageSamples.all.indices) func messagesRoundTrip(_ index: Int) throws {

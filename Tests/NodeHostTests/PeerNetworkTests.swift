@@ -233,9 +233,10 @@ private final class World {
 
     @Test("a message at fault breaks its stream, and what follows it is not delivered")
     func faults() throws {
-        let hint = Message.workDone(call: 1, .notLeader(hint: NodeID(99)))
+        let other = ReplicaID(node: NodeID(1), incarnation: 1)
+        let forged = Message.snapshotReceived(PartitionID(1), from: other, stream: 1, sequence: 1)
         let frames: [(String, (World) -> [UInt8])] = [
-            ("a message names a node that this topology has not", { $0.frame(hint) }),
+            ("a message speaks for another node than its sender", { $0.frame(forged) }),
             (
                 "a message cannot be decoded",
                 { world in
