@@ -77,7 +77,7 @@ extension NodeHost {
         return [
             "id": .integer(group.id.number),
             "name": .string(self.turns.node.name(of: group.id)),
-            "items": .integer(group.items), "changing": .bool(group.isChanging),
+            "items": .integer(group.items), "changing": .bool(group.isChanging || group.isMoving),
             "left": .integer(group.whole(without: nodes)), "needed": .integer(group.majority),
             "lacking": .array(
                 lacking.map {
