@@ -46,7 +46,7 @@ extension IndexDefinition {
     }
 
     /// Takes one closed value off the front.
-    private static func closed(_ bytes: inout ArraySlice<UInt8>) -> [UInt8] {
+    static func closed(_ bytes: inout ArraySlice<UInt8>) -> [UInt8] {
         var value: [UInt8] = []
         while let byte = bytes.popFirst() {
             guard byte == 0 else {

@@ -184,7 +184,7 @@ public struct ItemKey: Hashable, Comparable, Sendable {
         }
     }
 
-    private static func isValid(_ bytes: ArraySlice<UInt8>, _ type: ScalarKeyType) -> Bool {
+    static func isValid(_ bytes: ArraySlice<UInt8>, _ type: ScalarKeyType) -> Bool {
         switch type {
         case .string: !bytes.isEmpty && (try? UTF8Span(validating: bytes.span)) != nil
         case .binary: !bytes.isEmpty

@@ -33,6 +33,8 @@ public enum Event: Sendable {
     indirect case settings(NodeSettings)
     /// An operator wants partitions split or merged; only the catalog's leader can see to it.
     case reshape(Reshaping)
+    /// An operator wants to know the middle of the bytes of a partition that is led here.
+    case survey(PartitionID)
 }
 
 /// Who waits for the outcome of an operation.

@@ -38,9 +38,8 @@ extension Node {
                 &self.turn,
                 &self.outbox
             )
-        case .reshape(let reshaping):
-            let command = LineageCommand.begin(reshaping, .hand, at: self.turn.wall)
-            self.proposeToCatalog(.lineage(command), .internalChange)
+        case .reshape(let reshaping): self.begin(reshaping, .hand)
+        case .survey(let partition): self.heat.survey(self.groups[partition])
         case .rollShards(let shards): self.groups.rollShards(shards, &self.turn)
         }
     }
@@ -91,6 +90,7 @@ extension Node {
             guard let move = self.catalog.moves[partition], move.since == since else { return }
             self.ringRounds.heard(of: move, isDone: isDone, now: self.turn.now)
         case .lineage(let report): self.take(report)
+        case .heat(let report): self.heat.policy.take(report, from: sender, now: self.turn.now)
         case .replicate(let batch): self.receive(batch)
         case .replicated(let answer): self.receive(answer)
         case .globalTable(let notice):
@@ -181,6 +181,7 @@ extension Node {
         self.tickFeeds()
         self.triggers.tick(self.rhythm, self.catalog, self.groups, &self.turn, &self.outbox)
         self.sweepExpired()
+        self.tickHeat()
         if self.rhythm.reconciles(now: self.turn.now) {
             if self.identity == nil { self.askToJoin() }
             self.reconcile()

@@ -33,6 +33,7 @@ public struct Node: ~Copyable {
     var requests: Requests
     var outgoingSnapshots: SlotTable<OutgoingSnapshot>
     var triggers: TriggerDesk
+    var heat: HeatDesk
     var rhythm = Rhythm()
     var relief = Relief()
     /// What was said in groups that this copy of the catalog does not name yet.
@@ -72,6 +73,7 @@ public struct Node: ~Copyable {
             region: settings.regionName,
             recordsDeliveries: settings.recordsApplies
         )
+        self.heat = HeatDesk(now: now)
         self.boot = max(1, now.nanoseconds)
         self.catalog = Self.emptyCatalog(settings)
         self.rounds = CatalogRounds(
@@ -129,6 +131,7 @@ public struct Node: ~Copyable {
         self.settings.replicationDelay = later.replicationDelay
         self.settings.expiryPeriod = later.expiryPeriod
         self.settings.shards = later.shards
+        self.settings.splits = later.splits
         self.settings.streamBytesMax = later.streamBytesMax
         self.rounds.delay = later.controlPlaneDelay
         self.rounds.streamsKeptFor = later.shards.keptFor

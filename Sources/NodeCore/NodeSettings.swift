@@ -43,6 +43,8 @@ public struct NodeSettings: Sendable {
     public var expiryPeriod: Nanoseconds = .seconds(60)
     /// When a stream's shards give way to others, and are forgotten.
     public var shards = Partition.ShardLimits()
+    /// When partitions split and merge by themselves; nil for never.
+    public var splits: SplitLimits?
     /// There is a Kinesis that tables may be exported to.
     public var hasKinesis = false
     /// What the streams of all replicas here may take, in bytes: each has an equal share.

@@ -2,6 +2,7 @@ import Catalog
 import EventLoop
 import HTTP
 import NodeCore
+import Placement
 import Primitives
 import Replication
 import Service
@@ -24,6 +25,14 @@ extension NodeHost {
             "catalogVersion": .integer(report.catalogVersion),
             "tables": .array(report.tables.map(self.json)),
             "replicas": .array(report.replicas.map(self.json)),
+            "successions": .array(
+                report.successions.map { ended in
+                    var json = Self.json(ended.succession, ended.notation)
+                    json["table"] = .string(ended.table)
+                    json["index"] = ended.index.map { .string($0) } ?? .null
+                    return json
+                }
+            ),
         ]
         if !self.turns.node.triggersKnown.isEmpty { json["triggers"] = self.triggerStanding }
         return json
@@ -36,9 +45,17 @@ extension NodeHost {
                 "joining": .bool(replica.status == .creating),
             ]
         }
+        let retired = table.retired.map { retired -> JSONValue in
+            var json = Self.span(retired.range)
+            json["id"] = .integer(retired.id.number)
+            json["owes"] = .bool(retired.owesRegions)
+            return json
+        }
         return [
             "name": .string(table.name),
-            "partitions": .array(table.partitions.map { .integer($0.number) }),
+            "partitions": .array(table.partitions.map { .integer($0.id.number) }),
+            "cuts": .array(table.partitions.dropFirst().map { Self.place($0.range.start) }),
+            "retired": .array(retired),
             "regions": .array(regions),
         ]
     }
@@ -48,11 +65,13 @@ extension NodeHost {
             [
                 "source": .string(self.topology.region(entry.source).name),
                 "partition": .integer(entry.epoch), "upTo": .integer(entry.ordinal),
+                "partlyUpTo": .integer(max(entry.ordinal, entry.ahead.highest)),
             ]
         }
         return [
             "partition": .integer(replica.partition.number), "changes": .integer(replica.changes),
-            "inbound": .array(inbound), "lead": replica.lead.map(self.json) ?? .null,
+            "closed": .bool(replica.isClosed), "inbound": .array(inbound),
+            "lead": replica.lead.map(self.json) ?? .null,
         ]
     }
 

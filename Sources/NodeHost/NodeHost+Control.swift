@@ -26,6 +26,7 @@ extension NodeHost {
         case (false, "arrivals"): self.tellArrivals(request)
         case (false, "copies"): self.tellCopies(request)
         case (false, "ring"): self.tellRing(request)
+        case (false, "partitions"): self.reply(request, self.partitions(request))
         case (false, "streams"): self.reply(request, self.streams())
         case (true, _): self.change(request, name)
         default:
@@ -34,7 +35,7 @@ extension NodeHost {
                 404,
                 "no such page; there are status, lag, changes, conflicts, transactions, streams, "
                     + "triggers, digest, arrivals, copies, ring, links, clock, replication, "
-                    + "shards, reload, relief, probe, load and finals"
+                    + "partitions, survey, reshape, shards, reload, relief, probe, load and finals"
             )
         }
     }
@@ -48,6 +49,8 @@ extension NodeHost {
         case "clock": self.setClock(request, body)
         case "replication": self.setPaused(request, body)
         case "relief": self.relieve(request, body)
+        case "survey": self.survey(request, body)
+        case "reshape": self.reshape(request, body)
         case "shards": self.rollShards(request, body)
         case "reload": self.reload(request)
         case "probe": self.probe(request, body)

@@ -88,7 +88,7 @@ extension NodeHost {
         guard let table = Self.parameter("table", of: request.query) else {
             return self.refuse(request, 400, "the query must name a table: ?table=T")
         }
-        guard let partition = Self.parameter("partition", of: request.query).flatMap({ Int($0) })
+        guard let partition = Self.parameter("partition", of: request.query).flatMap({ UInt64($0) })
         else {
             let now = Instant(nanoseconds: self.loop.now)
             guard let digests = self.turns.node.digests(of: table, now: now) else {
@@ -96,23 +96,20 @@ extension NodeHost {
             }
             return self.reply(request, ["partitions": .array(digests.map(self.json))])
         }
-        let bucket = Self.parameter("bucket", of: request.query).flatMap { Int($0) } ?? 0
-        let after = Self.parameter("after", of: request.query).flatMap(Self.bytes) ?? []
+        let ends = ["from", "to"].map { name in
+            Self.parameter(name, of: request.query).flatMap(Self.boundary)
+        }
+        guard let keys = ends[0].flatMap({ KeyRange(start: $0, end: ends[1]) }) else {
+            return self.refuse(request, 400, "the query must name keys: &from=HEX&to=HEX")
+        }
         do throws(StoreError) {
-            let slice = try self.turns.node.digestKeys(
-                of: table,
-                position: partition,
-                bucket: bucket,
-                after: after.isEmpty ? nil : after
-            )
-            guard let slice else {
-                return self.refuse(request, 404, "no such partition or bucket is led here")
-            }
+            guard let slice = try self.turns.node.digestKeys(keys, of: PartitionID(partition))
+            else { return self.refuse(request, 404, "no partition with these keys is led here") }
             self.reply(
                 request,
                 [
                     "keys": .array(slice.keys.map(self.json)),
-                    "next": slice.next.map { .string(Self.hex($0)) } ?? .null,
+                    "next": slice.next.map(Self.place) ?? .null,
                 ]
             )
         } catch {
@@ -122,9 +119,11 @@ extension NodeHost {
 
     private func json(_ digest: PartitionDigest) -> JSONValue {
         [
-            "index": .integer(digest.position), "leader": .bool(digest.isLeader),
+            "id": .integer(digest.id.number), "leader": .bool(digest.isLeader),
+            "from": Self.place(digest.range.start), "to": digest.range.end.map(Self.place) ?? .null,
             "digest": .string(Self.hex(digest.total)),
-            "buckets": .array(digest.buckets.map { .string(Self.hex($0)) }),
+            "cuts": .array(digest.buckets.dropFirst().map { Self.place($0.start) }),
+            "buckets": .array(digest.buckets.map { .string(Self.hex($0.sum)) }),
             "items": .integer(digest.items), "bytes": .integer(digest.bytes),
         ]
     }
@@ -141,6 +140,14 @@ extension NodeHost {
     private static func hex(_ value: UInt64) -> String {
         let digits = String(value, radix: 16)
         return String(repeating: "0", count: 16 - digits.count) + digits
+    }
+
+    static func place(_ boundary: KeyBoundary) -> JSONValue { .string(Self.hex(boundary.bytes)) }
+
+    static func boundary(_ hex: String) -> KeyBoundary? {
+        guard let bytes = Self.bytes(hex), (8...8 + KeyBoundary.restBytesMax).contains(bytes.count)
+        else { return nil }
+        return KeyBoundary(key: bytes)
     }
 
     /// Two digits a byte.

@@ -10,7 +10,10 @@ import Topology
 extension NodeHost {
     func streams() -> JSONValue {
         let reports = self.turns.node.streamReports(now: Instant(nanoseconds: self.loop.now))
-        return ["streams": .array(reports.map(Self.json))]
+        return [
+            "catalogVersion": .integer(self.turns.node.catalogVersion),
+            "streams": .array(reports.map(Self.json)),
+        ]
     }
 
     /// `{"roll": [[partition, entry], …]}`: open shards, by the entries that opened them.
@@ -32,7 +35,7 @@ extension NodeHost {
             "table": .string(report.table), "deleted": .bool(report.isSealed),
             "stream": .string(Timestamp.label(report.stream.enabledAt)),
             "view": .string(report.stream.view.name), "on": .bool(report.isOn),
-            "partitions": .integer(report.partitionCount),
+            "partitions": .integer(report.partitionCount), "retired": .integer(report.retiredCount),
             "led": .array(
                 report.parts.map { part in
                     [
@@ -41,6 +44,8 @@ extension NodeHost {
                         "keptSinceNs": part.keptSince.map { .integer($0.nanoseconds) } ?? .null,
                         "bytes": .integer(part.bytes), "bytesMax": .integer(part.bytesMax),
                         "shortened": .bool(part.isShortened),
+                        "range": Self.span(part.range), "closed": .bool(part.isClosed),
+                        "followsParent": .bool(part.followsParent),
                     ]
                 }
             ),

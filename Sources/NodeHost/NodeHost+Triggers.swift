@@ -59,7 +59,7 @@ extension NodeHost {
         // After a clock was put back, changes are of its future: they wait all the same.
         let waited = report.waitingSince.map { now - min(now, $0.nanoseconds) } ?? 0
         return [
-            "id": .string(report.id.text), "partition": .integer(report.partition),
+            "id": .string(report.id.text), "partition": .integer(report.partition.number),
             "taken": .integer(account.taken), "abandoned": .integer(account.abandoned),
             "skipped": .integer(account.skipped), "failedCalls": .integer(account.failedCalls),
             "hasMissed": .bool(account.hasMissed), "waiting": .integer(report.waiting),

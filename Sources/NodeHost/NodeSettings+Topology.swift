@@ -28,6 +28,7 @@ extension NodeSettings {
         self.collectionBytesMax = topology.tables.collectionBytesMax
         self.shards.ageMax = topology.tables.shardAge
         self.shards.keptFor = topology.tables.streamRetention
+        self.splits = topology.tables.splits
         self.streamBytesMax = topology.tables.streamBytesMax
         self.hasKinesis = topology.tables.kinesisPort != nil
         self.leadersAnswerReads = topology.tables.eventualReads == .leader

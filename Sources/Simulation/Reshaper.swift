@@ -10,6 +10,8 @@ public struct ReshapePlan: Equatable, Sendable {
     public var pause: Nanoseconds
     /// A table or index that has so many partitions is seldom split, with twice as many never.
     public var partitionsMax: Int
+    /// So small that partitions also split and merge by themselves.
+    public var limits: SplitLimits?
 }
 
 extension Swarm {
@@ -21,8 +23,19 @@ extension Swarm {
         return ReshapePlan(
             seed: swarm.random.next(),
             pause: swarm.spread(200_000_000, 3_200_000_000),
-            partitionsMax: swarm.one(of: [2, 3, 5, 8])
+            partitionsMax: swarm.one(of: [2, 3, 5, 8]),
+            limits: swarm.random.chance(1, outOf: 4) ? swarm.splitLimits() : nil
         )
+    }
+
+    private mutating func splitLimits() -> SplitLimits {
+        var limits = SplitLimits()
+        limits.bytes = self.one(of: [16 << 10, 256 << 10])
+        limits.readUnits = self.one(of: [20, 80])
+        limits.writeUnits = self.one(of: [20, 80])
+        limits.splitAfter = .seconds(1)
+        limits.mergeAfter = .seconds(2)
+        return limits
     }
 }
 

@@ -6,6 +6,7 @@ import Primitives
 extension Scenario {
     func adjust(_ settings: inout NodeSettings, _ options: SimulationOptions) {
         settings.bug = options.bug
+        settings.splits = self.reshaping?.limits
         settings.logRetained = self.logRetained
         // Where logs are short snapshots are many, and are to be caught half-way.
         if self.logRetained < GroupLimits.logRetained {

@@ -1,4 +1,5 @@
 import HTTP
+import Primitives
 
 /// What the table has beside its items, in scenario files.
 extension TablePlan {
@@ -147,6 +148,7 @@ extension ReshapePlan {
         [
             "seed": .string("\(self.seed)"), "pause": .integer(self.pause),
             "partitionsMax": .integer(self.partitionsMax),
+            "limits": self.limits.map(\.json) ?? .null,
         ]
     }
 
@@ -160,5 +162,26 @@ extension ReshapePlan {
             )
         }
         self.init(seed: seed, pause: pause, partitionsMax: partitionsMax)
+        if let limits = json["limits"], limits != .null { self.limits = SplitLimits(json: limits) }
+    }
+}
+
+extension SplitLimits {
+    fileprivate var json: JSONValue {
+        [
+            "bytes": .integer(self.bytes), "readUnits": .integer(self.readUnits),
+            "writeUnits": .integer(self.writeUnits), "splitAfter": .integer(self.splitAfter),
+            "mergeAfter": .integer(self.mergeAfter),
+        ]
+    }
+
+    fileprivate init(json: JSONValue) {
+        self.init()
+        let number = { (name: String) in json[name]?.uint64.map { min(max($0, 1), 1 << 50) } }
+        self.bytes = number("bytes") ?? self.bytes
+        self.readUnits = number("readUnits") ?? self.readUnits
+        self.writeUnits = number("writeUnits") ?? self.writeUnits
+        self.splitAfter = number("splitAfter") ?? self.splitAfter
+        self.mergeAfter = number("mergeAfter") ?? self.mergeAfter
     }
 }

@@ -144,6 +144,7 @@ extension NodeCore.Message {
         case .partitionLost(_, let partition): return 23 &+ partition.number << 8
         case .ask(let call, _): return 24 &+ call << 8
         case .lineage: return 30
+        case .heat: return 40
         case .partitionEnded(let partition): return 25 &+ partition.number << 8
         case .moveReport(_, let since, _): return 60 &+ since << 8
         }
@@ -172,6 +173,7 @@ extension NodeCore.Message {
         case .catalogFenced(_, let index): return "catalog fenced at \(index ?? 0)"
         case .partitionReady(_, let partition): return "group \(partition.number) ready"
         case .partitionLost(_, let partition): return "group \(partition.number) lost"
+        case .heat(let report): return "heat of \(report.entries.count) replicas"
         case .lineage(let report): return "lineage \(report)"
         case .partitionEnded(let partition): return "group \(partition.number) ended"
         case .moveReport(let partition, _, let isDone):

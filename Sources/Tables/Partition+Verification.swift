@@ -1,5 +1,5 @@
 public import DataModel
-import Primitives
+public import Primitives
 public import Replication
 
 /// One record of a digest bucket, for finding what two replicas disagree about.
@@ -12,23 +12,22 @@ public struct DigestEntry: Equatable, Sendable {
 }
 
 extension Partition {
-    /// Lists a bucket's records in key order, in bounded work.
+    /// Lists the records of some keys in their order, in bounded work.
     ///
     /// - Returns: the records, and the key after which to continue, nil at the end.
     /// - Throws: what the store answered.
     public func digestEntries(
-        bucket: Int,
-        after: ItemKey?,
+        of keys: KeyRange,
         recordsMax: Int = 1_024,
         _ store: any Store
     ) throws(StoreError) -> (entries: [DigestEntry], next: ItemKey?) {
-        let tokens = self.digest.tokens(of: bucket)
-        let bounds = RangeRead(tokens: tokens).bounds
-        let from = PartitionKeys.item(self.id, after.map { $0.bytes + [0] } ?? bounds.from)
+        let from = PartitionKeys.item(self.id, keys.start.bytes)
+        let to =
+            keys.end.map { PartitionKeys.item(self.id, $0.bytes) } ?? PartitionKeys.end(self.id)
         var entries: [DigestEntry] = []
         var next: ItemKey?
         var records = 0
-        try self.eachRecord(from: from, to: PartitionKeys.item(self.id, bounds.to), store) {
+        try self.eachRecord(from: from, to: to, store) {
             key,
             record in
             entries.append(

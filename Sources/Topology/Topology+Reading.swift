@@ -5,7 +5,8 @@ extension Topology {
         "name", "regions", "replication-factor", "partitions-per-table", "durability", "stamps",
         "network", "replication", "clocks", "ports", "default-region", "control-plane-delay",
         "ttl-sweep", "item-collection-limit", "eventual-reads", "shard-age", "stream-retention",
-        "stream-limit", "kinesis",
+        "stream-limit", "kinesis", "split-size", "split-read-units", "split-write-units",
+        "split-after", "merge-after",
     ]
 
     /// Every key at every level, each once; the manual names them all.
@@ -234,6 +235,7 @@ extension TopologyReader {
         if let bytes { tables.collectionBytesMax = UInt64(bytes) }
         if let reads { tables.eventualReads = reads }
         self.readStreams(fields, &tables)
+        tables.splits = self.splits(fields)
         return tables
     }
 

@@ -206,4 +206,5 @@ public struct TableTopology: Equatable, Sendable {
     public internal(set) var streamBytesMax: UInt64 = 256 << 20
     /// Where a Kinesis answers on this machine, for tables that are exported to it.
     public internal(set) var kinesisPort: UInt16?
+    public internal(set) var splits = SplitLimits()
 }

@@ -426,7 +426,7 @@ private struct Node {
         }
         census.take(answers, askedAt: 2, heardAt: 2)
         let ways = cut.missing(census).map {
-            "\($0.table) \($0.position) \($0.source) \($0.destination) \($0.missing)"
+            "\($0.table) \($0.position ?? -1) \($0.source) \($0.destination) \($0.missing)"
         }
         #expect(ways == awaiting.map { "t 0 us \($0) 1" })
     }

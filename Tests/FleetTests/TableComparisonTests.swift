@@ -5,7 +5,6 @@ import Testing
 /// Three regions where the last writer wins, which tell each other of every write some time later.
 private struct Regions {
     static let names = ["a", "b", "c"]
-    private static let buckets = 8
 
     var now: UInt64 = 1_000
     private var random: SplitMix64
@@ -14,7 +13,10 @@ private struct Regions {
     /// Versions that never arrive anywhere else.
     var loses: (String) -> Bool = { _ in false }
 
-    init(seed: UInt64) { self.random = SplitMix64(seed: seed) }
+    init(seed: UInt64) {
+        self.random = SplitMix64(seed: seed)
+        self.isUneven = seed % 2 == 0
+    }
 
     mutating func write(_ key: String, in region: Int, isDeletion: Bool = false) {
         let version = KeyState(
@@ -47,22 +49,42 @@ private struct Regions {
         }
     }
 
-    private static func bucket(of key: String) -> Int {
-        key.utf8.reduce(0) { ($0 * 31 + Int($1)) % self.buckets }
+    /// Where each region has cut the table; each partition has four buckets.
+    var cuts: [[UInt64]] = [[128], [128], [128]]
+    let isUneven: Bool
+
+    private static func place(of key: String) -> String {
+        self.place(XXHash64.hash(Array(key.utf8)) % 256)
     }
 
-    func digest(_ region: Int) -> [Int: PartitionDigest] {
-        var sums = [UInt64](repeating: 0, count: Self.buckets)
-        for version in self.versions[region].values where !version.isDeleted {
-            let text = "\(version.key) \(version.stamp.time) \(version.stamp.rank)"
-            sums[Self.bucket(of: version.key)] &+= XXHash64.hash(Array(text.utf8))
+    static func place(_ step: UInt64) -> String {
+        String(String(256 + step, radix: 16).dropFirst()) + "00000000000000"
+    }
+
+    func digest(_ region: Int) -> [PartitionDigest] {
+        let bounds = [0] + self.cuts[region] + [256]
+        let spans = KeySpan.whole.cut(at: self.cuts[region].map(Self.place))
+        return spans.enumerated().map { position, span in
+            let (first, width) = (bounds[position], bounds[position + 1] - bounds[position])
+            let cuts = (1..<4).map { Self.place(first + width * $0 / 4) }
+            let sums = span.cut(at: cuts).map { bucket in
+                self.keys(region, bucket).filter { !$0.isDeleted }.reduce(UInt64(0)) {
+                    $0 &+ XXHash64.hash(Array("\($1.key) \($1.stamp.time) \($1.stamp.rank)".utf8))
+                }
+            }
+            return PartitionDigest(span, cuts: cuts, sums: sums, items: 0, bytes: 0)
         }
-        return [0: PartitionDigest(buckets: sums.map { "\($0)" }, items: 0, bytes: 0)]
     }
 
-    func keys(_ region: Int, _ bucket: Int) -> [KeyState] {
-        self.versions[region].values.filter { Self.bucket(of: $0.key) == bucket }
+    func keys(_ region: Int, _ span: KeySpan) -> [KeyState] {
+        self.versions[region].values.filter {
+            (span.from..<span.to).contains(Self.place(of: $0.key))
+        }
     }
+}
+
+private func digest(_ sum: UInt64, of span: KeySpan = .whole) -> PartitionDigest {
+    PartitionDigest(span, cuts: [], sums: [sum], items: 1, bytes: 1)
 }
 
 @Suite("Regions are compared while clients write on") struct TableComparisonTests {
@@ -76,7 +98,11 @@ private struct Regions {
         perMille: UInt64
     ) -> Int? {
         for round in 1...60 {
-            var digests: [[Int: PartitionDigest]] = []
+            // Every other seed has regions that split and merge meanwhile, each in its own way.
+            if regions.isUneven {
+                regions.cuts = [[128], [64, 128, 200], round % 3 == 0 ? [30] : [30, 128]]
+            }
+            var digests: [[PartitionDigest]] = []
             for region in 0..<3 {
                 regions.advance(writing: self.keys, perMille: perMille)
                 digests.append(regions.digest(region))
@@ -86,7 +112,7 @@ private struct Regions {
                 var keys: [[KeyState]] = []
                 for region in 0..<3 {
                     regions.advance(writing: self.keys, perMille: perMille)
-                    keys.append(regions.keys(region, slice.bucket))
+                    keys.append(regions.keys(region, slice))
                 }
                 comparison.take(keys, of: slice, now: regions.now)
             }
@@ -104,7 +130,7 @@ private struct Regions {
     func settles(perMille: UInt64, seed: UInt64) {
         var regions = Regions(seed: seed)
         for _ in 0..<300 { regions.advance(writing: self.keys, perMille: max(perMille, 20)) }
-        var comparison = TableComparison(regions: Regions.names, partitions: 1)
+        var comparison = TableComparison(regions: Regions.names)
         #expect(self.compare(&regions, &comparison, perMille: perMille) != nil, "seed \(seed)")
     }
 
@@ -120,7 +146,7 @@ private struct Regions {
         regions.loses = { $0 == "lost" || $0 == "old" }
         regions.write("lost", in: 1, isDeletion: true)
         regions.write("old", in: 2)
-        var comparison = TableComparison(regions: Regions.names, partitions: 1)
+        var comparison = TableComparison(regions: Regions.names)
         #expect(self.compare(&regions, &comparison, perMille: 20) == nil, "seed \(seed)")
         #expect(comparison.isDecided(patience: 200))
         let found = comparison.differences(patience: 200)
@@ -129,27 +155,39 @@ private struct Regions {
 
     @Test("a partition without a leader's answer is neither equal nor different")
     func unanswered() {
-        let digest = PartitionDigest(buckets: ["1"], items: 1, bytes: 1)
-        var comparison = TableComparison(regions: ["a", "b"], partitions: 2)
-        comparison.take([[0: digest, 1: digest], [0: digest]])
-        #expect(!comparison.isEqual && comparison.unanswered == [1])
+        let spans = KeySpan.whole.cut(at: [Regions.place(128)])
+        let (low, high) = (digest(1, of: spans[0]), digest(2, of: spans[1]))
+        var comparison = TableComparison(regions: ["a", "b"])
+        comparison.take([[low, high], [low]])
+        #expect(!comparison.isEqual && comparison.unseen == [spans[1]])
         #expect(comparison.differences(patience: 0).isEmpty)
-        comparison.take([[1: digest], [0: digest, 1: digest]])
+        comparison.take([[high], [low, high]])
+        #expect(comparison.isEqual)
+    }
+
+    @Test("partitions that are cut otherwise are compared by their sums, if all have answered")
+    func uneven() {
+        let spans = KeySpan.whole.cut(at: [Regions.place(100) + "0001"])
+        var comparison = TableComparison(regions: ["a", "b"])
+        comparison.take([[digest(3)], [digest(3, of: spans[0])]])
+        #expect(comparison.unseen == [.whole])
+        comparison.take([[digest(3)], [digest(3, of: spans[0]), digest(1, of: spans[1])]])
+        #expect(!comparison.isEqual && comparison.slicesToRead(max: 9) == [.whole])
+        comparison.take([[digest(3)], [digest(.max, of: spans[0]), digest(4, of: spans[1])]])
         #expect(comparison.isEqual)
     }
 
     @Test("what differs is different once it had its time to arrive")
     func patience() {
-        let buckets = { PartitionDigest(buckets: [$0], items: 1, bytes: 1) }
         let version = KeyState(
             key: "k",
             stamp: .init(time: 5, rank: 0, region: "a"),
             hash: "h"
         )
-        var comparison = TableComparison(regions: ["a", "b"], partitions: 1)
+        var comparison = TableComparison(regions: ["a", "b"])
         for now in [100, 150, 250] as [UInt64] {
             #expect(!comparison.isDecided(patience: 100) || now == 100)
-            comparison.take([[0: buckets("1")], [0: buckets("0")]])
+            comparison.take([[digest(1)], [digest(0)]])
             for slice in comparison.slicesToRead(max: 1) {
                 comparison.take([[version], []], of: slice, now: now)
             }
@@ -169,12 +207,9 @@ private struct Regions {
         )
         var damaged = version
         damaged.hash = "g"
-        var comparison = TableComparison(regions: ["a", "b"], partitions: 1)
+        var comparison = TableComparison(regions: ["a", "b"])
         for now in [100, 150, 250] as [UInt64] {
-            let digests = ["1", "0"].map {
-                [0: PartitionDigest(buckets: [$0], items: 1, bytes: 1)]
-            }
-            comparison.take(digests)
+            comparison.take([[digest(1)], [digest(0)]])
             for slice in comparison.slicesToRead(max: 1) {
                 comparison.take([[version], [damaged]], of: slice, now: now)
             }

@@ -130,6 +130,7 @@ enum MessageSamples {
         .partitionLost(TableID(4), Self.group),
         .partitionEnded(Self.group),
         .moveReport(Self.group, since: 9, isDone: true),
+        .heat(HeatReport([.init(Self.group, Heat(reads: 5, writes: 7), bytes: 9)])),
         .lineage(.parent(Self.group, of: PartitionID(9), .caughtUp)),
         .lineage(
             .retired(

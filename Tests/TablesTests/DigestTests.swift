@@ -36,9 +36,11 @@ struct DigestTests {
             var sum: UInt64 = 0
             var after: ItemKey?
             repeat {
+                let tokens = rig.partition.digest.tokens(of: bucket)
+                let keys = KeyRange(first: tokens.lowerBound, last: tokens.upperBound)
+                let start = after.map { KeyBoundary(key: $0.bytes + [0]) } ?? keys.start
                 let (entries, next) = try rig.partition.digestEntries(
-                    bucket: bucket,
-                    after: after,
+                    of: try #require(KeyRange(start: start, end: keys.end)),
                     recordsMax: 2,
                     rig.store
                 )

@@ -190,7 +190,9 @@ struct TopologyPlanTests {
             ("item-collection-limit: 4096", false), ("default-region: eu", true),
             ("replication: aws", true), ("control-plane-delay: 1s", true), ("ttl-sweep: 1s", true),
             ("eventual-reads: leader", true), ("shard-age: 1s", true),
-            ("stream-retention: 1s", true),
+            ("stream-retention: 1s", true), ("split-size: 4096", true), ("split-after: 1s", true),
+            ("split-read-units: 1", true), ("split-write-units: 1", true),
+            ("merge-after: 1s", true),
             ("stream-limit: 2000000", true), ("network: {latency: none, zones: 1ms}", true),
         ]
     )

@@ -45,6 +45,7 @@ public struct ChangeCensus: Sendable {
                 voice.catalogVersion = former.catalogVersion
                 voice.tables = former.tables
                 voice.triggers = former.triggers
+                voice.successions = former.successions
             }
             self.voices[node] = voice
         }
@@ -94,13 +95,13 @@ public struct ChangeCensus: Sendable {
         for source in self.accounts {
             for destination in self.accounts where destination.name != source.name {
                 let way = ChangeRoute(source: source, destination: destination)
-                for (name, positions) in way.linkedTables {
+                for name in way.linkedTables {
                     let route = LagReport.Route(
                         table: name,
                         source: source.name,
                         destination: destination.name
                     )
-                    backlogs[route] = .sum((0..<positions).map { way.backlog(name, $0, now) })
+                    backlogs[route] = way.backlog(of: name, now)
                 }
             }
         }
@@ -110,23 +111,23 @@ public struct ChangeCensus: Sendable {
     /// By region, what cannot be sent by now and is nowhere else.
     public func stranded(now: UInt64) -> [StrandedChanges] {
         self.accounts.compactMap { source in
-            var stranded: [Backlog] = []
-            var nearest: [String: [Backlog]] = [:]
+            var nearest: [UInt64: Backlog] = [:]
+            var unheard: Set<String> = []
             for destination in self.accounts where destination.name != source.name {
                 let way = ChangeRoute(source: source, destination: destination)
-                for (name, positions) in way.linkedTables {
-                    let known = nearest[name] ?? []
-                    nearest[name] = (0..<positions).map { position in
-                        let backlog = way.backlog(name, position, now)
-                        return position < known.count
-                            ? Self.lesser(known[position], backlog) : backlog
+                for name in way.linkedTables {
+                    if source.tables[name] == nil { unheard.insert(name) }
+                    for sender in source.senders(of: name)
+                    where source.partitions[sender.id]?.lead == nil {
+                        let backlog = way.backlog(of: sender, in: name, now)
+                        nearest[sender.id] = Self.lesser(nearest[sender.id] ?? backlog, backlog)
                     }
                 }
             }
-            for (name, ways) in nearest {
-                for (position, way) in ways.enumerated()
-                where !source.leads(name, position) { stranded.append(way) }
-            }
+            // A retired partition of which all is elsewhere holds nothing back.
+            let stranded =
+                nearest.values.filter { $0 != .none }
+                + unheard.map { _ in Backlog.unknown(heardAt: source.heardAt) }
             let ownTables = source.isPresent ? [] : self.ownTables(of: source)
             guard !stranded.isEmpty || !ownTables.isEmpty else { return nil }
             return StrandedChanges(
@@ -159,96 +160,5 @@ public struct ChangeCensus: Sendable {
             return one.changes.least == nil ? other : one
         }
         return left <= right ? one : other
-    }
-}
-
-/// The way of changes from one region to another.
-struct ChangeRoute {
-    let source: RegionAccount
-    let destination: RegionAccount
-
-    /// The tables that both regions have as one, with how many partitions.
-    var linkedTables: [(name: String, positions: Int)] {
-        self.witness.tables.compactMap { name, table in
-            self.areLinked(in: name) ? (name, table.partitions.count) : nil
-        }
-    }
-
-    /// Whether both regions have a table as one.
-    func areLinked(in table: String) -> Bool {
-        let regions = self.witness.tables[table]?.regions ?? [:]
-        return regions[self.source.name] != nil && regions[self.destination.name] != nil
-    }
-
-    /// Who knows best: a region that does not answer may not know that it is linked no more.
-    private var witness: RegionAccount {
-        self.source.isPresent || !self.destination.isPresent ? self.source : self.destination
-    }
-
-    func backlog(_ table: String, _ position: Int, _ now: UInt64) -> Backlog {
-        guard let id = self.source.partition(table, position),
-            let counted = self.source.partitions[id]
-        else { return .unknown(heardAt: self.source.heardAt) }
-        let arrived = self.arrived(id, table, position)
-        if let way = counted.lead?.ways[self.destination.name] {
-            return Self.backlog(of: way, arrived: arrived, now)
-        }
-        guard let held = arrived else { return .unknown(heardAt: counted.heardAt) }
-        let missing = counted.changes - min(counted.changes, held)
-        var age = Measured.unknown
-        if missing > 0 {
-            let way = counted.formerLead?.ways[self.destination.name]
-            if let way, way.acknowledged == held, let oldest = way.oldest {
-                age = .exact((now - min(now, oldest)) / 1_000)
-            } else {
-                age = .atLeast((now - min(now, counted.heardAt)) / 1_000)
-            }
-        }
-        return Backlog(
-            changes: .atLeast(missing),
-            bytes: .unknown,
-            age: age,
-            heardAt: counted.heardAt
-        )
-    }
-
-    /// How many changes of a partition the destination holds; nil when nobody there can say, or
-    /// when it joins: then it has much that is not counted as changes.
-    func arrived(_ partition: UInt64, _ table: String, _ position: Int) -> UInt64? {
-        let destination = self.destination
-        guard destination.tables[table]?.regions[destination.name] == false,
-            let other = destination.partition(table, position),
-            let holder = destination.partitions[other], holder.isPresent
-        else { return nil }
-        return holder.held[.init(region: self.source.name, partition: partition)] ?? 0
-    }
-
-    /// What a leader has no receipt for, less what has arrived all the same.
-    private static func backlog(of way: NodeVoice.Way, arrived: UInt64?, _ now: UInt64) -> Backlog {
-        let age = way.oldest.map { (now - min(now, $0)) / 1_000 } ?? 0
-        let unreceipted = arrived.map { $0 - min($0, way.acknowledged) } ?? 0
-        guard way.changes > unreceipted else { return .none }
-        let missing = way.changes - unreceipted
-        if arrived != nil, unreceipted == 0 {
-            return Backlog(changes: .exact(missing), bytes: .exact(way.bytes), age: .exact(age))
-        }
-        return Backlog(
-            changes: arrived == nil ? .atMost(missing) : .exact(missing),
-            bytes: .atMost(way.bytes),
-            age: .atMost(age)
-        )
-    }
-}
-
-extension RegionAccount {
-    func partition(_ table: String, _ position: Int) -> UInt64? {
-        guard let partitions = self.tables[table]?.partitions, position < partitions.count else {
-            return nil
-        }
-        return partitions[position]
-    }
-
-    func leads(_ table: String, _ position: Int) -> Bool {
-        self.partition(table, position).flatMap { self.partitions[$0]?.lead } != nil
     }
 }

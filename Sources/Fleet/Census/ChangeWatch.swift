@@ -25,6 +25,9 @@ public enum ListeningPace {
         didSet { self.census.follow(self.nodes.map { $0.isGone ? nil : $0.region }) }
     }
     private(set) var census: ChangeCensus
+    private var news = SuccessionNews()
+    /// Is told of each split and merge that has ended.
+    var tell: (String) -> Void = { _ in }
 
     init(_ nodes: [NodeProcess], _ http: HTTPClient, on loop: EventLoop) {
         self.loop = loop
@@ -41,6 +44,9 @@ public enum ListeningPace {
         let askedAt = self.loop.now
         let answers = await self.http.ask(self.nodes, "/_atoll/changes", timeoutMilliseconds: 1_000)
         self.census.take(answers.map { $0?.json }, askedAt: askedAt, heardAt: self.loop.now)
+        for account in self.census.accounts where account.heardAt != nil {
+            for text in self.news.take(account.successions, of: account.name) { self.tell(text) }
+        }
         return answers.compactMap { $0?.elapsed }.max() ?? 0
     }
 }

@@ -2,20 +2,47 @@ import HTTP
 
 /// What one node said of the changes that it holds.
 struct NodeVoice: Sendable {
+    struct Partition: Sendable {
+        var id: UInt64
+        var span: KeySpan
+        /// Its heirs serve in its place; it may still have changes to send.
+        var isRetired = false
+        /// Its region knows that all others have all of it.
+        var hasPassedOn = false
+    }
+
     /// A table as the node's region knows it.
     struct Table: Sendable {
-        /// In the order of their tokens, which is the same in every region.
-        var partitions: [UInt64] = []
+        /// In the order of their keys; each region cuts a table in its own way.
+        var serving: [Partition] = []
+        var retired: [Partition] = []
         /// The regions that it is linked with, its own included; none for a table of its own.
         ///
         /// Those are joining that are still being given the items.
         var regions: [String: Bool] = [:]
+
+        /// Those that serve any of these keys.
+        func serving(_ span: KeySpan) -> ArraySlice<Partition> {
+            var (low, high) = (0, self.serving.count)
+            while low < high {
+                let middle = (low + high) / 2
+                if self.serving[middle].span.to <= span.from {
+                    low = middle + 1
+                } else {
+                    high = middle
+                }
+            }
+            return self.serving[low...].prefix { $0.span.from < span.to }
+        }
     }
 
     struct Replica: Sendable {
         /// The region's own changes.
         var changes: UInt64
-        var held: [Origin: UInt64]
+        /// It has handed its keys over: there will be no more.
+        var isClosed: Bool
+        /// Up to the upper bound only of some keys: after a merge one parent had come further.
+        var held: [Origin: ClosedRange<UInt64>]
         var lead: Lead?
     }
 
@@ -61,6 +88,8 @@ struct NodeVoice: Sendable {
     /// The triggers that the region has, as ``TriggerCensus`` takes them; and those read here.
     var triggers: [JSONValue]
     let triggerReaders: [JSONValue]
+    /// The latest splits and merges of the region.
+    var successions: [JSONValue]
     var replicas: [UInt64: Replica] = [:]
 
     init(_ json: JSONValue, of node: Int, heardAt: UInt64) {
@@ -71,10 +100,22 @@ struct NodeVoice: Sendable {
         self.catalogVersion = json["catalogVersion"]?.uint64 ?? 0
         self.triggers = json["triggers"]?.list("triggers") ?? []
         self.triggerReaders = json["triggers"]?.list("readers") ?? []
+        self.successions = json.list("successions")
         for entry in json.list("tables") {
             guard let name = entry["name"]?.string else { continue }
             var table = Table()
-            table.partitions = entry.list("partitions").compactMap(\.uint64)
+            table.serving = zip(
+                entry.list("partitions").compactMap(\.uint64),
+                KeySpan.whole.cut(at: entry.texts("cuts"))
+            ).map { Partition(id: $0, span: $1) }
+            table.retired = entry.list("retired").map {
+                Partition(
+                    id: $0["id"]?.uint64 ?? 0,
+                    span: KeySpan(json: $0),
+                    isRetired: true,
+                    hasPassedOn: $0["owes"] == false
+                )
+            }
             for region in entry.list("regions") {
                 guard let name = region["region"]?.string else { continue }
                 table.regions[name] = region["joining"]?.bool ?? false
@@ -87,6 +128,7 @@ struct NodeVoice: Sendable {
             else { continue }
             self.replicas[partition] = Replica(
                 changes: changes,
+                isClosed: entry["closed"]?.bool ?? false,
                 held: Self.held(entry["inbound"]),
                 lead: entry["lead"].flatMap { Self.lead($0, of: node) }
             )
@@ -104,13 +146,14 @@ struct NodeVoice: Sendable {
         return arrivals
     }
 
-    private static func held(_ json: JSONValue?) -> [Origin: UInt64] {
-        var held: [Origin: UInt64] = [:]
+    private static func held(_ json: JSONValue?) -> [Origin: ClosedRange<UInt64>] {
+        var held: [Origin: ClosedRange<UInt64>] = [:]
         for entry in json?.array ?? [] {
             guard let region = entry["source"]?.string,
                 let partition = entry["partition"]?.uint64, let upTo = entry["upTo"]?.uint64
             else { continue }
-            held[Origin(region: region, partition: partition)] = upTo
+            held[Origin(region: region, partition: partition)] =
+                upTo...max(upTo, entry["partlyUpTo"]?.uint64 ?? 0)
         }
         return held
     }

@@ -8,11 +8,13 @@ struct RegionAccount: Sendable {
     struct Partition: Sendable {
         /// The region's own changes, of which there may be more by now.
         var changes: UInt64 = 0
+        /// A replica has seen its end: there are no more.
+        var isClosed = false
         var heardAt: UInt64 = 0
         /// Whether a replica of it answers.
         var isPresent = false
         /// Other regions' changes that it holds.
-        var held: [NodeVoice.Origin: UInt64] = [:]
+        var held: [NodeVoice.Origin: ClosedRange<UInt64>] = [:]
         var lead: NodeVoice.Lead?
         /// What a leader that no longer answers said last.
         var formerLead: NodeVoice.Lead?
@@ -25,6 +27,7 @@ struct RegionAccount: Sendable {
     private(set) var heardAt: UInt64?
     private(set) var tables: [String: NodeVoice.Table] = [:]
     private(set) var triggers: [JSONValue] = []
+    private(set) var successions: [JSONValue] = []
     private(set) var partitions: [UInt64: Partition] = [:]
     /// Of whom the tables are known: whether it answers, and its catalog's version.
     private var tablesFrom: (present: Bool, version: UInt64)?
@@ -51,6 +54,7 @@ struct RegionAccount: Sendable {
         self.tablesFrom = (isPresent, voice.catalogVersion)
         self.tables = voice.tables
         self.triggers = voice.triggers
+        self.successions = voice.successions
     }
 }
 
@@ -61,6 +65,7 @@ extension RegionAccount.Partition {
         _ isPresent: Bool
     ) {
         self.changes = max(self.changes, replica.changes)
+        self.isClosed = self.isClosed || replica.isClosed
         self.heardAt = max(self.heardAt, heardAt)
         guard isPresent else {
             if let lead = replica.lead, heardAt > self.formerHeardAt {
@@ -70,7 +75,9 @@ extension RegionAccount.Partition {
             return
         }
         self.isPresent = true
-        self.held.merge(replica.held, uniquingKeysWith: max)
+        self.held.merge(replica.held) {
+            max($0.lowerBound, $1.lowerBound)...max($0.upperBound, $1.upperBound)
+        }
         if let lead = replica.lead, lead.term > self.lead?.term ?? 0 { self.lead = lead }
     }
 }

@@ -27,6 +27,14 @@ public enum CommandCatalog {
         """
     private static let offset = "--port-offset N: add N to every port of the topology"
 
+    private static let reshaped = """
+        TABLE: the table
+        --partition N: which one, as "atoll partitions" numbers them
+        --key KEY: or the one that has this partition key, or partition key|sort key
+        --index NAME: of this global index instead
+        --region REGION: where (default: the first that has the table)
+        """
+
     private static let lifecycle = """
         up: start every node and the gateway, wait until each region serves
         [TOPOLOGY]: a file, or a name under topologies/ (default three-regions)
@@ -177,6 +185,26 @@ public enum CommandCatalog {
         \(clusterAndJSON)
         $ atoll stream roll music # consumers meet what else comes after four hours
         $ atoll stream roll music --region eu-west-1 # in one region
+
+        partitions: how tables are cut: ranges, sizes, heat, hottest keys, splits and merges
+        [TABLE]: one table, with its global indexes (default: all)
+        --region REGION: only there (default: every region)
+        \(Self.clusterAndJSON)
+        $ atoll partitions # all tables in all regions
+        $ atoll partitions music --region eu-west-1 # each region cuts a table in its own way
+
+        partitions split: cut a partition in two while it serves, and wait until that is done
+        \(Self.reshaped)
+        --at KEY: split just before this key (default: in the middle of the bytes)
+        \(Self.clusterAndJSON)
+        $ atoll partitions split music --partition 2 # into halves
+        $ atoll partitions split music --at "Nina Simone|M" # an item collection, by its sort key
+        $ atoll partitions split music --index by-year --key 1965 # a global index
+
+        partitions merge: make one of a partition and the next, and wait until that is done
+        \(Self.reshaped)
+        \(Self.clusterAndJSON)
+        $ atoll partitions merge music --partition 2 # the second and the third
 
         triggers: functions that streams call: how far each is, and why it waits
         --follow: print each call as it ends, until Ctrl-C

@@ -43,6 +43,11 @@ public struct FleetCommands {
             let table = self.command.positional(0).map { "?table=" + PercentCoding.encoded($0) }
             return try self.show("/v1/streams" + (table ?? "")) { StreamTable($0, $1).text }
         case "stream roll": return try self.rollShards()
+        case "partitions": return try self.partitions()
+        case "partitions split", "partitions merge":
+            let client = try Self.client(self.command)
+            return try ReshapeCommand(command: self.command, console: self.console, client: client)
+                .run()
         case "triggers":
             let client = try Self.client(self.command)
             return try TriggersCommand(
@@ -139,6 +144,16 @@ public struct FleetCommands {
         }
         return try self.show("/v1/conflicts?limit=\(number)") { json, style in
             ConflictView(json: json, style: style).list
+        }
+    }
+
+    private func partitions() throws(ClusterError) -> Int32 {
+        let query = [
+            ("table", self.command.positional(0)), ("region", self.command.value("--region")),
+        ]
+        .compactMap { name, value in value.map { "\(name)=\(PercentCoding.encoded($0))" } }
+        return try self.show("/v1/partitions?" + query.joined(separator: "&")) {
+            PartitionView($0, $1).text
         }
     }
 

@@ -5,11 +5,11 @@ import HTTP
 /// Under load a backlog is never empty; what was in it at a given moment is gone soon. To a region
 /// that has left its table since, nothing is on its way any more.
 public struct CommittedCut: Sendable {
-    /// From a partition in one region to its counterpart in another.
+    /// From a partition in one region to another region.
     public struct Way: Equatable, Sendable {
         public var table: String
-        /// The partition's position in the table.
-        public var position: Int
+        /// The partition's position in the table; nil when it is retired.
+        public var position: Int?
         public var source: String
         public var destination: String
         /// How many changes of the cut are not known to have arrived.
@@ -18,7 +18,8 @@ public struct CommittedCut: Sendable {
         var json: JSONValue {
             [
                 // From 1 on, as "atoll status" calls it.
-                "table": .string(self.table), "partition": .integer(self.position + 1),
+                "table": .string(self.table),
+                "partition": self.position.map { .integer($0 + 1) } ?? .null,
                 "source": .string(self.source), "destination": .string(self.destination),
                 "changes": .integer(self.missing),
             ]
@@ -27,9 +28,8 @@ public struct CommittedCut: Sendable {
 
     private struct Commitment {
         var way: Way
-        /// The partitions at both ends: a later table of the name has others.
+        /// A later table of the name has others.
         var sender: UInt64
-        var receiver: UInt64
         var committed: UInt64
     }
 
@@ -52,50 +52,46 @@ public struct CommittedCut: Sendable {
         to destination: String,
         _ census: ChangeCensus
     ) {
-        for position in 0..<table.partitions {
-            guard let account = census.account(source),
-                let sender = account.partition(table.name, position),
-                let committed = account.partitions[sender]?.changes,
-                let receiver = census.account(destination)?.partition(table.name, position)
-            else { continue }
+        guard let account = census.account(source) else { return }
+        for sender in account.senders(of: table.name) {
+            guard let committed = account.partitions[sender.id]?.changes else { continue }
             let way = Way(
                 table: table.name,
-                position: position,
                 source: source,
                 destination: destination,
                 missing: committed
             )
-            self.commitments.append(
-                Commitment(way: way, sender: sender, receiver: receiver, committed: committed)
-            )
+            self.commitments.append(Commitment(way: way, sender: sender.id, committed: committed))
         }
     }
 
     /// The ways on which something of the cut is still to arrive.
     public func missing(_ census: ChangeCensus) -> [Way] {
-        self.commitments.compactMap { commitment in
-            guard let arrived = Self.arrived(commitment, census), arrived < commitment.committed
-            else { return nil }
-            var way = commitment.way
-            way.missing = commitment.committed - arrived
-            return way
-        }
+        self.commitments.compactMap { Self.missing($0, census) }
     }
 
-    /// What the source's leader knows to have arrived, or the destination has without a receipt.
+    /// Less what the source's leader knows to have arrived, or the destination has without a
+    /// receipt.
     ///
-    /// Nil when the regions do not have the partition as one any more.
-    private static func arrived(_ commitment: Commitment, _ census: ChangeCensus) -> UInt64? {
-        let way = commitment.way
+    /// Nil also when the regions do not have the table as one any more, and when the partition is
+    /// gone: a retired one goes only when all has arrived.
+    private static func missing(_ commitment: Commitment, _ census: ChangeCensus) -> Way? {
+        var way = commitment.way
         guard let source = census.account(way.source),
             let destination = census.account(way.destination),
-            case let pair = ChangeRoute(source: source, destination: destination),
-            pair.areLinked(in: way.table),
-            source.partition(way.table, way.position) == commitment.sender,
-            destination.partition(way.table, way.position) == commitment.receiver
+            case let route = ChangeRoute(source: source, destination: destination),
+            route.areLinked(in: way.table), destination.tables[way.table] != nil,
+            case let senders = source.senders(of: way.table),
+            let position = senders.firstIndex(where: { $0.id == commitment.sender })
         else { return nil }
-        let known = source.partitions[commitment.sender]?.lead?.ways[way.destination]
-        let held = pair.arrived(commitment.sender, way.table, way.position)
-        return max(known?.acknowledged ?? 0, held ?? 0)
+        let sender = senders[position]
+        if sender.isRetired, route.backlog(of: sender, in: way.table, 0) == .none { return nil }
+        let known = source.partitions[sender.id]?.lead?.ways[way.destination]
+        let held = route.arrived(of: sender, in: way.table)
+        let arrived = max(known?.acknowledged ?? 0, held?.lowerBound ?? 0)
+        guard arrived < commitment.committed else { return nil }
+        way.position = sender.isRetired ? nil : position
+        way.missing = commitment.committed - arrived
+        return way
     }
 }

@@ -15,14 +15,14 @@ struct ComparedTable {
     var table: LinkedTable
     var comparison: TableComparison
     /// By region, what its leaders said last.
-    var digests: [[Int: PartitionDigest]]
+    var digests: [[PartitionDigest]]
 
     private static let differencesMax = 50
 
     init(_ table: LinkedTable) {
         self.table = table
-        self.comparison = TableComparison(regions: table.present, partitions: table.partitions)
-        self.digests = table.present.map { _ in [:] }
+        self.comparison = TableComparison(regions: table.present)
+        self.digests = table.present.map { _ in [] }
     }
 
     /// A table of one region has nothing to be compared with.
@@ -55,7 +55,7 @@ struct ComparedTable {
         let differences = self.comparison.differences(patience: patience)
         return [
             "table": .string(self.table.name), "result": .string(result.word),
-            "equal": .bool(result == .equal), "partitions": .integer(self.table.partitions),
+            "equal": .bool(result == .equal), "partitions": self.partitionCount,
             "regions": .array(zip(self.comparison.regions, self.digests).map(self.json)),
             "notCompared": .array(self.notCompared(now: now)),
             "separateFrom": .array(self.table.separate.map { .string($0) }),
@@ -64,12 +64,27 @@ struct ComparedTable {
         ]
     }
 
-    private func json(_ region: String, _ digests: [Int: PartitionDigest]) -> JSONValue {
-        let isWhole = digests.count == self.table.partitions
+    /// Null where the regions have different numbers of them.
+    private var partitionCount: JSONValue {
+        let counts = Set(self.table.members.map(\.partitions.count)).subtracting([0])
+        return counts.count == 1 ? .integer(counts.first ?? 0) : .null
+    }
+
+    private func partitions(in region: String) -> [KeySpan] {
+        self.table.members.first { $0.region == region }?.partitions ?? []
+    }
+
+    private func json(_ region: String, _ digests: [PartitionDigest]) -> JSONValue {
+        // While a partition is succeeded, it and its heirs may both have answered.
+        let spans = digests.map(\.span).sorted()
+        let isWhole = KeySpan.whole.cut(at: spans.dropFirst().map(\.from)) == spans
         let sum = { (count: (PartitionDigest) -> UInt64) -> JSONValue in
-            isWhole ? .integer(digests.values.reduce(0) { $0 + count($1) }) : .null
+            isWhole ? .integer(digests.reduce(0) { $0 + count($1) }) : .null
         }
-        return ["region": .string(region), "items": sum(\.items), "bytes": sum(\.bytes)]
+        return [
+            "region": .string(region), "items": sum(\.items), "bytes": sum(\.bytes),
+            "partitions": .integer(self.partitions(in: region).count),
+        ]
     }
 
     /// Which regions, or partitions of them, could not be compared, and why.
@@ -92,7 +107,11 @@ struct ComparedTable {
             }
         }
         for (region, digests) in zip(self.comparison.regions, self.digests) {
-            let partitions = self.comparison.unanswered.filter { digests[$0] == nil }
+            let answered = KeySpan.joined(digests.map(\.span))
+            let partitions = self.partitions(in: region).enumerated().filter { _, span in
+                !answered.contains { $0.contains(span) }
+                    && self.comparison.unseen.contains { $0.shared(with: span) != nil }
+            }.map(\.offset)
             guard !partitions.isEmpty else { continue }
             left.append([
                 "region": .string(region), "reason": "leaderless",
@@ -101,15 +120,5 @@ struct ComparedTable {
             ])
         }
         return left
-    }
-}
-
-extension PartitionDigest {
-    init(json: JSONValue) {
-        self.init(
-            buckets: json.texts("buckets"),
-            items: json["items"]?.uint64 ?? 0,
-            bytes: json["bytes"]?.uint64 ?? 0
-        )
     }
 }

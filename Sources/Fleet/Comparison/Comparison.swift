@@ -75,9 +75,7 @@ struct ComparisonRequest {
         }
         let former = Dictionary(grouping: self.running, by: \.table.name)
         self.running = tables.map { table in
-            let known = former[table.name]?.first {
-                $0.comparison.regions == table.present && $0.table.partitions == table.partitions
-            }
+            let known = former[table.name]?.first { $0.comparison.regions == table.present }
             var running = known ?? ComparedTable(table)
             running.table = table
             return running
@@ -115,10 +113,7 @@ struct ComparisonRequest {
         running.comparison.take(digests)
         let slices = running.comparison.slicesToRead(max: Self.slicesMax)
         for slice in slices {
-            let nodes = leaders.compactMap { $0[slice.partition] }
-            guard nodes.count == regions.count,
-                let keys = await self.keys(of: table, slice, at: nodes)
-            else { continue }
+            guard let keys = await self.keys(of: table, slice, leaders) else { continue }
             running.comparison.take(keys, of: slice, now: self.fleet.loop.now)
         }
         if !slices.isEmpty, running.comparison.isEqual {
@@ -128,54 +123,63 @@ struct ComparisonRequest {
         return running
     }
 
+    /// Where the keys of one partition can be read.
+    private struct Leader {
+        var span: KeySpan
+        var partition: UInt64
+        var port: UInt16
+    }
+
     /// By region, what the leader of each partition says, and which node that is.
     private func digests(
         of table: String,
         in regions: [String]
-    ) async -> (digests: [[Int: PartitionDigest]], leaders: [[Int: Int]]) {
-        var digests = [[Int: PartitionDigest]](repeating: [:], count: regions.count)
-        var leaders = [[Int: Int]](repeating: [:], count: regions.count)
-        for (node, answer) in await self.fleet.askAll("/_atoll/digest?table=\(table)").enumerated()
-        {
-            guard let region = regions.firstIndex(of: self.fleet.nodes[node].region) else {
-                continue
-            }
+    ) async -> (digests: [[PartitionDigest]], leaders: [[Leader]]) {
+        var digests = [[UInt64: PartitionDigest]](repeating: [:], count: regions.count)
+        var leaders = [[Leader]](repeating: [], count: regions.count)
+        let nodes = self.fleet.nodes
+        for (node, answer) in zip(nodes, await self.fleet.askAll("/_atoll/digest?table=\(table)")) {
+            guard let region = regions.firstIndex(of: node.region) else { continue }
             for entry in answer?["partitions"]?.array ?? [] {
-                guard entry["leader"]?.bool == true, let index = entry["index"]?.int else {
-                    continue
-                }
-                digests[region][index] = PartitionDigest(json: entry)
-                leaders[region][index] = node
+                guard entry["leader"]?.bool == true, let id = entry["id"]?.uint64 else { continue }
+                let digest = PartitionDigest(json: entry)
+                digests[region][id] = digest
+                leaders[region].append(Leader(span: digest.span, partition: id, port: node.port))
             }
         }
-        return (digests, leaders)
+        return (digests.map { Array($0.values) }, leaders)
     }
 
-    /// The keys of a slice at each of the nodes; nil when one of them does not lead any more.
-    private func keys(of table: String, _ slice: BucketID, at nodes: [Int]) async -> [[KeyState]]? {
-        var keys = [[KeyState]](repeating: [], count: nodes.count)
-        var next = nodes.map { _ in "" as String? }
-        while next.contains(where: { $0 != nil }) {
-            let due = next.indices.filter { next[$0] != nil }
-            let results = await self.fleet.http.gather(
-                due.map { place in
-                    HTTPClient.Request(
-                        "GET",
-                        "/_atoll/digest?table=\(table)&partition=\(slice.partition)"
-                            + "&bucket=\(slice.bucket)&after=\(next[place] ?? "")",
-                        port: self.fleet.nodes[nodes[place]].port
-                    )
-                }
-            )
-            for (place, result) in zip(due, results) {
+    /// The keys of a slice in each region, from as many partitions as have them there; nil when
+    /// one of these is not led any more.
+    private func keys(
+        of table: String,
+        _ slice: KeySpan,
+        _ leaders: [[Leader]]
+    ) async -> [[KeyState]]? {
+        var keys = [[KeyState]](repeating: [], count: leaders.count)
+        var next = leaders.map { _ in slice.from }
+        while true {
+            var asked: [(region: Int, end: String, request: HTTPClient.Request)] = []
+            for region in next.indices where next[region] < slice.to {
+                let from = next[region]
+                let leader = leaders[region].first { $0.span.from <= from && from < $0.span.to }
+                guard let leader else { return nil }
+                let end = min(leader.span.to, slice.to)
+                let page =
+                    "/_atoll/digest?table=\(table)&partition=\(leader.partition)&from=\(from)"
+                    + (end == KeySpan.whole.to ? "" : "&to=\(end)")
+                asked.append((region, end, HTTPClient.Request("GET", page, port: leader.port)))
+            }
+            guard !asked.isEmpty else { return keys }
+            for (asked, result) in zip(asked, await self.fleet.http.gather(asked.map(\.request))) {
                 guard case .success(let answer) = result, answer.status == 200,
-                    let json = answer.json, keys[place].count < Self.keysMax
+                    let json = answer.json, keys[asked.region].count < Self.keysMax
                 else { return nil }
-                keys[place] += json.list("keys").compactMap(KeyState.init(json:))
-                next[place] = json["next"]?.string
+                keys[asked.region] += json.list("keys").compactMap(KeyState.init(json:))
+                next[asked.region] = json["next"]?.string ?? asked.end
             }
         }
-        return keys
     }
 
     private var report: JSONValue {

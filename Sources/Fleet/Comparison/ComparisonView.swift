@@ -42,7 +42,10 @@ public struct ComparisonView {
             .plain(table["table"]?.string ?? ""),
             .plain(regions.compactMap { $0["region"]?.string }.joined(separator: " ")),
             .number(isSame ? counts.first ?? "–" : counts.joined(separator: " ")),
-            .number(table["partitions"]?.numberText ?? "–"), self.result(table),
+            .number(
+                table["partitions"]?.numberText
+                    ?? regions.compactMap { $0["partitions"]?.numberText }.joined(separator: " ")
+            ), self.result(table),
         ]
     }
 
@@ -167,7 +170,8 @@ public struct ComparisonView {
         )
         for way in ways.prefix(Self.waysMax) {
             grid.row([
-                .plain(way["table"]?.string ?? ""), .number(way["partition"]?.numberText ?? "–"),
+                .plain(way["table"]?.string ?? ""),
+                .number(way["partition"]?.numberText ?? "retired"),
                 .plain(way["source"]?.string ?? ""), .plain(way["destination"]?.string ?? ""),
                 .number(way["changes"]?.numberText ?? "–"),
             ])

@@ -14,10 +14,11 @@ public struct LinkedTable: Equatable, Sendable {
     public struct Member: Equatable, Sendable {
         public var region: String
         public var standing: Standing
+        /// Those that serve there, in order, as far as the region was heard of.
+        public var partitions: [KeySpan]
     }
 
     public var name: String
-    public var partitions: Int
     /// In the topology's order.
     public var members: [Member]
     /// Regions that have it, too, and were not asked about.
@@ -83,8 +84,9 @@ extension ChangeCensus {
                 } else {
                     .present
                 }
-            return .init(region: account.name, standing: standing)
+            let partitions = account.tables[name]?.serving.map(\.span) ?? []
+            return .init(region: account.name, standing: standing, partitions: partitions)
         }
-        return LinkedTable(name: name, partitions: table.partitions.count, members: members)
+        return LinkedTable(name: name, members: members)
     }
 }

@@ -189,7 +189,7 @@ extension ChangeCensus {
         self.accounts.filter { account in
             !account.isPresent
                 || account.tables.values.contains { table in
-                    table.partitions.contains { id in
+                    (table.serving + table.retired).map(\.id).contains { id in
                         // Of a table that no other region has, or has any more, nodes tell nothing.
                         guard let known = account.partitions[id] else {
                             return table.regions.count > 1
@@ -210,7 +210,7 @@ extension ChangeCensus {
         let leads = self.ledgers
         var existing: [String: Set<UInt64>] = [:]
         for account in self.accounts where account.isPresent {
-            existing[account.name] = Set(account.tables.values.flatMap(\.partitions))
+            existing[account.name] = Set(account.tables.keys.flatMap(account.senders).map(\.id))
         }
         return { ledger, number in
             guard existing[ledger.region]?.contains(ledger.partition) ?? true else { return false }

@@ -16,18 +16,36 @@ public struct StreamCensus: Sendable {
         var view = ""
         var isDeleted = false
         var isOn = false
+        /// By the latest catalog: those that serve, and those that only keep shards.
         var partitionCount = 0
+        var retiredCount = 0
+        var catalogVersion: UInt64 = 0
         /// What the leaders that answer said, by partition.
         var parts: [UInt64: JSONValue] = [:]
 
-        var isHeard: Bool { self.parts.count >= self.partitionCount }
+        var isHeard: Bool { self.parts.count >= self.partitionCount + self.retiredCount }
         var openCount: Int { self.parts.values.count { $0["open"]?.uint64 != nil } }
 
         /// Nil when a partition that nobody speaks for may make it another.
         var status: String? {
             guard self.isHeard else { return nil }
             guard self.isOn else { return self.openCount == 0 ? "DISABLED" : "DISABLING" }
-            return self.openCount == self.partitionCount ? "ENABLED" : "ENABLING"
+            let closedCount = self.parts.values.count { $0["closed"] == true }
+            return self.openCount + closedCount >= self.parts.count ? "ENABLED" : "ENABLING"
+        }
+
+        /// All that changed since is there; what came before an heir is with its parent.
+        var keptSince: UInt64? {
+            let parents = self.parts.filter {
+                $1["closed"] == true && $1["keptSinceNs"]?.uint64 != nil
+            }
+            return self.parts.filter { id, part in
+                guard part["followsParent"] == true else { return true }
+                let keys = KeySpan(json: part["range"] ?? .null)
+                return !parents.contains {
+                    $0 < id && KeySpan(json: $1["range"] ?? .null).contains(keys)
+                }
+            }.compactMap { $1["keptSinceNs"]?.uint64 }.max()
         }
 
         /// Which of the two limits makes it forget; nil when a partition may say otherwise.
@@ -66,7 +84,12 @@ public struct StreamCensus: Sendable {
             // Some nodes hear of an end later than others.
             stream.isOn = self.streams[name].map(\.isOn) ?? true && entry["on"]?.bool == true
             stream.isDeleted = stream.isDeleted || entry["deleted"]?.bool == true
-            stream.partitionCount = entry["partitions"]?.int ?? 0
+            let version = answer["catalogVersion"]?.uint64 ?? 0
+            if version >= stream.catalogVersion {
+                stream.catalogVersion = version
+                stream.partitionCount = entry["partitions"]?.int ?? 0
+                stream.retiredCount = entry["retired"]?.int ?? 0
+            }
             for part in entry.list("led") {
                 if let id = part["partition"]?.uint64 { stream.parts[id] = part }
             }
@@ -101,16 +124,15 @@ public struct StreamCensus: Sendable {
     }
 
     private func json(_ name: Name, _ stream: Stream) -> JSONValue {
-        // All that changed since is there.
-        let since = stream.parts.values.compactMap { $0["keptSinceNs"]?.uint64 }.max()
-        return [
+        [
             "table": .string(name.table), "region": .string(name.region),
             "stream": .string(name.label), "view": .string(stream.view),
             "deleted": .bool(stream.isDeleted),
             "status": stream.status.map { .string($0) } ?? .null,
             "partitions": .integer(stream.partitionCount), "heard": .integer(stream.parts.count),
             "openShards": .integer(stream.openCount),
-            "keptSinceNs": since.map { .integer($0) } ?? .null,
+            "retired": .integer(stream.retiredCount),
+            "keptSinceNs": stream.keptSince.map { .integer($0) } ?? .null,
             "bytes": .integer(stream.sum("bytes")), "bytesMax": .integer(stream.sum("bytesMax")),
             "limit": stream.limit.map { .string($0) } ?? .null,
         ]

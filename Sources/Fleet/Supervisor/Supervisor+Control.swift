@@ -25,6 +25,9 @@ extension Supervisor {
         case (.get, "/v1/transactions"): return ControlAnswer(200, await self.transactions())
         case (.get, "/v1/streams"):
             return ControlAnswer(200, await self.streams().json(of: request.value("table")))
+        case (.get, "/v1/partitions"):
+            return await PartitionDesk(fleet: self)
+                .list(table: request.value("table"), region: request.value("region"))
         case (.get, "/v1/triggers"): return ControlAnswer(200, await self.triggers())
         case (.get, "/v1/faults"): return ControlAnswer(200, self.faultList)
         case (.get, "/v1/copies"): return ControlAnswer(200, await self.copyStatus())
@@ -44,10 +47,12 @@ extension Supervisor {
                 "/v1/faults", "/v1/copies", "/v1/change?id=N",
                 "/v1/diff?table=T&waitMs=N&among=A,B", "/v1/film?last=SECONDS",
                 "/v1/film/live?last=SECONDS&every=MS", "/v1/film/size", "/v1/moment?last=SECONDS",
+                "/v1/partitions?table=T&region=R",
             ],
             "POST": [
                 "/v1/faults", "/v1/heal", "/v1/streams/roll", "/v1/upgrade", "/v1/sample",
                 "/v1/plan", "/v1/change", "/v1/shutdown",
+                "/v1/partitions/split", "/v1/partitions/merge",
             ],
             "PUT": ["/v1/sample", "/v1/experiment"],
             "DELETE": ["/v1/faults/ID", "/v1/faults"],
@@ -120,6 +125,9 @@ extension Supervisor {
         case (.post, "/v1/change"): return await self.desk.answer(body, isTrial: false)
         case (.post, "/v1/streams/roll"): return await self.rollShards(body)
         case (.post, "/v1/upgrade"): return await Upgrade(fleet: self).answer(body, for: request)
+        case (.post, "/v1/partitions/split"), (.post, "/v1/partitions/merge"):
+            let isMerge = request.path.hasSuffix("merge")
+            return await PartitionDesk(fleet: self).reshape(body, isMerge: isMerge)
         case (.post, "/v1/heal"):
             guard let id = body["id"]?.string else { return await self.healAll() }
             return await self.heal(id: id)

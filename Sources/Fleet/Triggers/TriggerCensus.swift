@@ -17,7 +17,7 @@ struct TriggerCensus {
         var readers: [Int: JSONValue] = [:]
 
         /// Whether all is known that there is to know.
-        var isWhole: Bool { !self.isEnabled || self.partitionsRead == self.partitions }
+        var isWhole: Bool { !self.isEnabled || self.partitionsRead >= self.partitions }
 
         /// A leader that is cut off may have a successor, who knows more.
         var partitionsRead: Int { self.readers.values.count(where: TriggerCensus.isCurrent) }

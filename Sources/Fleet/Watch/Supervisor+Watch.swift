@@ -10,6 +10,7 @@ extension Supervisor {
         let now = self.loop.now
         let ago = (now - min(now, self.startedAt)) / 1_000_000
         let cast = Cast(self.topology)
+        self.changes.tell = { [unowned self] in self.note($0, .table) }
         return Camera(
             self.makeFilm(of: cast, beganAt: TimeText.now / 1_000_000 - ago),
             cast,

@@ -138,6 +138,7 @@ extension Node {
                 guard let index = try? group.propose(proposal, &self.turn) else {
                     return self.hold(message, until: until)
                 }
+                self.heat.tookIn(batch, counts, group)
                 if let ordinal = counts.cutAt {
                     answer.outcome = .gap(have: ordinal, sentAt: batch.sentAt)
                 }

@@ -135,15 +135,18 @@ extension Node {
     /// The lag of the indexes of tables with partitions led here.
     public func indexLag(lastSeconds seconds: Int, now: Instant) -> [IndexLag] {
         var found: [IndexLag] = []
-        for table in self.catalog.tables {
+        for table in self.catalog.tables where !table.options.globals.isEmpty {
+            let sources =
+                self.catalog.partitions(of: table.id).map(\.id)
+                + self.catalog.lineage.retired.filter { $0.home == table.id && $0.owesIndexes }.map(
+                    \.id
+                )
             for index in table.options.globals {
                 let meter = self.turn.indexLag.entries.first { $0.id == index.id }?.meter
                 // A leader that is cut off does not know what its successor has to send.
-                let progress = self.catalog.partitions(of: table.id).compactMap {
-                    self.groups[$0.id]
-                }
-                .filter { $0.leads(self.turn.peers, now: now) }
-                .compactMap { $0.indexProgress.first { $0.id == index.id } }
+                let progress = sources.compactMap { self.groups[$0] }
+                    .filter { $0.leads(self.turn.peers, now: now) }
+                    .compactMap { $0.indexProgress.first { $0.id == index.id } }
                 var lag = IndexLag(
                     table: table.name,
                     index: index.name,
@@ -153,7 +156,7 @@ extension Node {
                     oldest: 0,
                     isBackfilling: progress.contains(where: \.isBackfilling),
                     partitionsLed: progress.count,
-                    partitions: table.partitionCount
+                    partitions: sources.count
                 )
                 for case let oldest? in progress.map(\.oldest) {
                     lag.oldest = max(lag.oldest, now.since(oldest))

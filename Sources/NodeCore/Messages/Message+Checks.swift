@@ -115,7 +115,7 @@ private struct MessageCheck {
         case .globalTableAnswer(let answer): try self.answer(answer)
         case .greeting, .greetingAcknowledged, .join, .welcome, .operation, .operationAnswer,
             .ask, .workDone, .catalogFence, .catalogFenced, .partitionReady, .partitionLost,
-            .partitionEnded, .moveReport, .lineage, .probe, .probeAnswer, .probeLoad:
+            .partitionEnded, .moveReport, .lineage, .heat, .probe, .probeAnswer, .probeLoad:
             break
         }
     }

@@ -37,6 +37,9 @@ extension Message {
             writer.replica(from)
             writer.varint(stream)
             writer.varint(sequence)
+        case .heat(let report):
+            writer.u8(40)
+            report.encode(into: &writer)
         case .lineage(let report):
             writer.u8(30)
             report.encode(into: &writer)
@@ -161,6 +164,7 @@ extension Message {
                 stream: try reader.varint(),
                 sequence: try reader.varint()
             )
+        case 40: self = .heat(try HeatReport(decoding: &reader))
         case 30: self = .lineage(try LineageReport(from: &reader))
         case 8...13, 24: try self.init(decodingWork: kind, &reader)
         case 14...23, 25, 60: try self.init(decodingReplication: kind, &reader)

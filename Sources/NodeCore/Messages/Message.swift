@@ -54,6 +54,8 @@ public enum Message: Sendable {
     case moveReport(PartitionID, since: UInt64, isDone: Bool)
     /// To the catalog's leader: how far a partition is that is split or merged, or was.
     case lineage(LineageReport)
+    /// To the catalog's leader, which decides by it what is split and merged.
+    case heat(HeatReport)
 
     case replicate(ReplicationBatch)
     case replicated(ReplicationAnswer)

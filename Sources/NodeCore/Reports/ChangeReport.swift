@@ -1,9 +1,11 @@
 public import Catalog
 import Consensus
+public import DataModel
 import Groups
-import Placement
+public import Placement
 public import Primitives
 public import Replication
+import Service
 import Tables
 
 /// How far the replicas of one node are with the changes of every region.
@@ -14,8 +16,9 @@ public struct ChangeReport: Sendable {
     /// A table as this node's copy of the catalog has it.
     public struct Table: Sendable {
         public var name: String
-        /// In the order of their tokens, which is the same in every region.
-        public var partitions: [PartitionID]
+        /// Those that serve, in the order of their keys.
+        public var partitions: [PlacedPartition]
+        public var retired: [RetiredPartition]
         /// The regions that it is linked with, this one included; empty for a table of its own.
         public var replicas: [GlobalState.Replica]
     }
@@ -25,6 +28,8 @@ public struct ChangeReport: Sendable {
         public var partition: PartitionID
         /// The region's own changes that are applied here.
         public var changes: UInt64
+        /// It has handed its keys over, and makes no more.
+        public var isClosed: Bool
         /// Other regions' changes that are applied here.
         public var inbound: [InboundCursors.Entry]
         /// Present while this replica leads.
@@ -59,6 +64,16 @@ public struct ChangeReport: Sendable {
         public var longest: Nanoseconds?
     }
 
+    public struct Ended: Sendable {
+        public var succession: Succession
+        public var table: String
+        public var index: String?
+        public var notation: KeyNotation
+    }
+
+    /// More than end between two questions.
+    static let successionsMax = 2 * Lineage.underWayMax
+
     /// Whether the node serves, as its region's catalog has a leader.
     public var isReady: Bool
     /// Partitions that it leads.
@@ -68,6 +83,8 @@ public struct ChangeReport: Sendable {
     public var catalogVersion: UInt64
     public var tables: [Table]
     public var replicas: [Replica]
+    /// The last splits and merges that have ended.
+    public var successions: [Ended]
 }
 
 extension Node {
@@ -86,13 +103,15 @@ extension Node {
             tables: self.catalog.tables.map { table in
                 .init(
                     name: table.name,
-                    partitions: self.catalog.partitions(of: table.id).map(\.id),
+                    partitions: self.catalog.partitions(of: table.id),
+                    retired: self.catalog.lineage.retired.filter { $0.home == table.id },
                     replicas: table.global?.replicas ?? []
                 )
             },
             replicas: self.groups.slots.compactMap { group in
-                // While a snapshot comes in, nothing of the replica counts.
+                // While a snapshot comes in, or an heir is filled, nothing of the replica counts.
                 guard let group, let partition = group.partition, !group.isInstalling,
+                    partition.stage != .inheriting,
                     partition.descriptor.isGlobal || partition.ledger.entries > 0
                 else { return nil }
                 // A leader that is cut off does not know what a successor has left unsent.
@@ -100,10 +119,24 @@ extension Node {
                 return .init(
                     partition: group.id,
                     changes: partition.totals.changes,
+                    isClosed: partition.stage == .closed,
                     inbound: partition.inbound.entries,
                     lead: leads ? Self.lead(of: group, partition.ledger) : nil
                 )
-            }
+            },
+            successions: self.catalog.lineage.history.suffix(ChangeReport.successionsMax)
+                .compactMap { self.ended($0) }
+        )
+    }
+
+    private func ended(_ succession: Succession) -> ChangeReport.Ended? {
+        let index = self.catalog.index(succession.home)
+        guard let table = index?.table ?? self.catalog.table(succession.home) else { return nil }
+        return .init(
+            succession: succession,
+            table: table.name,
+            index: index?.index.name,
+            notation: KeyNotation(table.schema, index: index?.index.definition)
         )
     }
 

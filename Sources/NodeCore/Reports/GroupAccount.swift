@@ -38,7 +38,7 @@ extension Node {
 
     /// Every group of the region, as far as this node's catalog goes.
     public var groupIDs: [PartitionID] {
-        [.catalog] + self.catalog.homes.flatMap { self.catalog.partitions(of: $0).map(\.id) }
+        [.catalog] + self.catalog.homes.flatMap { self.catalog.groups(of: $0).map(\.id) }
     }
 
     /// How many groups the catalog places on a node, itself among them.
@@ -48,15 +48,17 @@ extension Node {
     /// partition of a table and of an index.
     public func name(of group: PartitionID) -> String {
         guard group != .catalog else { return "the catalog" }
-        guard let home = self.catalog.home(of: group),
-            let place = self.catalog.partitions(of: home).firstIndex(where: { $0.id == group })
-        else { return "\(group.number)" }
+        guard let home = self.catalog.home(of: group) else { return "\(group.number)" }
+        let aside = self.catalog.lineage.isFilled(group) ? "heir" : "retired"
+        let place =
+            self.catalog.partitions(of: home).firstIndex { $0.id == group }.map { "\($0 + 1)" }
+            ?? "(\(aside), group \(group.number))"
         if let table = self.catalog.streamedTable(home) {
             let isSealed = self.catalog.table(home) == nil
-            return "\(table.name) \(place + 1)" + (isSealed ? " (deleted)" : "")
+            return "\(table.name) \(place)" + (isSealed ? " (deleted)" : "")
         }
         guard let (table, index) = self.catalog.index(home) else { return "\(group.number)" }
-        return "\(table.name)/\(index.name) \(place + 1)"
+        return "\(table.name)/\(index.name) \(place)"
     }
 
     /// What this node knows of a group; nil for one that it never heard of.

@@ -28,10 +28,13 @@ public struct OutboundLag: Sendable {
 
 /// The digest of one partition, at its leader.
 public struct PartitionDigest: Sendable {
+    public var id: PartitionID
+    public var range: KeyRange
     public var position: Int
     public var isLeader: Bool
     public var total: UInt64
-    public var buckets: [UInt64]
+    /// Those that have keys of the partition, in order.
+    public var buckets: [(start: KeyBoundary, sum: UInt64)]
     public var items: UInt64
     public var bytes: UInt64
 }
@@ -157,10 +160,18 @@ extension Node {
             }
             found.append(
                 PartitionDigest(
+                    id: partition.id,
+                    range: partition.range,
                     position: position,
-                    isLeader: now.map { group.leads(self.turn.peers, now: $0) } ?? group.serves,
+                    // A closed parent lacks what its heirs have taken since.
+                    isLeader: group.holdsKeys
+                        && now.map { group.leads(self.turn.peers, now: $0) } ?? group.serves,
                     total: local.digest.total,
-                    buckets: local.digest.buckets,
+                    buckets: local.digest.buckets.enumerated().compactMap { bucket, sum in
+                        let tokens = local.digest.tokens(of: bucket)
+                        return KeyRange(first: tokens.lowerBound, last: tokens.upperBound)
+                            .intersection(partition.range).map { ($0.start, sum) }
+                    },
                     items: local.itemCount,
                     bytes: local.sizeBytes
                 )
@@ -171,28 +182,17 @@ extension Node {
 }
 
 extension Node {
-    /// The next keys of one digest bucket, and where to go on; nil when the partition is unknown or
-    /// not led here.
+    /// The first of some keys, and where to go on; nil unless they are a partition's that is led
+    /// here and has not been succeeded.
     public func digestKeys(
-        of name: String,
-        position: Int,
-        bucket: Int,
-        after: [UInt8]?
-    ) throws(StoreError) -> (keys: [DigestKey], next: [UInt8]?)? {
-        guard let table = self.catalog.table(named: name), bucket >= 0,
-            bucket < Digest.bucketCount
+        _ range: KeyRange,
+        of id: PartitionID
+    ) throws(StoreError) -> (keys: [DigestKey], next: KeyBoundary?)? {
+        guard let table = self.catalog.map.table(of: id).flatMap({ self.catalog.table($0) }),
+            let group = self.groups[id], group.serves, group.holdsKeys,
+            let partition = group.partition, partition.range.covers(range)
         else { return nil }
-        let partitions = self.catalog.partitions(of: table.id)
-        guard partitions.indices.contains(position),
-            let group = self.groups[partitions[position].id], group.serves,
-            let partition = group.partition
-        else { return nil }
-        var last: ItemKey?
-        if let after {
-            last = try? ItemKey(validating: after, table.schema)
-            guard last != nil else { return nil }
-        }
-        let slice = try partition.digestEntries(bucket: bucket, after: last, self.turn.store)
+        let slice = try partition.digestEntries(of: range, self.turn.store)
         let keys = slice.entries.map { entry in
             DigestKey(
                 key: entry.key.keyItem(table.schema),
@@ -201,7 +201,7 @@ extension Node {
                 isDeleted: entry.isTombstone
             )
         }
-        return (keys, slice.next?.bytes)
+        return (keys, slice.next.map { KeyBoundary(key: $0.bytes + [0]) })
     }
 
     /// The conflicts behind a number that a partition led here has decided, oldest first; nil when

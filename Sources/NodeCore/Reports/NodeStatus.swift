@@ -124,7 +124,7 @@ extension Node {
                     && changing.contains { $0.region == region || $0.sponsor == region }
             }
         }
-        let led = self.catalog.partitions(of: table.id).compactMap { self.groups[$0.id] }
+        let led = self.catalog.writers(of: table.id).compactMap { self.groups[$0.id] }
             .filter(\.serves)
         let lacking = others.filter { replica in
             replica.status != .deleting

@@ -9,6 +9,11 @@ import Tables
 public struct StreamReport: Sendable {
     public struct Part: Sendable {
         public var partition: PartitionID
+        public var range: KeyRange
+        /// It was split or merged: it keeps its shards, and opens none.
+        public var isClosed: Bool
+        /// Its oldest shard goes on from one of its parent.
+        public var followsParent: Bool
         /// The log entry that opened the shard which takes changes in.
         public var open: UInt64?
         /// Nil when no shard of the stream is left.
@@ -26,7 +31,9 @@ public struct StreamReport: Sendable {
     public var stream: StreamDescription
     /// It shows what changes now.
     public var isOn: Bool
+    /// Those that serve, and those that are retired.
     public var partitionCount: Int
+    public var retiredCount: Int
     public var parts: [Part]
 }
 
@@ -40,8 +47,9 @@ extension Node {
                     isSealed: self.catalog.table(table.id) == nil,
                     stream: stream,
                     isOn: stream == table.settings.stream,
-                    partitionCount: table.partitionCount,
-                    parts: self.catalog.partitions(of: table.id).compactMap { partition in
+                    partitionCount: self.catalog.partitions(of: table.id).count,
+                    retiredCount: self.catalog.lineage.retired.count { $0.home == table.id },
+                    parts: self.catalog.writers(of: table.id).compactMap { partition in
                         self.part(of: StreamID(stream.enabledAt), partition.id, now: now)
                     }
                 )
@@ -65,10 +73,15 @@ extension Node {
         }
         return StreamReport.Part(
             partition: id,
+            range: partition.range,
+            isClosed: partition.stage == .closed,
+            followsParent: own.first?.parentPartition != nil,
             open: own.last.flatMap { $0.end == nil ? $0.start : nil },
             keptSince: own.first?.openedAt,
             bytes: partition.shardBytes(of: stream),
-            bytesMax: self.turn.settings.shards.bytesMax,
+            // What is closed grows no more, and leaves the rest of the room to others.
+            bytesMax: partition.stage == .closed
+                ? partition.shardBytes(of: stream) : self.turn.settings.shards.bytesMax,
             // Only the oldest stream that is kept can have lost anything, or one that has lost all.
             isShortened: isShortened == true && (own.isEmpty || shards.first?.stream == stream)
         )

@@ -77,6 +77,7 @@ extension Node {
         } catch {
             throw self.unreadable(error)
         }
+        self.heat.read(bytes: record?.size ?? 0, isConsistent: isConsistent, at: key, group)
         let item = record?.item
         var response = GetItemResponse(item: item)
         if let projection, let item { response.item = projection.apply(to: item) }
@@ -160,6 +161,7 @@ extension Node {
             }
             throw ServiceError(error, plan)
         }
+        self.heat.wrote(bytes: decision.bytes, at: key, group)
         switch decision {
         case .proposal(let proposal, let outcome):
             let index = try self.propose(proposal, group)
@@ -237,6 +239,17 @@ extension Node {
             return try group.propose(proposal, &self.turn)
         } catch {
             throw ServiceError(error)
+        }
+    }
+}
+
+extension Evaluated {
+    /// What its capacity goes by; a write that is refused takes one unit.
+    fileprivate var bytes: Int {
+        switch self {
+        case .proposal(_, let outcome), .unchanged(let outcome, _):
+            max(outcome.oldSize, outcome.newSize)
+        case .conditionFailed, .impossible: 0
         }
     }
 }

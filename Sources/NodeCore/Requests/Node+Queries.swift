@@ -44,6 +44,7 @@ extension Node {
                 return self.send(operation, origin, to: node, retryUntil: retryUntil)
             }
             let page = try self.readPage(read, group)
+            self.heat.queried(page, from: first, isConsistent: request.consistentRead, group)
             self.succeed(origin, .page(PageResponse(page, of: read, request, view)))
         } catch {
             self.fail(origin, error)

@@ -14,10 +14,14 @@ extension Node {
         switch work {
         case .read(let keys, let isConsistent):
             guard let group = self.readable(partition, isConsistent) else { break }
-            return self.workFinished(origin, self.read(keys, group))
+            let result = self.read(keys, group)
+            self.heat.did(work, result, group)
+            return self.workFinished(origin, result)
         case .page(let range, let isConsistent):
             guard let group = self.readable(partition, isConsistent) else { break }
-            return self.workFinished(origin, self.page(range, group))
+            let result = self.page(range, group)
+            self.heat.did(work, result, group)
+            return self.workFinished(origin, result)
         case .write(let table, let writes, let isCounted):
             // Of a table that leaves the region nothing more is taken in: it has told that all it
             // had is passed on.
@@ -25,13 +29,16 @@ extension Node {
                 self.catalog.serves(table, in: self.settings.region)
             else { break }
             let reply = group.write(writes, isCounted: isCounted, &self.turn)
+            self.heat.did(work, reply.result, group)
             return self.answer(origin, reply, group)
         case .shards:
             guard let group = self.answering(partition) else { break }
             return self.workFinished(origin, .shards(group.shards))
         case .index(let batch):
             guard let group = self.writable(partition) else { break }
-            return self.answer(origin, group.take(batch, &self.turn), group)
+            let reply = group.take(batch, &self.turn)
+            self.heat.did(work, reply.result, group)
+            return self.answer(origin, reply, group)
         case .bequest(let bequest):
             // That it answers is taken for a sign that it can open.
             guard let group = self.led(partition), group.leads(self.turn.peers, now: self.turn.now)
@@ -53,6 +60,7 @@ extension Node {
             return .notLeader
         }
         let reply = group.perform(work, &self.turn)
+        self.heat.did(.transaction(work), reply.result, group)
         if case .noteToken = work { self.requests.tokensNoted.insert(group.id) }
         if case .transaction(.settled(let decided)) = reply.result, let table = group.home {
             self.requests.transactions.recovered(decided.map(\.id), table)

@@ -35,8 +35,7 @@ public struct TriggerAccount: Equatable, Sendable {
 /// How a trigger stands in a partition that is led here.
 public struct TriggerReport: Sendable {
     public var id: ResourceID
-    /// The place of the partition in its table, from 1 on.
-    public var partition: Int
+    public var partition: PartitionID
     public var account: TriggerAccount
     /// When the oldest change was made that the function has not taken; nil when there is none.
     public var oldest: WallTime?
@@ -56,12 +55,11 @@ public struct TriggerReport: Sendable {
     init(
         _ reader: TriggerReader,
         id: ResourceID,
-        partition: Int,
         isBehind: Bool,
         isCurrent: Bool
     ) {
         self.id = id
-        self.partition = partition
+        self.partition = reader.partition
         self.account = reader.account
         self.oldest = reader.first?.at
         self.waitingSince = reader.lanes.compactMap(\.firstSince).min()
@@ -72,5 +70,16 @@ public struct TriggerReport: Sendable {
         self.failures = reader.lanes.compactMap(\.batches.first?.failures).max() ?? 0
         self.isBehind = isBehind
         self.isCurrent = isCurrent
+    }
+
+    /// Where nothing is left to read.
+    init(id: ResourceID, partition: PartitionID, account: TriggerAccount) {
+        self.id = id
+        self.partition = partition
+        self.account = account
+        self.waiting = 0
+        self.failures = 0
+        self.isBehind = false
+        self.isCurrent = true
     }
 }

@@ -337,7 +337,7 @@ struct TriggerDesk {
             table.streamReaders.map { trigger in
                 KnownTrigger(
                     description: trigger.description(in: self.region, table),
-                    partitions: catalog.partitions(of: table.id).count,
+                    partitions: catalog.writers(of: table.id).count,
                     hasEnded: catalog.table(table.id) == nil
                         || trigger.export == nil
                             && trigger.stream != table.settings.stream?.enabledAt,
@@ -355,15 +355,34 @@ struct TriggerDesk {
                 let table = catalog.home(of: reader.partition).flatMap({ catalog.streamedTable($0) }
                 )
             else { return nil }
-            let place = catalog.partitions(of: table.id).firstIndex { $0.id == reader.partition }
             let group = groups[reader.partition]
             return TriggerReport(
                 reader,
                 id: reader.trigger.id(in: self.region, table.id),
-                partition: (place ?? 0) + 1,
                 isBehind: reader.read.entry <= group?.partition?.settled.index ?? 0,
                 isCurrent: Self.isCurrent(reader.partition, groups, peers, now: now)
             )
+        } + self.finished(catalog, groups, peers, now: now)
+    }
+
+    /// What triggers have counted in retired partitions that they are done with.
+    private func finished(_ catalog: Catalog, _ groups: GroupTable, _ peers: Peers, now: Instant)
+        -> [TriggerReport]
+    {
+        catalog.lineage.retired.flatMap { retired -> [TriggerReport] in
+            guard let group = groups[retired.id], group.leads(peers, now: now),
+                let table = catalog.streamedTable(retired.home)
+            else { return [] }
+            return table.streamReaders
+                .filter { $0.settings.isEnabled && retired.triggersDone.contains($0.number) }
+                .map { trigger in
+                    let state = group.partition?.readers[trigger.number]?.state ?? []
+                    return TriggerReport(
+                        id: trigger.id(in: self.region, table.id),
+                        partition: retired.id,
+                        account: TriggerReader.carried(state).0
+                    )
+                }
         }
     }
 }

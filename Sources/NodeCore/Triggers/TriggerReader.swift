@@ -358,7 +358,7 @@ extension TriggerReader {
         return writer.bytes
     }
 
-    fileprivate static func carried(_ bytes: [UInt8]) -> (TriggerAccount, TriggerWindow?) {
+    static func carried(_ bytes: [UInt8]) -> (TriggerAccount, TriggerWindow?) {
         var reader = ByteReader(bytes)
         var account = TriggerAccount()
         account.taken = (try? reader.varint()) ?? 0

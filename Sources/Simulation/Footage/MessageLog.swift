@@ -148,7 +148,8 @@ struct MessageLog {
         case .work: described.kind = .work
         case .workDone: described.kind = .workDone
         case .snapshotReceived, .join, .welcome, .catalogFence, .catalogFenced, .partitionReady,
-            .partitionReport, .partitionLost, .partitionEnded, .lineage, .moveReport, .globalTable,
+            .partitionReport, .partitionLost, .partitionEnded, .lineage, .heat, .moveReport,
+            .globalTable,
             .globalTableAnswer:
             described.kind = .catalog
         }

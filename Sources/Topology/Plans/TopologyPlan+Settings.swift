@@ -98,6 +98,11 @@ extension Topology {
             Setting(key: "shard-age", text: time(tables.shardAge)),
             Setting(key: "stream-retention", text: time(tables.streamRetention)),
             Setting(key: "stream-limit", text: "\(tables.streamBytesMax)"),
+            Setting(key: "split-size", text: String(tables.splits.bytes)),
+            Setting(key: "split-read-units", text: String(tables.splits.readUnits)),
+            Setting(key: "split-write-units", text: String(tables.splits.writeUnits)),
+            Setting(key: "split-after", text: time(tables.splits.splitAfter)),
+            Setting(key: "merge-after", text: time(tables.splits.mergeAfter)),
             Setting(
                 key: "item-collection-limit",
                 text: "\(tables.collectionBytesMax)",

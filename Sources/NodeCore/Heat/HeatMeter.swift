@@ -1,0 +1,107 @@
+public import DataModel
+public import Primitives
+
+/// Capacity units a second, in thousandths.
+public struct Heat: Equatable, Sendable {
+    public var reads: UInt64
+    public var writes: UInt64
+
+    public init(reads: UInt64 = 0, writes: UInt64 = 0) {
+        self.reads = reads
+        self.writes = writes
+    }
+
+    public static func + (lhs: Self, rhs: Self) -> Self {
+        Heat(reads: lhs.reads + rhs.reads, writes: lhs.writes + rhs.writes)
+    }
+
+    /// What so many half units in such a time come to.
+    public static func rate(halfUnits: UInt64, in span: Nanoseconds) -> UInt64 {
+        halfUnits * 500_000_000 / max(span / 1_000, 1)
+    }
+}
+
+/// What one replica was asked for in one period.
+public struct HeatMeter: Sendable {
+    public enum Use: Sendable { case read, write }
+
+    public let partition: PartitionID
+    private var readHalfUnits: UInt64 = 0
+    private var writeHalfUnits: UInt64 = 0
+    public private(set) var sketch = KeySketch()
+    public private(set) var sample: KeySample
+
+    public init(_ partition: PartitionID, seed: UInt64) {
+        self.partition = partition
+        self.sample = KeySample(seed: seed)
+    }
+
+    /// Counts a request; a scan has no key, as it goes through all of them.
+    public mutating func count(_ use: Use, halfUnits: Int, at key: ItemKey?) {
+        let weight = UInt64(halfUnits)
+        switch use {
+        case .read: self.readHalfUnits += weight
+        case .write: self.writeHalfUnits += weight
+        }
+        guard let key else { return }
+        self.sketch.add(key, weight: weight)
+        self.sample.add(key, weight: weight)
+    }
+
+    public func heat(in span: Nanoseconds) -> Heat {
+        Heat(
+            reads: Heat.rate(halfUnits: self.readHalfUnits, in: span),
+            writes: Heat.rate(halfUnits: self.writeHalfUnits, in: span)
+        )
+    }
+}
+
+/// The meters of all replicas of a node, period by period.
+///
+/// A replica has a meter only in periods in which it is asked for something.
+public struct HeatMeters: Sendable {
+    /// A period that is over.
+    public struct Period: Sendable {
+        public var span: Nanoseconds
+        public var meters: [PartitionID: HeatMeter] = [:]
+
+        public func heat(of partition: PartitionID) -> Heat {
+            self.meters[partition]?.heat(in: self.span) ?? Heat()
+        }
+    }
+
+    /// By the slots of the replicas.
+    private var running: [HeatMeter?] = []
+    private var since: Instant
+    /// Nil until the first period is over: heat is not known then.
+    public private(set) var last: Period?
+
+    public init(now: Instant) { self.since = now }
+
+    public mutating func count(
+        _ use: HeatMeter.Use,
+        halfUnits: Int,
+        at key: ItemKey?,
+        of partition: PartitionID,
+        slot: Int
+    ) {
+        while self.running.count <= slot { self.running.append(nil) }
+        if self.running[slot]?.partition != partition {
+            self.running[slot] = HeatMeter(partition, seed: self.since.nanoseconds)
+        }
+        self.running[slot]?.count(use, halfUnits: halfUnits, at: key)
+    }
+
+    /// Begins the next period if this one has lasted so long.
+    ///
+    /// - Returns: whether it did.
+    public mutating func endPeriod(after length: Nanoseconds, now: Instant) -> Bool {
+        guard now.since(self.since) >= length else { return false }
+        var period = Period(span: now.since(self.since))
+        for case let meter? in self.running { period.meters[meter.partition] = meter }
+        self.running.removeAll(keepingCapacity: true)
+        self.since = now
+        self.last = period
+        return true
+    }
+}

@@ -1,0 +1,39 @@
+import DataModel
+import Testing
+
+@Suite("Places among keys, as people write them") struct KeyNotationTests {
+    private static func attribute(_ name: String, _ type: ScalarKeyType) -> KeyAttribute {
+        KeyAttribute(name: Array(name.utf8), type: type)
+    }
+
+    private let schema = KeySchema(
+        partitionKey: Self.attribute("p", .string),
+        sortKey: Self.attribute("s", .number)
+    )
+
+    @Test func ofTables() throws {
+        let notation = KeyNotation(self.schema)
+        let bytes = try #require(notation.bytes(of: "a%7Cb%25|-1.5"))
+        #expect(try ItemKey(validating: bytes, self.schema).text(self.schema) == "a%7Cb%25|-1.5")
+        #expect(notation.text(of: bytes) == "a%7Cb%25|-1.5")
+        #expect(notation.bytes(of: "a%7Cb%25") == Array(bytes[..<8]))
+        #expect(notation.form == "p or p|s")
+        for wrong in ["", "a|b", "a|1|2"] { #expect(notation.bytes(of: wrong) == nil) }
+    }
+
+    @Test func ofIndexes() throws {
+        let keys = IndexKeys(
+            partition: [Self.attribute("a", .binary), Self.attribute("b", .string)],
+            sort: [Self.attribute("c", .number), Self.attribute("d", .string)]
+        )
+        let index = IndexDefinition(name: "i", keys: keys, projection: .all)
+        let notation = KeyNotation(self.schema, index: index)
+        for text in ["00ff|x|7", "00ff|x|7|y"] {
+            let bytes = try #require(notation.bytes(of: text))
+            #expect(notation.text(of: bytes) == text)
+            // Whatever is cut off, nothing traps.
+            for count in bytes.indices { _ = notation.text(of: Array(bytes[..<count])) }
+        }
+        #expect(notation.bytes(of: "00ff") == nil)
+    }
+}
