@@ -282,7 +282,11 @@ def test_a_split_closes_a_shard_and_triggers_keep_the_order(cluster):
     wait_until(lambda: len(function.records) >= load.counts[0], 60, "the trigger")
     assert by_key(function.records) == wanted
 
-    (told,) = cluster.json("streams", table)["streams"]
+    def heard():
+        (told,) = cluster.json("streams", table)["streams"]
+        return told["status"] and told
+
+    told = wait_until(heard, 30, "a word of every partition")
     assert (told["status"], told["openShards"], told["partitions"]) == ("ENABLED", 3, 3), told
 
     def is_counted():
