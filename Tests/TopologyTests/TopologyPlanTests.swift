@@ -158,6 +158,24 @@ struct TopologyPlanTests {
         #expect(try cluster.plan("regions: [us]").reasons.hasPrefix("nobody can say what ap holds"))
     }
 
+    @Test("a region that is still new goes at once only if it is known to have no table")
+    func newRegions() throws {
+        var cluster = try Cluster("regions: [us]")
+        cluster.begin(try cluster.plan("regions: [us, eu]"))
+        #expect(cluster.charter.regions[1].standing == .new)
+        let unheard = try cluster.plan("regions: [us]")
+        #expect(unheard.reasons.hasPrefix("nobody can say what eu holds"))
+        cluster.tables["eu"] = ["own": []]
+        let holding = try cluster.plan("regions: [us]")
+        #expect(holding.reasons.hasPrefix("eu has table own,"))
+        cluster.tables["eu"] = ["both": ["eu", "us"]]
+        let sharing = try cluster.plan("regions: [us]")
+        #expect(sharing.refusals.isEmpty && sharing.charter.regions[1].standing == .leaving)
+        cluster.tables["eu"] = [String: [String]]()
+        let empty = try cluster.plan("regions: [us]")
+        #expect(empty.refusals.isEmpty && empty.charter.regions[1].standing == .gone)
+    }
+
     @Test("links, clocks and settings are told as the file has them")
     func settings() throws {
         let cluster = try Cluster("regions: [us, eu, ap]\nnetwork: {latency: 5ms}")

@@ -149,6 +149,7 @@ public struct Admission: Equatable, Sendable {
 private struct TableCensus {
     private struct Region {
         var name: String
+        var isNew: Bool
         var tables: [DataReader.Table] = []
         /// Why nobody can say what it holds.
         var problem: String?
@@ -158,7 +159,7 @@ private struct TableCensus {
 
     init(_ charter: Charter, _ directory: ClusterDirectory, _ reader: DataReader) {
         for region in charter.regions where !region.isGone {
-            var found = Region(name: region.name)
+            var found = Region(name: region.name, isNew: region.standing == .new)
             var version: UInt64 = 0
             for node in charter.nodes(of: region.name).filter({ $0.standing != .joining }).map(
                 \.name
@@ -194,9 +195,11 @@ private struct TableCensus {
     }
 
     /// Without the regions of which nobody can say.
+    ///
+    /// A first start that is interrupted leaves stores half made: of a new region the others tell.
     var holdings: Holdings {
         var tables: [String: [String: [String]]] = [:]
-        for region in self.regions where region.problem == nil {
+        for region in self.regions where region.problem == nil || region.isNew {
             tables[region.name] = Dictionary(region.tables.map { ($0.name, $0.regions) }) { $1 }
         }
         return Holdings(tables)

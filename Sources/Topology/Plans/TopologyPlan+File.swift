@@ -84,8 +84,10 @@ extension TopologyPlan {
                 steps: replicas.isEmpty ? "leaves" : "leaves; \(Self.list(replicas)) deleted there"
             )
         )
-        // It has never served, and can hold nothing.
-        guard self.charter.isSettled(region) else { return self.charter.retire(region) }
+        // A new one serves as soon as most of its nodes do, and may have tables like any other.
+        if !self.charter.isSettled(region), holdings.tables[region] != nil, tables.isEmpty {
+            return self.charter.retire(region)
+        }
         self.charter.regions[rank].standing = .leaving
         self.charter.regions[rank].awaitedTables = []
         guard holdings.tables[region] != nil else {
