@@ -64,6 +64,7 @@ extension Supervisor {
 
     private func followTopology() {
         for (process, node) in zip(self.nodes, self.topology.nodes) {
+            if node.isGone, !process.isGone { self.programs.forget(process.name) }
             process.node = node
             // Of a region that is taken away before it has served.
             if node.isGone { process.sendKill() }

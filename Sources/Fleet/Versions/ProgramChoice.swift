@@ -45,6 +45,9 @@ struct ProgramChoice {
         self.changes[node] = Change(program: program, former: former)
     }
 
+    /// The node is gone: a later one of its name is another.
+    mutating func forget(_ node: String) { self.changes[node] = nil }
+
     /// These are all nodes, and the cluster is whole with what they run.
     mutating func prove(_ nodes: [String]) {
         for node in nodes { self.changes[node]?.isProven = true }
