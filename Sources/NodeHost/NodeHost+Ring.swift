@@ -37,7 +37,7 @@ extension NodeHost {
     private static func json(_ member: RingStatus.Member) -> JSONValue {
         [
             "id": .integer(member.node.index), "phase": .string(member.phase.description),
-            "replicas": .integer(member.replicas),
+            "replicas": .integer(member.replicas), "votes": .bool(member.votes),
         ]
     }
 }

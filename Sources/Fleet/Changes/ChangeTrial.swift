@@ -34,9 +34,7 @@ import Topology
             var account = RingAccount(region, report, now)
             account.aim(at: next)
             self.accounts.append(account)
-            let nodes = self.fleet.members.filter {
-                $0.region == region && self.fleet.standing(of: $0) != .joining
-            }
+            let nodes = self.voters(of: region, report)
             let silent = nodes.filter { report.answers[$0.index] == nil }.map(\.name)
             // An election passes; without a majority nothing would ever move.
             guard !report.hasLeader, 2 * silent.count >= nodes.count else { continue }
@@ -46,6 +44,14 @@ import Topology
                 wayOut: "Bring them back first: atoll heal --all"
             )
         }
+    }
+
+    /// Those of a region's catalog; when nobody can say, all who may be.
+    private func voters(of region: String, _ report: RingReport) -> [NodeProcess] {
+        let nodes = self.fleet.members.filter { $0.region == region }
+        let known = nodes.filter { report.member($0.index)?.votes == true }
+        guard known.isEmpty else { return known }
+        return nodes.filter { self.fleet.standing(of: $0) != .joining }
     }
 
     private mutating func checkPorts() async {

@@ -8,6 +8,8 @@ struct RingReport {
     struct Member {
         var phase: String
         var replicas: Int
+        /// In the catalog.
+        var votes: Bool
     }
 
     /// What each node that answered said of itself, by id.
@@ -46,7 +48,11 @@ struct RingReport {
 
     func member(_ id: Int) -> Member? {
         self.latest?.list("members").first { $0["id"]?.int == id }.map {
-            Member(phase: $0["phase"]?.string ?? "", replicas: $0["replicas"]?.int ?? 0)
+            Member(
+                phase: $0["phase"]?.string ?? "",
+                replicas: $0["replicas"]?.int ?? 0,
+                votes: $0["votes"]?.bool ?? false
+            )
         }
     }
 
