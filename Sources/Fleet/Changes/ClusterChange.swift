@@ -55,7 +55,7 @@ import Views
     }
 
     var isOver: Bool { self.state != .underWay && self.state != .proving }
-    /// It waits for something that will not pass by itself.
+    /// It waits for something that will not pass by itself, or has long stood still.
     var isBlocked: Bool { self.state == .underWay && !self.obstacles.isEmpty }
 
     /// Counts what moves in further regions, too; where it counts already it goes on.
@@ -71,9 +71,11 @@ import Views
     func run() async {
         let fleet = self.fleet
         let newcomers = Newcomers(of: fleet)
-        let nodes = NodeMoves(of: fleet, newcomers)
+        let standstill = Standstill(of: fleet)
+        let nodes = NodeMoves(of: fleet, newcomers, standstill)
+        let regions = RegionMoves(fleet: fleet, newcomers: newcomers, standstill: standstill)
         while !fleet.isStopping {
-            let round = await self.step(nodes, RegionMoves(fleet: fleet, newcomers: newcomers))
+            let round = await self.step(nodes, regions)
             for failure in round.failures where !self.failures.contains(failure) {
                 self.failures.append(failure)
                 fleet.note(fleet.style.red(failure), .node)

@@ -12,6 +12,7 @@ import Views
 @FleetLoop final class NodeMoves {
     private unowned let fleet: Supervisor
     private let newcomers: Newcomers
+    private let standstill: Standstill
     /// By id, when no group was first seen to count on a node.
     private var drainedAt: [Int: UInt64] = [:]
     /// By region, since when only the leaders are not where they should be.
@@ -22,9 +23,10 @@ import Views
     /// Leaders return to a node that has been up for five seconds.
     private static let leaderPatience: Nanoseconds = .seconds(30)
 
-    init(of fleet: Supervisor, _ newcomers: Newcomers) {
+    init(of fleet: Supervisor, _ newcomers: Newcomers, _ standstill: Standstill) {
         self.fleet = fleet
         self.newcomers = newcomers
+        self.standstill = standstill
     }
 
     /// `report` was asked for while the charter had `version`.
@@ -116,10 +118,12 @@ import Views
         round.progress.append(
             "\(region): \(account.moved) of \(all) replicas moved, \(Figures.bytes(account.bytes))"
         )
+        let nodes = self.fleet.members.filter { $0.region == region }
+        let awaited = report.awaited
+        // One that hangs does not answer here; one that is cut off does, and not to the others.
+        let silent = nodes.filter { report.answers[$0.index] == nil || awaited.contains($0.name) }
         // A newcomer is started again, or given up, without anybody's help.
-        let absent = self.fleet.members.filter {
-            $0.region == region && !$0.answers && self.fleet.standing(of: $0) != .joining
-        }
+        let absent = silent.filter { self.fleet.standing(of: $0) != .joining }
         if !report.hasLeader, !absent.isEmpty {
             round.obstacles.append(
                 "a leader of the catalog of \(region); bring back "
@@ -127,11 +131,22 @@ import Views
             )
         }
         for node in absent
-        where report.awaited.contains(node.name) && self.fleet.standing(of: node) == .member {
+        where awaited.contains(node.name) && self.fleet.standing(of: node) == .member {
             round.obstacles.append(
                 "\(node.name), which does not answer; bring it back: atoll heal --all; or give it "
                     + "up: atoll node replace \(node.name)"
             )
         }
+        let figures: [UInt64] = [UInt64(account.moved), account.bytes]
+        if self.standstill.hasLasted("nodes of \(region)", at: figures) {
+            round.obstacles.append(Self.text(ofStandstillIn: region, silent: silent.map(\.name)))
+        }
+    }
+
+    private static func text(ofStandstillIn region: String, silent: [String]) -> String {
+        var text = "\(region), where nothing has moved for \(Figures.duration(Standstill.patience))"
+        if !silent.isEmpty { text += "; no answer from \(NameList.text(silent, max: 4))" }
+        text += ". A partition without a majority of its copies cannot move (see: atoll status); "
+        return text + "bring its nodes back: atoll heal --all; or delete its table"
     }
 }

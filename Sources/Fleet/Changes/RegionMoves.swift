@@ -1,4 +1,5 @@
 import HTTP
+import Primitives
 import Topology
 import Views
 
@@ -9,6 +10,7 @@ import Views
 @FleetLoop struct RegionMoves {
     let fleet: Supervisor
     let newcomers: Newcomers
+    let standstill: Standstill
     private var questions: RegionQuestions { RegionQuestions(fleet: self.fleet) }
 
     func step(into round: inout ChangeRound) async throws(ClusterError) {
@@ -20,6 +22,16 @@ import Views
             case .gone: break
             }
         }
+    }
+
+    /// Only whole tables are counted, so a large one looks the same as one that is stuck.
+    private func watch(_ region: String, _ done: String, left: Int, into round: inout ChangeRound) {
+        guard self.standstill.hasLasted("\(region) \(done)", at: [UInt64(left)]) else { return }
+        let span = Figures.duration(Standstill.patience)
+        round.obstacles.append(
+            "\(region), where no table has been \(done) for \(span). A large one takes longer; "
+                + "if a region is down, cut off or paused (see: atoll status): atoll heal --all"
+        )
     }
 
     // MARK: Joining
@@ -50,6 +62,7 @@ import Views
         guard !region.awaitedTables.isEmpty else { return }
         let (name, count) = (region.name, region.awaitedTables.count)
         round.progress.append("\(name): \(Figures.count(count, "table")) still to be filled")
+        self.watch(name, "filled", left: count, into: &round)
         await self.fleet.changes.look()
         let census = self.fleet.changes.census
         var over: [String] = []
@@ -97,6 +110,7 @@ import Views
             return round.obstacles.append("\(region), where nobody answers: atoll heal --all")
         }
         guard !tables.isEmpty else { return try await self.dismiss(region) }
+        self.watch(region, "handed over", left: tables.count, into: &round)
         let back = "or keep \(region): put it back into the file, and atoll apply"
         for table in tables {
             guard let own = await self.questions.describe(table, in: region),
