@@ -204,6 +204,29 @@ private struct Region {
         region.expectRest(at: 0)
     }
 
+    @Test("a node keeps its places until its replacement is there, also where others could")
+    func replacementIsLate() {
+        var plan = Cluster.Plan(seed: 1)
+        plan.nodesPerRegion = 5
+        plan.partitionsPerTable = 12
+        plan.spares = [.init(region: 0, zone: "a", ringName: "region-0-a")]
+        let cluster = Cluster.withTable("things", plan)
+        func status() -> RingStatus {
+            cluster.machines[1].process!.loop.node.ringStatus(now: cluster.now)
+        }
+        let held = status().members[0].replicas
+        cluster.change(NodeChange(adding: [5], removing: [0]))
+        cluster.crash(5)
+        cluster.run(for: .seconds(10))
+        #expect(held > 0 && status().movesDone == 0 && status().members[0].phase == .leaving)
+        cluster.start(5)
+        let took = cluster.run(within: .seconds(60), every: .milliseconds(50)) {
+            cluster.ringFault == nil
+        }
+        #expect(took != nil && status().movesDone == held && status().members[5].replicas == held)
+        #expect(cluster.violations == [])
+    }
+
     @Test("a node that slept while its replicas went and returned has them anew") func asleep() {
         let region = Region(nodes: 4, spares: 0)
         let cluster = region.cluster

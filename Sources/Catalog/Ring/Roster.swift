@@ -145,10 +145,20 @@ public struct Roster: Equatable, Sendable {
             self.entries.filter { phases.contains($0.phase) }.map(\.member)
         }
         let (there, awaited) = (members(.filling, .settled), members(.joining))
-        let lacking = min(count, there.count + awaited.count) - there.count
         let leaving = self.entries.filter { $0.phase == .leaving }
-        let needed = leaving.filter(\.hasSettled) + leaving.filter { !$0.hasSettled }
-        let found = there + needed.prefix(max(0, lacking)).map(\.member)
+        var kept = there
+        // One whose places another is to take keeps them until then, however many others there are.
+        for entry in leaving where entry.hasSettled {
+            let name = entry.member.name
+            let isAwaited = awaited.contains { $0.name == name }
+            let isTaken = kept.contains { $0.name == name }
+            if isAwaited, !isTaken { kept.append(entry.member) }
+        }
+        kept.sort { $0.node < $1.node }
+        let lacking = min(count, there.count + awaited.count) - kept.count
+        let others = leaving.filter { !kept.contains($0.member) }
+        let needed = others.filter(\.hasSettled) + others.filter { !$0.hasSettled }
+        let found = kept + needed.prefix(max(0, lacking)).map(\.member)
         return found.isEmpty ? awaited : found
     }
 }
