@@ -35,9 +35,7 @@ extension GroupReplica {
 
     /// Whether its items are those of their keys: not yet in an heir, no more in a closed parent.
     public var holdsKeys: Bool {
-        let stage = self.partition?.stage
-        return stage == .open && self.showsInheritance
-            || stage == .inheriting && self.raft.bug == .heirAnswersEarly
+        self.partition?.stage == .open && self.showsInheritance
     }
 
     /// Whether it leads a partition that takes writes.

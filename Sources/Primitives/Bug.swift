@@ -108,10 +108,10 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     // Splits and merges.
     case splitForgetsMark
     case parentOwnsOn
-    case heirAnswersEarly
+    case copyMissesChanges
     case heirOvertakesIndex
     case heirOvertakesTrigger
-    case halfAcknowledgesAll
+    case parentDropsBacklog
     case tokensNotInherited
 
     /// As `--bug` takes it.
@@ -548,9 +548,9 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "no write is lost; splits under load"
         ),
         Entry(
-            "heir-answers-early",
-            "A replica of an heir answers reads before it has what the parent held.",
-            "reads show what was always there; splits, and replicas that are behind"
+            "copy-misses-changes",
+            "What changes in a parent while it is copied never reaches its heirs.",
+            "no write is lost; splits under load"
         ),
         Entry(
             "heir-overtakes-index",
@@ -563,9 +563,9 @@ public enum Bug: UInt8, CaseIterable, Sendable {
             "functions get an item's changes in order; splits beside triggers"
         ),
         Entry(
-            "half-acknowledges-all",
-            "What one partition of another region acknowledges counts for all that share the keys.",
-            "regions converge; regions that are cut differently, and a leader that is lost"
+            "parent-drops-backlog",
+            "A retired partition is emptied although another region lacks changes of it.",
+            "regions converge; a split while replication is held up"
         ),
         Entry(
             "tokens-not-inherited",

@@ -41,10 +41,10 @@ public struct InboundCursors: Equatable, Sendable {
         case gap(have: UInt64)
     }
 
-    /// Streams remembered per source region; of more the oldest is forgotten whose keys a later one
-    /// has.
+    /// Streams remembered per source region whose keys later ones have.
     ///
-    /// Should it still live, it is sent again from its start, which changes nothing.
+    /// Of more the oldest is forgotten. Should it still live, it is sent again from its start,
+    /// which changes nothing.
     public static let epochsMax = 64
 
     /// By source, then epoch.
@@ -106,12 +106,12 @@ public struct InboundCursors: Equatable, Sendable {
         self.entries.insert(entry, at: place)
         let own = self.entries.indices.filter { self.entries[$0].source == entry.source }
         guard own.count > Self.epochsMax else { return }
-        let succeeded = own.first { place in
+        let succeeded = own.filter { place in
             own.contains {
                 $0 > place && self.entries[$0].range.overlaps(self.entries[place].range)
             }
         }
-        if let succeeded { self.entries.remove(at: succeeded) }
+        if succeeded.count > Self.epochsMax { self.entries.remove(at: succeeded[0]) }
     }
 
     private func place(_ entry: Entry) -> Int {

@@ -22,7 +22,7 @@ extension Swarm {
         guard given.reshapes ?? isDrawn else { return nil }
         return ReshapePlan(
             seed: swarm.random.next(),
-            pause: swarm.spread(200_000_000, 3_200_000_000),
+            pause: swarm.spread(100_000_000, given.reshapes == nil ? 3_200_000_000 : 800_000_000),
             partitionsMax: swarm.one(of: [2, 3, 5, 8]),
             limits: swarm.random.chance(1, outOf: 4) ? swarm.splitLimits() : nil
         )

@@ -111,13 +111,17 @@ extension Swarm.Given {
             Self(tables: .plain, requests: .single, faults: [.reboot, .replication])
         case .splitForgetsMark, .tokensNotInherited:
             Self(requests: .transactions, faults: [.stall, .crash], reshapes: true)
-        case .parentOwnsOn:
+        case .parentOwnsOn, .copyMissesChanges:
             Self(tables: .plain, requests: .single, faults: [.stall], reshapes: true)
-        case .heirAnswersEarly: Self(requests: .wide, faults: [.stall], reshapes: true)
         case .heirOvertakesIndex, .heirOvertakesTrigger:
-            Self(tables: .full, requests: .single, faults: [.stall, .freeze], reshapes: true)
-        case .halfAcknowledgesAll:
-            Self(tables: .plain, requests: .single, faults: [.crash, .reset], reshapes: true)
+            Self(tables: .full, requests: .single, faults: [.stall, .partition], reshapes: true)
+        case .parentDropsBacklog:
+            Self(
+                tables: .plain,
+                requests: .single,
+                faults: [.regionCut, .replication],
+                reshapes: true
+            )
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,

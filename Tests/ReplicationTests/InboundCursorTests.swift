@@ -65,10 +65,10 @@ struct InboundCursorTests {
     func bounded() {
         var cursors = InboundCursors()
         cursors.advance(to: .init(source: RegionID(0), epoch: 1, ordinal: 1))
-        for epoch in 1...UInt64(InboundCursors.epochsMax + 3) {
+        for epoch in 1...UInt64(InboundCursors.epochsMax + 4) {
             cursors.advance(to: .init(source: self.source, epoch: epoch, ordinal: epoch))
         }
-        #expect(cursors.entries.count == InboundCursors.epochsMax + 1)
+        #expect(cursors.entries.count == InboundCursors.epochsMax + 2)
         #expect(cursors.ordinal(source: RegionID(0), epoch: 1) == 1)
         #expect(cursors.ordinal(source: self.source, epoch: 3) == 0)
         #expect(cursors.ordinal(source: self.source, epoch: 4) == 4)

@@ -313,7 +313,6 @@ extension GroupReplica {
         if outcome != .untaken, keys.contains(range.start) {
             self.feed.regions[place].leader = leader
         }
-        let keys = turn.settings.bug == .halfAcknowledgesAll ? range : keys
         switch outcome {
         case .untaken:
             self.feed.regions[place].stream.arrivedUntaken()

@@ -166,11 +166,15 @@ extension GroupReplica {
             flight.parts.allSatisfy({ $0.state == .done })
         else { return }
         // A reader that is behind does not rest, or it would never catch up.
-        let rests = reader.phase != .following || reader.isCaughtUp
+        let wasCopying = reader.phase != .following
+        let rests = wasCopying || reader.isCaughtUp
         reader.restsUntil = rests ? turn.now + GroupTiming.bequestRest : .zero
         reader.flight = nil
         reader.phase = flight.phase
         reader.read = flight.read
+        if turn.settings.bug == .copyMissesChanges, wasCopying {
+            reader.read = self.raft.appliedIndex.value
+        }
         reader.heard(behind: self.raft.appliedIndex.value - reader.read, now: turn.now)
         self.feed.heirs = reader
         turn.schedule.markDirty(self)
@@ -197,7 +201,8 @@ extension GroupReplica {
         }
         guard reader.isCaughtUp else { return (reader.succession, .copying) }
         guard self.abandonedTransactions(now: now).isEmpty else { return nil }
-        let isDrained = self.kin.isDraining && self.partition?.isFreeOfMarks == true
+        let isFree = self.partition?.isFreeOfMarks == true || self.raft.bug == .splitForgetsMark
+        let isDrained = self.kin.isDraining && isFree
         return (reader.succession, isDrained ? .drained : .caughtUp)
     }
 
@@ -215,7 +220,8 @@ extension GroupReplica {
 
     /// The same of other regions; one that leaves the table may stay after all.
     public var hasFedRegions: Bool {
-        self.partition?.stage == .closed && !self.readers.isBeingLeft
+        if self.raft.bug == .parentDropsBacklog { return true }
+        return self.partition?.stage == .closed && !self.readers.isBeingLeft
             && self.regionsToFeed.allSatisfy { self.hasPassedOnAll(to: $0.region, $0.joined) }
     }
 }
