@@ -50,7 +50,21 @@ enum CatalogSamples {
             .changeTable(Self.records[2]),
             .registerNode(ReplicaID(node: NodeID(4), incarnation: 2), boot: 1 << 40),
             .placeAnew(TableID(1), lost: [TableID(1), TableID(1 << 40)], version: 1 << 40),
-        ]
+        ] + Self.lineage.map { .lineage($0) }
+
+    private static let time = WallTime(nanoseconds: 1 << 60)
+    private static let lineage: [LineageCommand] = [
+        .begin(
+            .split(PartitionID(5), at: KeyBoundary(1 << 60, rest: [0, 1])),
+            .heat,
+            at: Self.time
+        ),
+        .begin(.merge(PartitionID(6), PartitionID(7)), .cold, at: Self.time),
+        .drain(PartitionID(30)), .close(PartitionID(30)), .finish(PartitionID(30), at: Self.time),
+        .abandon(PartitionID(32), at: Self.time),
+        .discharge(PartitionID(5), Discharge(indexes: true, regions: false, triggers: [9])),
+        .forget(PartitionID(5)),
+    ]
 
     static func record(
         _ name: String,

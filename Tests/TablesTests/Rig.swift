@@ -22,7 +22,8 @@ struct Rig {
         id: UInt64 = 1,
         isGlobal: Bool = true,
         mode: HybridClock.Mode = .hybrid,
-        range: KeyRange = .whole
+        range: KeyRange = .whole,
+        isHeir: Bool = false
     ) {
         let descriptor = TableDescriptor(
             id: TableID(1),
@@ -34,7 +35,8 @@ struct Rig {
             id: PartitionID(id),
             descriptor: descriptor,
             range: range,
-            region: RegionID(region)
+            region: RegionID(region),
+            isHeir: isHeir
         )
         self.clocks = Clocks(
             HybridClock(mode: mode, region: RegionID(region)),
