@@ -183,7 +183,7 @@ extension NodeCore.Message {
                 + "\(report.destination.rank)"
         case .replicate(let batch):
             return
-                "replicate keys from \(String(batch.keys.first, radix: 16)), \(batch.batch.count) bytes"
+                "replicate from token \(batch.keys.first), \(batch.batch.count) bytes"
                 + (batch.chunk > 0 ? ", chunk \(batch.chunk)" : "")
         case .replicated(let answer):
             return "replicated group \(answer.epoch.number), \(answer.outcome)"

@@ -46,7 +46,7 @@ struct HeirReader {
     var heardAt: Instant?
     /// The last bequest took in all that there was.
     var isCaughtUp = false
-    /// When the heirs last came nearer to having everything, and by how many entries they lacked it.
+    /// When the heirs last came nearer to having everything, and the entries that they lacked.
     private(set) var gainedAt: Instant?
     private var leastBehind = UInt64.max
     /// What the catalog's leader was told last without being asked.

@@ -35,7 +35,7 @@ extension Node {
         group.trimFeed()
     }
 
-    /// Takes part of a batch to the leader of an index's partition or an heir; without one it waits.
+    /// Takes part of a batch to the leader of an index's partition or an heir, if there is one.
     mutating func send(
         _ batch: FeedBatch,
         _ origin: FeedOrigin,
