@@ -89,7 +89,6 @@ final class Reshaper {
         let partitions = map.tables[table].partitions
         let place = self.number(below: partitions.count)
         let isCrowded = self.number(below: self.plan.partitionsMax - 1) < partitions.count - 1
-        // Those of a table with a stream are never merged, and are to be split all the same.
         if isCrowded,
             partitions.count >= 2 * self.plan.partitionsMax || self.random.chance(3, outOf: 4)
         {

@@ -113,7 +113,7 @@ import Testing
         #expect(self.values(cluster, 3) == [1, 1, 1])
     }
 
-    @Test("a split closes the shard and opens its children, whose numbers are higher")
+    @Test("splits and merges close shards and open their children, whose numbers are higher")
     func shards() throws {
         let cluster = self.cluster()
         var update = UpdateTableRequest(table: "music")
@@ -129,12 +129,16 @@ import Testing
         let (parent, children) = (details.shards[0], details.shards.dropFirst())
         #expect(details.status == .enabled && children.count == 2)
         #expect(children.allSatisfy { $0.parent == parent.name && $0.first > parent.last ?? .max })
-        cluster.order(.merge(cluster.partitions()[0].id, cluster.partitions()[1].id))
-        cluster.run(for: .seconds(1))
-        #expect(cluster.partitions().count == 2, "a shard cannot have two parents")
+        cluster.merge(0)
+        self.fill(cluster, 10, value: 3)
+        // Shards never merge: each goes on in a child of its own.
+        let last = try consumer.describe(stream).shards.dropFirst(3)
+        #expect(last.compactMap(\.parent).sorted() == children.map(\.name))
         cluster.insist(.table(.delete("music")), of: 0)
         cluster.run(for: .seconds(1))
-        #expect(try consumer.values(stream) == [1, 2].flatMap { Array(repeating: $0, count: 10) })
+        #expect(
+            try consumer.values(stream) == [1, 2, 3].flatMap { Array(repeating: $0, count: 10) }
+        )
     }
 
     @Test("what a parent owes another region arrives after it has retired")

@@ -295,16 +295,24 @@ def test_a_split_closes_a_shard_and_triggers_keep_the_order(cluster):
 
     wait_until(is_counted, 30, "the trigger's figures")
     assert cluster.json("stream", "roll", table)["rolled"][0]["shards"] == 3
-    refused = cluster.atoll("partitions", "merge", table, "--partition", 1, check=False)
-    assert refused.returncode == 1 and "stream" in refused.stderr
+
+    # Shards never merge: each of the two goes on in a child of its own, with its own keys.
+    before = {shard["ShardId"] for shard in stream.describe()["Shards"]}
+    merge(cluster, table, "--partition", 1)
+    for key in keys:
+        stream.put(key, -1)
+    shards = stream.describe()["Shards"]
+    parents = {s["ParentShardId"] for s in shards if s["ShardId"] not in before}
+    assert len(parents) == 2 and parents <= before
+    wanted = {key: values + [-1] for key, values in wanted.items()}
+    assert by_key([r for shard in shards for r in stream.read(shard["ShardId"])]) == wanted
+    wait_until(lambda: by_key(function.records) == wanted, 60, "the trigger")
     function.server.shutdown()
 
 
 def test_regions_that_are_cut_differently_hold_the_same(cluster):
     table = unique("uneven")
     cluster.create_table(table)
-    # Before the second region: a global table has a stream, and does not merge.
-    merge(cluster, table, "--partition", 1)
     cluster.add_replica(table, US, EU)
 
     def write(region):
@@ -312,6 +320,7 @@ def test_regions_that_are_cut_differently_hold_the_same(cluster):
 
     fill(cluster.client(US), table, ({"pk": f"still-{n}"} for n in range(200)))
     with Load(write(US), write(EU)) as load:
+        merge(cluster, table, "--partition", 1)
         split(cluster, table, "--partition", 1)
         split(cluster, table, "--partition", 1, "--region", EU)
         split(cluster, table, "--partition", 3, "--region", EU)

@@ -134,7 +134,7 @@ import Testing
         let shards = self.rig.partition.streams.all
         #expect(shards.count == 2 && shards[0].end == shards[1].start)
         #expect(shards[0].openedAt < shards[1].openedAt)
-        #expect(shards.map(\.parent) == [nil, shards[0].openedAt])
+        #expect(shards.map(\.strands[0].parent) == [nil, shards[0].openedAt])
         let told = try self.told()
         #expect(told[0].at <= told[1].at)
         #expect(told.map { $0.position.entry > shards[1].start } == [false, true])
@@ -162,7 +162,7 @@ import Testing
         #expect((3...5).contains(self.rig.partition.streams.all.count))
         #expect(self.rig.partition.streamedFrom == self.rig.partition.streams.all[0].start)
         // A consumer that did not read the parent has missed something.
-        #expect(self.rig.partition.streams.all[0].parent != nil)
+        #expect(self.rig.partition.streams.all[0].strands[0].parent != nil)
         #expect(self.rig.partition.streams.shortenedAt == nil)
         limits.bytesMax = 4
         try self.follow(Self.wanted, catalog: 1, limits)

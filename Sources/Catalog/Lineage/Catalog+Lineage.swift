@@ -71,7 +71,7 @@ extension Catalog {
 
     /// Whether what was begun could not begin any more.
     func isHindered(_ succession: Succession) -> Bool {
-        self.hindrance(in: succession.home, isMerge: succession.isMerge) != nil
+        !self.isSettled(succession.home)
     }
 
     /// The table is deleted: heirs have not taken a write, so nothing of them is needed.
@@ -174,7 +174,7 @@ extension Catalog {
         guard parents.count == reshaping.parents.count,
             let home = self.map.table(of: parents[0].id)
         else { throw .unknown }
-        if let hindrance = self.hindrance(in: home, isMerge: parents.count > 1) { throw hindrance }
+        guard self.isSettled(home) else { throw .unsettled }
         guard parents.allSatisfy({ self.lineage.succession(of: $0.id) == nil }) else {
             throw .underWay
         }
@@ -204,13 +204,11 @@ extension Catalog {
         return (home, ranges)
     }
 
-    private func hindrance(in home: TableID, isMerge: Bool) -> ReshapingRefusal? {
+    private func isSettled(_ home: TableID) -> Bool {
         let index = self.index(home)
-        guard let table = index?.table ?? self.table(home), table.serves(in: self.region),
-            !table.isBeingMade(in: self.region),
-            index?.index.status != .creating, index?.index.status != .deleting
-        else { return .unsettled }
-        return isMerge && index == nil && table.settings.stream != nil ? .stream : nil
+        guard let table = index?.table ?? self.table(home) else { return false }
+        return table.serves(in: self.region) && !table.isBeingMade(in: self.region)
+            && index?.index.status != .creating && index?.index.status != .deleting
     }
 
     func checkLineage(_ broken: inout BrokenInvariants) {

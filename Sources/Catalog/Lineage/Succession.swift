@@ -22,7 +22,6 @@ public enum ReshapingRefusal: String, Error, Equatable, Sendable {
     case outside = "the cut does not lie inside the partition"
     case localIndex = "an item collection cannot be cut while its table has a local index"
     case apart = "the partitions are not neighbours in one table"
-    case stream = "a shard has one parent: partitions merge only while the table's stream is off"
     case partitions = "the table has as many partitions as a table can have"
     case retired = "too many former partitions of the table still keep changes for their readers"
     case busy = "too many partitions of the region are being split or merged; try again"

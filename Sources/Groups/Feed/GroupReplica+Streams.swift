@@ -66,8 +66,7 @@ extension GroupReplica {
 
     /// Whether the log has opened the shard that the catalog wants: it binds every later leader.
     public var keepsWantedStream: Bool {
-        // The shard of a merge's heir has one parent at most: a stream begins with the heir.
-        guard let open = self.partition?.streams.open, !self.kin.isMerging else { return false }
+        guard let open = self.partition?.streams.open else { return false }
         return self.readers.stream == .init(open.stream, open.images)
     }
 

@@ -9,7 +9,6 @@ public struct Kin: Equatable, Sendable {
     public var isDraining = false
     /// And to close.
     public var isClosing = false
-    public var isMerging = false
     /// It is an heir that does not serve yet.
     public var isFilled = false
     /// Its heirs serve.

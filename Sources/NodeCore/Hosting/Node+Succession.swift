@@ -17,7 +17,6 @@ extension Node {
             kin.heirs = succession.heirs.compactMap { self.catalog.map.partition($0) }
             kin.isDraining = succession.phase != .filling
             kin.isClosing = succession.phase == .closing
-            kin.isMerging = succession.isMerge
         }
         let retired = lineage.retirement(of: id)
         kin.isRetired = retired != nil

@@ -75,7 +75,7 @@ extension Node {
             partition: id,
             range: partition.range,
             isClosed: partition.stage == .closed,
-            followsParent: own.first?.parentPartition != nil,
+            followsParent: own.first?.strands[0].parentPartition != nil,
             open: own.last.flatMap { $0.end == nil ? $0.start : nil },
             keptSince: own.first?.openedAt,
             bytes: partition.shardBytes(of: stream),

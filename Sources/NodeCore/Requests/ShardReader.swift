@@ -12,6 +12,9 @@ struct ShardReader {
     let regionName: String
     let now: WallTime
 
+    /// An iterator names a strand above the log entry that opened its shard.
+    private static let strandShift: UInt64 = 48
+
     // MARK: Iterators
 
     func iterator(
@@ -20,10 +23,14 @@ struct ShardReader {
         from start: ShardIteratorStart,
         _ group: GroupReplica
     ) throws(ServiceError) -> StreamResponse {
-        let shard = group.partition?.streams.all.first {
-            ShardName(openedAt: $0.openedAt, partition: partition.number) == name
+        func strand(of shard: StreamShard) -> Int? {
+            shard.strands.indices.first {
+                ShardName(openedAt: shard.openedAt(strand: $0), partition: partition.number) == name
+            }
         }
-        guard let shard, let settled = group.partition?.settled.index else { throw .shardAbsent }
+        guard let shard = group.shards.first(where: { strand(of: $0) != nil }),
+            let place = strand(of: shard), let settled = group.partition?.settled.index
+        else { throw .shardAbsent }
         let last = shard.end ?? settled
         let position: StreamPosition
         var since = WallTime(nanoseconds: 0)
@@ -45,7 +52,8 @@ struct ShardReader {
                 throw .internalServer
             }
         }
-        return .iterator(self.iterator(partition, shard.start, position, since))
+        let number = shard.start | UInt64(place) << Self.strandShift
+        return .iterator(self.iterator(partition, number, position, since))
     }
 
     private func iterator(
@@ -74,8 +82,11 @@ struct ShardReader {
         _ group: GroupReplica
     ) throws(ServiceError) -> StreamResponse {
         let shards = group.partition?.streams.all ?? []
-        guard let shard = shards.first(where: { $0.start == iterator.shard }) else {
-            let isTrimmed = iterator.shard < shards.first?.start ?? 0
+        let place = Int(iterator.shard >> Self.strandShift)
+        let start = iterator.shard & (1 << Self.strandShift - 1)
+        guard let shard = shards.first(where: { $0.start == start }), place < shard.strands.count
+        else {
+            let isTrimmed = start < shards.first?.start ?? 0
             throw isTrimmed
                 ? ServiceError(.trimmedDataAccess, "The shard's records are no longer kept.")
                 : .shardAbsent
@@ -96,12 +107,12 @@ struct ShardReader {
         let images = stream.map { shard.images.intersection(StreamImages($0.view)) }
         // Times never fall along a log: behind the first that is wanted all are.
         let wanted = page.records.drop { $0.at < iterator.since }
-        let changes = wanted.map {
+        let changes = wanted.filter { shard.strands[place].keys.contains($0.key.bytes) }.map {
             StreamedChange($0, shard, images ?? shard.images, table.schema, in: self.regionName)
         }
         let since = wanted.isEmpty ? iterator.since : WallTime(nanoseconds: 0)
         let next = page.next.map {
-            self.iterator(PartitionID(iterator.partition), shard.start, $0, since)
+            self.iterator(PartitionID(iterator.partition), iterator.shard, $0, since)
         }
         return .records(changes, next: next)
     }

@@ -85,6 +85,19 @@ struct StreamCoordinator {
         return true
     }
 
+    private static func shown(_ place: Int, of shard: StreamShard, _ partition: PartitionID)
+        -> StreamDetails.Shard
+    {
+        let strand = shard.strands[place]
+        let former = strand.parentPartition ?? partition
+        return StreamDetails.Shard(
+            name: ShardName(openedAt: shard.openedAt(strand: place), partition: partition.number),
+            parent: strand.parent.map { ShardName(openedAt: $0, partition: former.number) },
+            first: shard.sequence(of: StreamPosition(entry: shard.start)),
+            last: shard.end.map { shard.sequence(of: StreamPosition(entry: $0)) }
+        )
+    }
+
     var answer: Answer? {
         if self.isLate { return .failure(.internalServer) }
         guard self.parts.allSatisfy({ $0.state == .done }) else { return nil }
@@ -93,24 +106,9 @@ struct StreamCoordinator {
         var shards: [StreamDetails.Shard] = []
         var openCount = 0
         for part in self.parts {
-            func name(_ openedAt: WallTime) -> ShardName {
-                ShardName(openedAt: openedAt, partition: part.partition.number)
-            }
             for shard in part.shards where shard.stream == id {
                 if shard.end == nil { openCount += 1 }
-                shards.append(
-                    .init(
-                        name: name(shard.openedAt),
-                        parent: shard.parent.map {
-                            ShardName(
-                                openedAt: $0,
-                                partition: (shard.parentPartition ?? part.partition).number
-                            )
-                        },
-                        first: shard.sequence(of: StreamPosition(entry: shard.start)),
-                        last: shard.end.map { shard.sequence(of: StreamPosition(entry: $0)) }
-                    )
-                )
+                shards += shard.strands.indices.map { Self.shown($0, of: shard, part.partition) }
             }
         }
         if self.isCurrent {

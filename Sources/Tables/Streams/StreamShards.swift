@@ -15,10 +15,8 @@ public struct StreamShard: Equatable, Sendable {
     public let images: StreamImages
     /// Rises from shard to shard: consumers list them in this order.
     public let openedAt: WallTime
-    /// When the one before it was opened, which may be forgotten; nil for a stream's first.
-    public let parent: WallTime?
-    /// The partition of that one, where it is another that was split.
-    public fileprivate(set) var parentPartition: PartitionID?
+    /// In the order of their keys; at least one.
+    public let strands: [ShardStrand]
     /// See ``StreamShards/offset``.
     public fileprivate(set) var offset: UInt64 = 0
     /// The log entry that opened it; its changes come behind that.
@@ -46,8 +44,8 @@ public struct StreamShard: Equatable, Sendable {
         writer.u64(self.stream.enabledAt.nanoseconds)
         writer.u8(self.images.rawValue)
         writer.u64(self.openedAt.nanoseconds)
-        writer.optional(self.parent) { $0.u64($1.nanoseconds) }
-        writer.optional(self.parentPartition) { $0.partition($1) }
+        writer.varint(UInt64(self.strands.count))
+        for strand in self.strands { strand.encode(into: &writer) }
         writer.varint(self.offset)
         writer.varint(self.start)
         writer.varint(self.bytesBefore)
@@ -60,8 +58,12 @@ public struct StreamShard: Equatable, Sendable {
         self.stream = StreamID(WallTime(nanoseconds: try reader.u64()))
         self.images = StreamImages(rawValue: try reader.u8())
         self.openedAt = WallTime(nanoseconds: try reader.u64())
-        self.parent = try reader.bool() ? WallTime(nanoseconds: try reader.u64()) : nil
-        self.parentPartition = try reader.optionalVarint().map { PartitionID($0) }
+        var strands: [ShardStrand] = []
+        for _ in 0..<(try reader.count()) { strands.append(try ShardStrand(from: &reader)) }
+        guard (1...ShardStrand.countMax).contains(strands.count) else {
+            throw DecodingError(offset: reader.offset)
+        }
+        self.strands = strands
         self.offset = try reader.varint()
         self.start = try reader.varint()
         self.bytesBefore = try reader.varint()
@@ -74,14 +76,14 @@ public struct StreamShard: Equatable, Sendable {
         _ stream: StreamID,
         _ images: StreamImages,
         openedAt: WallTime,
-        parent: WallTime?,
+        strands: [ShardStrand],
         start: UInt64,
         bytesBefore: UInt64
     ) {
         self.stream = stream
         self.images = images
         self.openedAt = openedAt
-        self.parent = parent
+        self.strands = strands
         self.start = start
         self.bytesBefore = bytesBefore
     }
@@ -171,7 +173,7 @@ public struct StreamShards: Equatable, Sendable {
     mutating func follow(_ command: StreamCommand, at index: UInt64, bytes: UInt64) {
         self.catalog = max(self.catalog, command.catalog)
         // Their names count milliseconds, and sort.
-        let least = self.all.last.map { $0.openedAt.nanoseconds + 1_000_000 } ?? 0
+        let least = self.all.last.map { $0.openedAt(strand: $0.strands.count).nanoseconds } ?? 0
         let now = WallTime(nanoseconds: max(command.at.nanoseconds, least))
         if command.seals { self.isSealed = true }
         if command.isEarly { self.shortenedAt = command.at }
@@ -187,7 +189,7 @@ public struct StreamShards: Equatable, Sendable {
                     opening.stream,
                     opening.images,
                     openedAt: now,
-                    parent: former?.openedAt,
+                    strands: former?.children(in: .whole, of: nil) ?? [ShardStrand(keys: .whole)],
                     start: index,
                     bytesBefore: bytes
                 )
@@ -197,17 +199,26 @@ public struct StreamShards: Equatable, Sendable {
         self.all.removeAll { $0.end != nil && $0.start < command.keptFrom }
     }
 
-    /// Opens the first shard of an heir.
-    mutating func open(childOf parent: StreamShard, in partition: PartitionID, at index: UInt64) {
+    /// Opens the first shard of an heir, like that of one of its parents.
+    mutating func open(
+        like parent: StreamShard,
+        _ strands: [ShardStrand],
+        at time: WallTime,
+        _ index: UInt64
+    ) {
+        var strands = strands
+        while strands.count > ShardStrand.countMax {
+            let second = strands.remove(at: 1)
+            strands[0].keys = strands[0].keys.joined(with: second.keys) ?? strands[0].keys
+        }
         var child = StreamShard(
             parent.stream,
             parent.images,
-            openedAt: parent.closedAt ?? parent.openedAt,
-            parent: parent.openedAt,
+            openedAt: time,
+            strands: strands,
             start: index,
             bytesBefore: 0
         )
-        child.parentPartition = partition
         child.offset = self.offset
         self.all.append(child)
     }

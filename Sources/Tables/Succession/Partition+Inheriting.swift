@@ -201,13 +201,20 @@ extension Partition {
             offset: legacies.reduce(0) { max($0, $1.entries) },
             catalog: legacies.reduce(0) { max($0, $1.catalog) }
         )
-        let streamed = portions.filter { $0.legacy?.shard != nil }
-        guard let parent = streamed.max(by: { $0.legacy!.catalog < $1.legacy!.catalog }),
-            let shard = parent.legacy?.shard
-        else { return }
-        self.streams.open(childOf: shard, in: parent.parent, at: index)
-        self.streamed.at = shard.closedAt ?? shard.openedAt
-        for place in streamed.flatMap({ $0.legacy!.readers.all }) {
+        let streamed = legacies.filter { $0.shard != nil }
+        guard let shard = streamed.max(by: { $0.catalog < $1.catalog })?.shard else { return }
+        var strands: [ShardStrand] = []
+        for portion in portions {
+            guard let keys = portion.range.intersection(self.range) else { continue }
+            if let own = portion.legacy?.shard, own.stream == shard.stream {
+                strands += own.children(in: keys, of: portion.parent)
+            } else {
+                strands.append(ShardStrand(keys: keys))
+            }
+        }
+        self.streamed.at = streamed.compactMap { $0.shard?.closedAt }.max() ?? shard.openedAt
+        self.streams.open(like: shard, strands, at: self.streamed.at, index)
+        for place in streamed.flatMap({ $0.readers.all }) {
             let start = StreamPosition(entry: index)
             self.readers.move(ReaderPlace(place.reader, start, state: [], catalog: place.catalog))
         }
