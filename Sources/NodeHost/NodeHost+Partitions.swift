@@ -21,7 +21,7 @@ extension NodeHost {
         return [
             "catalogVersion": .integer(self.turns.node.catalogVersion),
             "catalogLeader": self.name(self.turns.node.catalogLeader),
-            "periodNs": self.turns.node.heatPeriod.map { .integer($0) } ?? .null,
+            "periodNs": Self.period(of: self.turns.node),
             "limits": [
                 "bytes": .integer(limits.bytes), "readUnits": .integer(limits.readUnits),
                 "writeUnits": .integer(limits.writeUnits),
@@ -30,6 +30,11 @@ extension NodeHost {
             ],
             "tables": .array(reports.map { self.json($0, key: key) }),
         ]
+    }
+
+    /// Inlined, it crashes the optimiser of Swift 6.3.
+    @inline(never) private static func period(of node: borrowing Node) -> JSONValue {
+        node.heatPeriod.map { .integer($0) } ?? .null
     }
 
     /// `{"partition": N}`: its leader looks for the middle of its bytes.
