@@ -1,5 +1,7 @@
 import Catalog
+import Consensus
 import DataModel
+import Groups
 import NodeCore
 import Placement
 import Primitives
