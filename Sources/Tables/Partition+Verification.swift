@@ -94,10 +94,13 @@ extension Partition {
                 broken.expect(first > self.appliedIndex, "the overlay keeps what the store shows")
             }
             for entry in self.inbound.entries {
-                let proposed = self.proposedInbound.ordinal(
-                    source: entry.source,
-                    epoch: entry.epoch
-                )
+                // One of many that are succeeded is forgotten here first.
+                let proposed = self.proposedInbound[entry.source, entry.epoch]?.ordinal
+                guard let proposed else {
+                    let isFull = self.inbound.entries.count >= InboundCursors.epochsMax
+                    broken.expect(isFull, "changes of a stream that nobody proposed came in")
+                    continue
+                }
                 broken.expect(entry.ordinal <= proposed, "changes that nobody proposed came in")
             }
         } else {

@@ -284,7 +284,10 @@ public struct TriggerReader: Sendable {
     /// What is to be put on record now, if anything.
     public func place(now: Instant, catalog: UInt64, _ bug: Bug? = nil) -> ReaderPlace? {
         let first = bug == .placeBeforeFunction ? nil : self.first
-        let position = first.flatMap { self.shard?.position(of: $0.sequence) } ?? self.seen
+        let position =
+            first.map {
+                self.shard?.position(of: $0.sequence) ?? StreamPosition(number: $0.sequence)
+            } ?? self.seen
         let state = self.carried
         // Who goes on from a place on record passes over nothing.
         guard self.passesOverUntil == nil,
