@@ -9,6 +9,8 @@ import Tables
 public struct ServingReplica: Sendable {
     public var id: PartitionID
     public var range: KeyRange
+    /// It has what the partition's parents left, and has not closed.
+    public var isOpen: Bool
     /// It leads, and takes writes.
     public var isLeader: Bool
     /// Of all its items.
@@ -28,6 +30,7 @@ extension Node {
             return ServingReplica(
                 id: partition.id,
                 range: partition.range,
+                isOpen: group.holdsKeys,
                 isLeader: group.takesWrites,
                 digest: total
             )

@@ -13,6 +13,8 @@ final class Camera {
     var holdings: HoldingLog
     /// By machine and slot.
     private var seen: [[GroupView?]]
+    /// By machine: the partitions of the table that are open there.
+    var served: [Int: [PartitionID]] = [:]
 
     init(_ filming: Filming, machines: Int) {
         self.filming = filming

@@ -31,28 +31,24 @@ extension Run {
 
     func showTurn(of machine: Machine) {
         guard let camera = self.world.camera else { return }
-        for partition in camera.turned(machine, at: self.world.now) where partition != .catalog {
-            self.showStored(machine, partition)
+        let changed = camera.turned(machine, at: self.world.now)
+        // Heirs are given their items, and replicas come and go, without a version being applied.
+        let replicas = machine.process?.loop.node.servingReplicas(of: RequestForms.table) ?? []
+        let served = replicas.filter(\.isOpen).map(\.id)
+        let before = camera.served.updateValue(served, forKey: machine.index)
+        if before != served || changed.contains(where: { $0 != .catalog }) {
+            self.showStored(machine)
         }
     }
 
     /// What is on a disk, where it did not get there version by version.
-    func showStored(_ machine: Machine, _ partition: PartitionID? = nil) {
+    func showStored(_ machine: Machine) {
         guard let camera = self.world.camera, self.options.keepsHistory else { return }
-        var found: [(key: KeyName, write: WriteName?, partition: UInt64)] = []
-        for place in machine.process?.loop.node.partitionPlaces ?? []
-        where place.table == RequestForms.table && partition ?? place.partition == place.partition {
-            self.world.eachVersion(on: machine, place.partition) { version in
-                let write = self.clients.observed(version.record.item?.writeID).name
-                found.append((self.keyName(version.key), write, place.partition.number))
-            }
+        let found = self.world.versions(on: machine).map { version in
+            let write = self.clients.observed(version.record.item?.writeID).name
+            return (key: self.keyName(version.key), write: write)
         }
-        camera.holdings.replace(
-            partition?.number,
-            of: machine.index,
-            with: found,
-            at: self.world.now
-        )
+        camera.holdings.replace(of: machine.index, with: found, at: self.world.now)
     }
 
     func showApplied(_ record: Application, on machine: Machine) {
@@ -60,7 +56,6 @@ extension Run {
         camera.holdings.set(
             record.key,
             to: record.isDelete ? nil : record.write.name,
-            in: record.partition,
             of: machine.index,
             at: self.world.now
         )
