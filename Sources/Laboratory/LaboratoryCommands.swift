@@ -122,7 +122,7 @@ public enum LaboratoryCommands {
             (--worker): print the film for a parent process
             $ atoll replay lose-a-region # the latest run of an experiment
             $ atoll replay --seed 17 # a simulated cluster: every message, every replica
-            $ atoll replay --seed 2 --for 10s --bug acknowledged-before-commit # see a bug happen
+            $ atoll replay --seed 4 --for 10s --bug acknowledged-before-commit # see a bug happen
             $ atoll replay --seed 17 --save seed-17.html # a file to send to somebody
 
             check: judge a history: linearizable, last writer wins, sessions, pages, staleness

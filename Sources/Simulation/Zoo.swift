@@ -77,7 +77,8 @@ extension Swarm.Given {
             .shardBeginsLate, .logDroppedBeforeShard, .placeBeforeFunction:
             Self(tables: .full)
         case .snapshotWithoutEntries: Self(tables: .full, faults: [.wipe])
-        case .namesakeFed, .changeHalfMade, .openShardLost: Self(tables: .churn, rate: 5)
+        case .namesakeFed, .openShardLost: Self(tables: .churn, rate: 5)
+        case .changeHalfMade: Self(tables: .churn, rate: 5).calm
         case .namesakeConfirmed: Self(tables: .again, faults: [.silence, .stall], rate: 5)
         case .replicaUnasked: Self(.lateWord, rate: 1)
         case .endUnheard: Self(.lateCatalog, rate: 1)
@@ -132,6 +133,12 @@ extension Swarm.Given {
             .newSegmentUnsynced:
             Self(tables: .swarm)
         }
+    }
+
+    private var calm: Self {
+        var given = self
+        given.faults = .none
+        return given
     }
 
     /// A situation, and nothing else that takes time.

@@ -1,5 +1,4 @@
 import Catalog
-import Consensus
 import DataModel
 import Groups
 import NodeCore
@@ -197,24 +196,45 @@ import Testing
         }
     }
 
-    @Test("a split whose heirs never hear of anything is abandoned, and the parent serves on")
+    @Test("a split of which nothing is heard is abandoned, until its parent may have closed")
     func abandoned() {
-        let cluster = self.cluster()
-        self.fill(cluster, 10)
-        let parent = cluster.partitions()[0].id
-        cluster.filter = { message, _, _ in
-            if case .raft(let group, _, _, .append) = message { group <= parent } else { true }
+        var catalog = CatalogSamples.catalog(nodes: 3)
+        var rounds = LineageRounds(conflictsKeptFor: 0)
+        let wall = WallTime(nanoseconds: 0)
+        var now = Instant.zero
+        func apply(_ command: CatalogCommand) {
+            _ = catalog.apply(command, at: catalog.version + 1)
         }
-        cluster.order(.split(parent, at: KeyBoundary(1 << 63)))
-        func phase() -> Succession.Phase? {
-            cluster.machines[0].process!.loop.node.lineage.history.last?.phase
+        func begin() -> PartitionID {
+            let parent = catalog.map.tables[0].partitions[0].id
+            apply(.lineage(.begin(.split(parent, at: KeyBoundary(9)), .hand, at: wall)))
+            return catalog.lineage.underWay[0].id
         }
-        _ = cluster.run(within: .seconds(30), every: .seconds(1)) { phase() != nil }
-        #expect(phase() == .abandoned)
-        cluster.filter = nil
-        #expect(self.values(cluster, 10).allSatisfy { $0 == 1 })
-        cluster.split(0, at: KeyBoundary(1 << 63))
-        #expect(cluster.violations == [])
+        func wait(_ seconds: Int) {
+            for _ in 0..<seconds {
+                now = now + .seconds(1)
+                for command in rounds.round(catalog, now: now, wall: wall) {
+                    apply(.lineage(command))
+                }
+            }
+        }
+        apply(.createTable(CatalogSamples.record("music", Requests.plain, .active)))
+        _ = begin()
+        wait(9)
+        #expect(catalog.lineage.underWay.count == 1)
+        wait(3)
+        #expect(catalog.lineage.history.map(\.phase) == [.abandoned])
+        // Transactions wait while it drains: that is given less time.
+        apply(.lineage(.drain(begin())))
+        wait(5)
+        #expect(catalog.lineage.underWay.isEmpty && catalog.map.tables[0].aside.isEmpty)
+        let id = begin()
+        for command in [LineageCommand.drain(id), .close(id), .abandon(id, at: wall)] {
+            apply(.lineage(command))
+        }
+        wait(30)
+        #expect(catalog.lineage.underWay.map(\.phase) == [.closing])
+        #expect(catalog.checkInvariants() == [])
     }
 }
 
