@@ -75,13 +75,14 @@ extension NodeHost {
         }
     }
 
-    /// Counts what is a probe.
+    /// Counts what is a probe, or a reading of a clock.
     func count(_ message: Message, from sender: NodeID, now: Instant) {
         let id: UInt64
         let sentAt: Instant
         var size = Self.probeBytes
         switch message {
         case .probe(let probe, let at): (id, sentAt) = (probe, at)
+        case .clockReading(let at, let wall): return self.take(reading: wall, at: at, of: sender)
         case .probeLoad(let load, let at, let padding):
             (id, sentAt) = (load, at)
             size += padding.count

@@ -202,8 +202,10 @@ extension NodeHost {
     }
 
     private func json(_ peer: NodeStatus.Peer) -> JSONValue {
-        [
+        let offset = self.peerClocks.offset(of: peer.node, now: Instant(nanoseconds: self.loop.now))
+        return [
             "node": self.name(peer.node), "connected": .bool(peer.isConnected),
+            "clockOffsetNs": offset.map { .integer($0) } ?? .null,
             "lastHeardMs": .integer(peer.silence / 1_000_000),
         ]
     }

@@ -91,6 +91,7 @@ public final class NodeHost {
     @exclusivity(unchecked) var wallClock: SkewedClock
     @exclusivity(unchecked) var probes: ProbeTable
     @exclusivity(unchecked) var arrivals = ArrivalTable()
+    @exclusivity(unchecked) var peerClocks = PeerClocks()
     let startedAt: UInt64
     /// Why the node cannot go on.
     private var failure: NodeHostError?
@@ -360,6 +361,7 @@ public final class NodeHost {
             self.take(.exactClock(zero: zero))
         }
         self.take(.tick)
+        self.tellClock()
     }
 
     private func receive(_ message: Message, from sender: NodeID, now: Instant) {

@@ -5,7 +5,10 @@
 /// before it writes it; `docs/HACKING.md` says how the numbers move.
 public struct Formats: Equatable, Sendable {
     /// Those of this binary.
-    public static let own = Formats(oldest: 10, written: 10, newest: 10)
+    ///
+    /// - 10: the first that mixes with others.
+    /// - 11: nodes of a region tell each other what their clocks show.
+    public static let own = Formats(oldest: 10, written: 10, newest: 11)
 
     /// The earliest that it reads.
     public var oldest: UInt16

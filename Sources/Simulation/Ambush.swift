@@ -62,7 +62,7 @@ final class Ambush {
         case .work(_, _, .transaction), .workDone(_, .transaction): 40
         case .work, .workDone, .replicate, .replicated: 200
         case .raft, .greeting, .greetingAcknowledged, .operation, .operationAnswer, .ask,
-            .catalogFence, .partitionReport, .heat, .probe, .probeAnswer, .probeLoad:
+            .catalogFence, .partitionReport, .heat, .probe, .probeAnswer, .probeLoad, .clockReading:
             nil
         }
     }

@@ -140,6 +140,7 @@ extension NodeCore.Message {
         case .globalTableAnswer: return 19
         case .probe(let id, _): return 20 &+ id << 8
         case .probeAnswer(let id, _, _): return 21 &+ id << 8
+        case .clockReading: return 100
         case .probeLoad(let id, _, _): return 22 &+ id << 8
         case .partitionLost(_, let partition): return 23 &+ partition.number << 8
         case .ask(let call, _): return 24 &+ call << 8
@@ -193,6 +194,7 @@ extension NodeCore.Message {
         case .globalTableAnswer: return "global table answer"
         case .probe: return "probe"
         case .probeAnswer: return "probe answer"
+        case .clockReading: return "clock reading"
         case .probeLoad: return "probe load"
         }
     }

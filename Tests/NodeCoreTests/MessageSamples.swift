@@ -19,6 +19,7 @@ enum MessageSamples {
     static let region: [NodeCore.Message] = [
         .greeting(sentAt: Instant(nanoseconds: 1 << 60), boot: 9),
         .greetingAcknowledged(sentAt: .zero),
+        .clockReading(at: Instant(nanoseconds: 5), wall: WallTime(nanoseconds: 1 << 60)),
         .raft(
             Self.group,
             from: Self.replica,

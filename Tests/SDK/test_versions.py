@@ -4,6 +4,7 @@ import os
 import pathlib
 import signal
 import subprocess
+import zlib
 
 import pytest
 from conftest import BINARY, ROOT, is_running, regions_text, wait_until
@@ -29,6 +30,8 @@ def earlier():
     binary = pathlib.Path(os.environ.get("ATOLL_EARLIER_BINARY", built))
     assert binary.exists(), f"{binary} is missing; scripts/earlier builds it"
     assert about(binary)["build"] != about(BINARY)["build"]
+    # Else two binaries would mix, and no two formats.
+    assert about(binary)["formats"]["newest"] < about(BINARY)["formats"]["newest"]
     return binary
 
 
@@ -121,7 +124,7 @@ def test_two_versions_serve_side_by_side_there_and_back(cluster_factory, earlier
         steps = upgrade(cluster, second, "--only", f"{US}-a")["steps"]
         assert [*running(cluster).values()] == [builds[1]] + [builds[0]] * (3 * len(regions) - 1)
         assert "the nodes run different binaries" in cluster.atoll("status").stdout
-        check_agreements(cluster)
+        assert len(check_agreements(cluster)) == (1 if starter == "earlier" else 2)
         # The only node of its version is given everything by those of the other.
         before = failures(load)
         cluster.fault("restart", f"{US}-a", "--wipe", timeout=300)
@@ -154,6 +157,44 @@ def test_two_versions_serve_side_by_side_there_and_back(cluster_factory, earlier
     cluster.start()
     assert cluster.items("mixed", US) == expected
     assert set(running(cluster).values()) == {builds[1]}
+
+
+def test_a_later_message_goes_only_to_nodes_that_know_it(cluster_factory, earlier):
+    """Format 11 has readings of clocks."""
+    cluster = cluster_factory(text=regions_text(US, nodes=3), binary=earlier)
+    for letter in "ab":
+        upgrade(cluster, BINARY, "--only", f"{US}-{letter}")
+    cluster.fault("clock", f"{US}-b", "--offset", "100s")
+
+    def offsets():
+        peers = cluster.control(f"{US}-a", "status")["peers"]
+        found = {peer["node"][-1]: peer["clockOffsetNs"] for peer in peers}
+        return {name: offset and round(offset / 1e9) for name, offset in found.items()}
+
+    wait_until(lambda: offsets() == {"b": 100, "c": None}, 60, "a's knowing the clock of b alone")
+    # The earlier one has refused nothing.
+    assert check_agreements(cluster) == {10, 11}
+
+
+def test_data_of_a_later_format_bar_the_way_back(cluster_factory, earlier):
+    """As if a binary that writes today's newest format had run on one node."""
+    cluster = cluster_factory(text=regions_text(US, nodes=3))
+    newest = about(BINARY)["formats"]["newest"]
+    cluster.stop()
+    identity = cluster.data(f"{US}-a") / "identity"
+    lines = identity.read_text().splitlines(keepends=True)
+    text = "".join([lines[0], f"format {newest}\n", *lines[2:-1]])
+    identity.write_text(f"{text}checksum {zlib.crc32(text.encode())}\n")
+    cluster.start()
+    # The others may have been given its entries.
+    for letter in "bc":
+        marked = cluster.data(f"{US}-{letter}") / "identity"
+        wait_until(lambda: f"\nformat {newest}\n" in marked.read_text())
+    assert f"are of format {newest}, and it reads" in refusal(cluster, earlier)
+    cluster.stop()
+    cluster.binary = earlier
+    with pytest.raises(AssertionError, match=f"is of a newer Atoll \\(format {newest},"):
+        cluster.start()
 
 
 def test_the_choice_outlives_restarts_and_the_file(cluster_factory, twin):

@@ -113,6 +113,7 @@ private struct MessageCheck {
             try self.stamp(answer.joined)
         case .globalTable(let notice): try self.notice(notice)
         case .globalTableAnswer(let answer): try self.answer(answer)
+        case .clockReading: break
         case .greeting, .greetingAcknowledged, .join, .welcome, .operation, .operationAnswer,
             .ask, .workDone, .catalogFence, .catalogFenced, .partitionReady, .partitionLost,
             .partitionEnded, .moveReport, .lineage, .heat, .probe, .probeAnswer, .probeLoad:

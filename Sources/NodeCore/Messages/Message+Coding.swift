@@ -15,6 +15,10 @@ extension Message {
         case .greetingAcknowledged(let sentAt):
             writer.u8(2)
             writer.u64(sentAt.nanoseconds)
+        case .clockReading(let at, let wall):
+            writer.u8(100)
+            writer.u64(at.nanoseconds)
+            writer.u64(wall.nanoseconds)
         case .raft(let group, let from, let to, let message):
             writer.u8(3)
             writer.partition(group)
@@ -149,6 +153,9 @@ extension Message {
             let sentAt = Instant(nanoseconds: try reader.u64())
             self = .greeting(sentAt: sentAt, boot: try reader.u64())
         case 2: self = .greetingAcknowledged(sentAt: Instant(nanoseconds: try reader.u64()))
+        case 100:
+            let at = Instant(nanoseconds: try reader.u64())
+            self = .clockReading(at: at, wall: WallTime(nanoseconds: try reader.u64()))
         case 3:
             let group = try reader.partition()
             let from = try reader.replica()

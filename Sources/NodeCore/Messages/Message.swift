@@ -15,6 +15,8 @@ public enum Message: Sendable {
     /// `boot` differs for each start of the sender's process; zero from one that nobody hears.
     case greeting(sentAt: Instant, boot: UInt64)
     case greetingAcknowledged(sentAt: Instant)
+    /// What the sender's wall clock showed at an instant; from format 11 on, nothing to the core.
+    case clockReading(at: Instant, wall: WallTime)
 
     /// One Raft message of one group, from one incarnation to another.
     case raft(PartitionID, from: ReplicaID, to: ReplicaID, RaftMessage)

@@ -132,7 +132,8 @@ struct MessageLog {
         _ described: inout SentMessage
     ) -> Bool {
         switch message {
-        case .greeting, .greetingAcknowledged, .probe, .probeAnswer, .probeLoad: return false
+        case .greeting, .greetingAcknowledged, .probe, .probeAnswer, .probeLoad, .clockReading:
+            return false
         case .raft(let group, _, _, let raft):
             described.group = group.number
             return self.describe(raft, place, &described)
