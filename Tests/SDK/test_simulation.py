@@ -102,7 +102,8 @@ def test_a_shrinker_without_room_for_processes_says_so(tmp_path):
 
 
 def test_a_failure_is_told_shrunk_and_replayed(tmp_path):
-    bug = ["--bug", "acknowledged-before-commit", "--for", "10s"]
+    bug = ["--bug", "acknowledged-before-commit", "--for", "10s", "--shape", "1x3", "--rate", "100",
+           "--faults", "crash,freeze,partition", "--tables", "plain", "--requests", "single"]
     found = sim(*bug, "--seeds", "1..40")
     assert found.returncode == 1
     seed = re.search(r"^seed (\d+) .*WRONG$", found.stdout, re.MULTILINE)[1]

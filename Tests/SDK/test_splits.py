@@ -300,11 +300,11 @@ def test_a_split_closes_a_shard_and_triggers_keep_the_order(cluster):
     before = {shard["ShardId"] for shard in stream.describe()["Shards"]}
     merge(cluster, table, "--partition", 1)
     for key in keys:
-        stream.put(key, -1)
+        stream.put(key, 10**6)
     shards = stream.describe()["Shards"]
     parents = {s["ParentShardId"] for s in shards if s["ShardId"] not in before}
     assert len(parents) == 2 and parents <= before
-    wanted = {key: values + [-1] for key, values in wanted.items()}
+    wanted = {key: values + [10**6] for key, values in wanted.items()}
     assert by_key([r for shard in shards for r in stream.read(shard["ShardId"])]) == wanted
     wait_until(lambda: by_key(function.records) == wanted, 60, "the trigger")
     function.server.shutdown()
