@@ -68,7 +68,7 @@ import Views
     }
 
     @Test("a verdict's path has the operations of the counterexample") func tellsPath() throws {
-        let (film, report) = try Self.film(4, .acknowledgedBeforeCommit)
+        let (film, report) = try Self.film(11, .acknowledgedBeforeCommit)
         let failure = try #require(report.failures.first)
         #expect(failure.check == .linearizability)
         let path = try #require(film["verdict"]?["path"]?.array)
