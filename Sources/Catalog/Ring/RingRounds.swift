@@ -175,7 +175,7 @@ public struct RingRounds {
         let others = holders.filter { !wanted.contains($0) }
         let staying =
             others.filter(view.present.contains) + others.filter { !view.present.contains($0) }
-        target += staying.prefix(max(0, min(holders.count, roster.copiesWanted) - target.count))
+        target += staying.prefix(max(0, roster.copiesWanted - target.count))
         // Leadership changes hands only where it has to.
         guard let first = target.firstIndex(of: holders[0]) else { return target }
         return Array(target[first...] + target[..<first])

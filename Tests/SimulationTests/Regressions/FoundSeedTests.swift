@@ -60,6 +60,14 @@ import Testing
             mistake: "a node that lost its disk at its start had no name"
         ),
         Found(
+            seed: 311,
+            seconds: 10,
+            mistake: "a partition with two copies gave one up for a new one",
+            tables: .swarm,
+            requests: .swarm,
+            isRecent: true
+        ),
+        Found(
             seed: 439,
             seconds: 20,
             mistake: "a region that had a table for itself was asked for tombstones",
