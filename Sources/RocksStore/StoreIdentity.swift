@@ -106,6 +106,11 @@ struct IdentityRecord: Equatable {
         guard lines.first == "atoll data directory", lines.count > 1 else {
             throw .corrupt("\(file) was not written by Atoll; \(refillAdvice)")
         }
+        // Every format ends in this line: a damaged number must not pass for another Atoll's.
+        let summed = lines.dropLast(2)
+        let checksum = value("checksum", lines[lines.count - 2]).flatMap { UInt32($0) }
+        let sum = CRC32.checksum(Array((summed.joined(separator: "\n") + "\n").utf8))
+        guard checksum ?? sum == sum else { throw .corrupt("\(file) is damaged; \(refillAdvice)") }
         // The format comes first and is read alone: the lines of another one may be different.
         let format = value("format", lines[1]).flatMap { UInt16($0) }
         if let format, !Formats.own.reads(Int(format)) {
@@ -121,13 +126,10 @@ struct IdentityRecord: Equatable {
             let node = value("node", lines[3]),
             let incarnation = value("incarnation", lines[4]).flatMap({ UInt32($0) }),
             let stage = value("stage", lines[5]).flatMap({ Stage(rawValue: String($0)) }),
-            let checksum = value("checksum", lines[lines.count - 2]).flatMap({ UInt32($0) })
+            checksum != nil
         else { throw .corrupt("\(file) is damaged; \(refillAdvice)") }
-        let summed = lines.dropLast(2)
         let charter = summed.dropFirst(6).map { value("charter", $0) }
-        guard !charter.contains(nil),
-            checksum == CRC32.checksum(Array((summed.joined(separator: "\n") + "\n").utf8))
-        else { throw .corrupt("\(file) is damaged; \(refillAdvice)") }
+        guard !charter.contains(nil) else { throw .corrupt("\(file) is damaged; \(refillAdvice)") }
         return IdentityRecord(
             identity: StoreIdentity(
                 cluster: String(cluster),

@@ -107,9 +107,7 @@ struct DirectoryTests {
         _ = try workspace.open()
         let file = workspace.path + "/identity"
         let whole = try Data(contentsOf: URL(fileURLWithPath: file))
-        // The number of the format is read alone: changed, it is that of another Atoll.
-        let format = "atoll data directory\nformat ".utf8.count
-        for offset in whole.indices where !(format...format + 1).contains(offset) {
+        for offset in whole.indices {
             var bytes = whole
             // Stays a digit when it was one, so that checks of form alone do not catch it.
             bytes[offset] ^= 1

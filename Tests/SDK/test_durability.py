@@ -206,7 +206,7 @@ def damage(cluster, node, what):
     data = cluster.data(node)
     path = data / "identity" if what == "identity" else data / "db" / "CURRENT"
     whole = path.read_bytes()
-    path.write_bytes(whole.replace(b"-1", b"-7")) if what == "identity" else path.unlink()
+    path.write_bytes(whole.replace(b"1", b"7")) if what == "identity" else path.unlink()
     return lambda: path.write_bytes(whole)
 
 
