@@ -13,12 +13,15 @@ public final class JournalDirectory: SegmentFiles {
     private static let sparesAtRest = 1
     /// Open files: the newest, and those that a slow reader is in.
     private static let openMax = 8
+    private static let pageBytes = 4_096
 
     private let path: String
     /// Whether new files, too, must survive a power cut.
     private let isSynced: Bool
     private var open: [(number: UInt64, descriptor: Int32)] = []
     private var spares: [String] = []
+    /// How far the newest segment was written, if this process has made it.
+    private var newest: (number: UInt64, end: Int)?
     private var space: SpaceWatch
     private let disposal = Disposal()
 
@@ -105,6 +108,7 @@ public final class JournalDirectory: SegmentFiles {
             throw StoreError(errno: status, "make room in \(name)")
         }
         self.keep(number, descriptor)
+        self.newest = (number, 0)
         if self.isSynced { try DataDirectory.syncDirectory(of: name) }
     }
 
@@ -114,6 +118,26 @@ public final class JournalDirectory: SegmentFiles {
         _ bytes: UnsafeRawBufferPointer
     ) throws(StoreError) {
         try self.space.admit(bytes.count)
+        let end = offset + bytes.count
+        guard let newest, newest.number == number, end > newest.end else {
+            return try self.put(number, at: offset, bytes)
+        }
+        // To write a part of a page the system first reads it, and while the disk is busy that
+        // holds the node up for tenths of a second. So a page that is new to it is written whole.
+        let lastPage = (end - 1) / Self.pageBytes * Self.pageBytes
+        let head = max(0, lastPage - offset)
+        var tail = [UInt8](bytes[head...])
+        tail += repeatElement(0, count: lastPage + Self.pageBytes - end)
+        try self.put(number, at: offset, UnsafeRawBufferPointer(rebasing: bytes[..<head]))
+        try tail.withUnsafeBufferPointer { (tail) throws(StoreError) in
+            try self.put(number, at: offset + head, UnsafeRawBufferPointer(tail))
+        }
+        self.newest = (number, lastPage + Self.pageBytes)
+    }
+
+    private func put(_ number: UInt64, at offset: Int, _ bytes: UnsafeRawBufferPointer)
+        throws(StoreError)
+    {
         let descriptor = try self.descriptor(number)
         var written = 0
         while written < bytes.count {

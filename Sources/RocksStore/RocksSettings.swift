@@ -67,7 +67,11 @@ final class RocksOptions {
             // Deletes of obsolete files belong to the background, not to the loop.
             "avoid_unnecessary_blocking_io=true",
             "max_manifest_file_size=4194304",
+            // A compaction that writes ahead of the disk makes the loop's reads wait behind it.
             "bytes_per_sync=1048576",
+            "strict_bytes_per_sync=true",
+            // The system then reads ahead of a scan, or of a snapshot, while the loop goes on.
+            "advise_random_on_open=false",
             "keep_log_file_num=2",
             // Only what opening prints: on a full disk RocksDB's own text log fails as well, and
             // the next line aborts the process (with assertions compiled in, as in Debian's).
