@@ -156,9 +156,9 @@ import Testing
         reader.take(self.change(7), now: self.at(1))
         reader.fill(now: self.at(1), wall: self.wall(100))
         reader.called(0, 5, now: self.at(1))
-        #expect(reader.take(Self.done, of: 4, now: self.at(2)).lost == nil)
+        #expect(reader.take(Self.done, of: 4, now: self.at(2)).lost == [])
         #expect(reader.first?.sequence == 7)
-        #expect(reader.take(Self.done, of: 5, now: self.at(2)).lost == nil)
+        #expect(reader.take(Self.done, of: 5, now: self.at(2)).lost == [])
         #expect(reader.first == nil)
         #expect(reader.account.taken == 1)
     }

@@ -310,6 +310,31 @@ def test_a_split_closes_a_shard_and_triggers_keep_the_order(cluster):
     function.server.shutdown()
 
 
+def test_what_a_trigger_gives_up_after_a_merge_is_found_where_its_report_says(cluster):
+    stream, function, lost = Stream(cluster), Function(), Function()
+    function.handler = lambda event: 1 / 0
+    merge(cluster, stream.table, "--partition", 1)
+    keys = {f"k{n}" for n in range(20)}
+    for key in keys:
+        stream.put(key, 1)
+    cluster.client(US, service="lambda").create_event_source_mapping(
+        EventSourceArn=stream.arn, FunctionName=function.address, StartingPosition="TRIM_HORIZON",
+        MaximumRetryAttempts=0, DestinationConfig={"OnFailure": {"Destination": lost.address}})
+
+    def reports():
+        told = [event["DDBStreamBatchInfo"] for event in lost.events]
+        return sum(report["batchSize"] for report in told) == len(keys) and told
+
+    found = [
+        record["dynamodb"]["Keys"]["pk"]["S"] for report in wait_until(reports, 30, "the reports")
+        for record in stream.read(
+            report["shardId"], "AT_SEQUENCE_NUMBER", SequenceNumber=report["startSequenceNumber"],
+        )[:report["batchSize"]]]
+    assert sorted(found) == sorted(keys)
+    function.server.shutdown()
+    lost.server.shutdown()
+
+
 def test_regions_that_are_cut_differently_hold_the_same(cluster):
     table = unique("uneven")
     cluster.create_table(table)

@@ -262,31 +262,31 @@ struct TriggerDesk {
         _ turn: inout Turn,
         _ outbox: inout Outbox
     ) {
-        if let report = self.take(answer, of: id, catalog, now: turn.now) {
+        for report in self.take(answer, of: id, catalog, now: turn.now) {
             outbox.add(.call(report))
         }
         self.step(catalog, groups, &turn, &outbox)
     }
 
-    /// - Returns: the call that tells of changes that are given up with it.
+    /// - Returns: the calls that tell of changes that are given up with it.
     private mutating func take(
         _ answer: FunctionAnswer,
         of id: UInt64,
         _ catalog: Catalog,
         now: Instant
-    ) -> FunctionCall? {
-        guard let call = self.calls.remove(id) else { return nil }
+    ) -> [FunctionCall] {
+        guard let call = self.calls.remove(id) else { return [] }
         if call.isReport {
             self.reportCount -= 1
             guard case .failed(let text) = answer,
                 let place = self.place(call.trigger, call.partition)
-            else { return nil }
+            else { return [] }
             self.readers[place].account.reportError = text
-            return nil
+            return []
         }
         guard let place = self.place(call.trigger, call.partition),
             let table = catalog.home(of: call.partition).flatMap({ catalog.streamedTable($0) })
-        else { return nil }
+        else { return [] }
         let outcome = self.readers[place].take(answer, of: id, now: now)
         let trigger = self.readers[place].trigger
         if trigger.export == nil {
@@ -305,8 +305,8 @@ struct TriggerDesk {
                 error: self.readers[place].account.lastError
             )
         )
-        guard let lost = outcome.lost else { return nil }
-        return self.call(lost, place, self.source(of: trigger, table), now: now)
+        let source = self.source(of: trigger, table)
+        return outcome.lost.map { self.call($0, place, source, now: now) }
     }
 
     private mutating func record(

@@ -27,6 +27,8 @@ public struct TriggerReader: Sendable {
     private var passesOverUntil: UInt64?
     /// The one that is being read.
     private(set) var shard: StreamShard?
+    /// Of the table: by their keys changes belong to one of the shard's strands.
+    private var schema: KeySchema?
     /// It is no longer kept: what fails of it is not tried again.
     private var isShardGone = false
     private var window: TriggerWindow?
@@ -90,6 +92,7 @@ public struct TriggerReader: Sendable {
         {
             self.lanes = Self.lanes(self.trigger)
         }
+        if self.schema == nil { self.schema = table.schema }
         self.isShardGone = self.shard?.start ?? .max < group.shards.first?.start ?? .max
         let stream = table.everyStream.first { $0.enabledAt == self.trigger.stream }
         // The log may hold more than the stream is to show.
@@ -161,13 +164,13 @@ public struct TriggerReader: Sendable {
 
     /// What is to be given up before anything is called.
     mutating func abandoned(wall: WallTime, now: Instant, _ bug: Bug?) -> [FunctionEvent] {
-        self.lanes.indices.compactMap { lane in
-            guard self.lanes[lane].due(now: now) != nil else { return nil }
+        self.lanes.indices.flatMap { lane -> [FunctionEvent] in
+            guard self.lanes[lane].due(now: now) != nil else { return [] }
             let failed =
                 self.isShardGone && bug != .poisonKept ? self.lanes[lane].takeFailed() : nil
             if failed?.window?.isOver == true { self.window = nil }
             let batch = failed ?? self.lanes[lane].takeOverdue(self.trigger.settings, wall: wall)
-            return batch.flatMap { self.giveUp($0, .tooOld) }
+            return batch.map { self.giveUp($0, .tooOld) } ?? []
         }
     }
 
@@ -215,7 +218,7 @@ public struct TriggerReader: Sendable {
         /// Changes that the function has taken.
         public var taken: ArraySlice<StreamedChange> = []
         /// What is given up.
-        public var lost: FunctionEvent?
+        public var lost: [FunctionEvent] = []
     }
 
     /// Takes in how a call went.
@@ -249,19 +252,32 @@ public struct TriggerReader: Sendable {
         return outcome
     }
 
+    /// A report names a shard and a range of it, from which its reader fetches what was given up:
+    /// so each strand has one of its own.
     private mutating func giveUp(
         _ batch: TriggerLane.Batch,
         _ reason: AbandonedBatch.Reason
-    ) -> FunctionEvent? {
+    ) -> [FunctionEvent] {
         self.account.abandoned += UInt64(batch.changes.count)
-        guard !batch.changes.isEmpty, self.trigger.settings.onFailure != nil, let shard else {
-            return nil
-        }
-        let name = ShardName(openedAt: shard.openedAt, partition: self.partition.number)
+        guard self.trigger.settings.onFailure != nil, let shard else { return [] }
         let function = self.trigger.settings.function
-        return .abandoned(
-            AbandonedBatch(reason, calls: batch.calls, function: function, name, batch.changes)
-        )
+        let strands = batch.changes.map { self.strand(of: $0, in: shard) }
+        return Set(strands).sorted().map { strand in
+            let time = shard.openedAt(strand: strand)
+            let name = ShardName(openedAt: time, partition: self.partition.number)
+            let changes = zip(batch.changes, strands).filter { $1 == strand }.map(\.0)
+            return .abandoned(
+                AbandonedBatch(reason, calls: batch.calls, function: function, name, changes)
+            )
+        }
+    }
+
+    private func strand(of change: StreamedChange, in shard: StreamShard) -> Int {
+        guard shard.strands.count > 1, let schema, let key = try? ItemKey(schema, from: change.key)
+        else {
+            return 0
+        }
+        return shard.strands.firstIndex { $0.keys.contains(key.bytes) } ?? 0
     }
 
     // MARK: The place on record
