@@ -86,7 +86,7 @@ struct ShardReader {
         let start = iterator.shard & (1 << Self.strandShift - 1)
         guard let shard = shards.first(where: { $0.start == start }), place < shard.strands.count
         else {
-            let isTrimmed = start < shards.first?.start ?? 0
+            let isTrimmed = shards.first.map { start < $0.start } ?? group.kin.isRetired
             throw isTrimmed
                 ? ServiceError(.trimmedDataAccess, "The shard's records are no longer kept.")
                 : .shardAbsent

@@ -62,9 +62,7 @@ struct StreamCoordinator {
                 self.parts[index].state = .done
                 continue
             }
-            self.parts[index].isOpen =
-                !catalog.lineage.isDraining(partition.id)
-                && catalog.lineage.retirement(of: partition.id) == nil
+            self.parts[index].isOpen = catalog.lineage.retirement(of: partition.id) == nil
             work.append(
                 .init(part: index, partition: partition, work: .shards, deadline: self.deadline)
             )
