@@ -60,6 +60,10 @@ public struct HeatReport: Equatable, Sendable {
             }
             self.entries.append(entry)
         }
+        // Added up, what is told again and again would overflow.
+        guard Set(self.entries.map(\.partition)).count == self.entries.count else {
+            throw DecodingError(offset: reader.offset)
+        }
     }
 
     /// Far more than there can be, and little enough to be added up.

@@ -40,6 +40,11 @@ public struct SplitPolicy {
         }
     }
 
+    /// What one round goes by.
+    private typealias Sight = (
+        standings: [PartitionID: Standing], catalog: Catalog, limits: SplitLimits, now: Instant
+    )
+
     /// It begins nothing while a region has so many successions under way: each copies a partition.
     public static let underWayMax = 2
     /// A report counts for so many periods.
@@ -67,26 +72,18 @@ public struct SplitPolicy {
                 standings[entry.partition, default: Standing()].entries.append((node, entry))
             }
         }
-        let ids = standings.keys.sorted()
-        let wanted =
-            self.splits(ids, standings, catalog, limits, now)
-            + self.merges(ids, standings, catalog, limits, now)
+        let sight: Sight = (standings, catalog, limits, now)
+        let wanted = self.splits(sight) + self.merges(sight)
         let room = max(0, Self.underWayMax - catalog.lineage.underWay.count)
         return Array(wanted.filter { catalog.refusal(of: $0.reshaping) == nil }.prefix(room))
     }
 
-    private mutating func splits(
-        _ ids: [PartitionID],
-        _ standings: [PartitionID: Standing],
-        _ catalog: Catalog,
-        _ limits: SplitLimits,
-        _ now: Instant
-    ) -> [Decision] {
+    private mutating func splits(_ sight: Sight) -> [Decision] {
+        let (standings, catalog, limits, now) = sight
         let former = self.hot
         self.hot = [:]
         var decisions: [Decision] = []
-        for id in ids {
-            guard let standing = standings[id] else { continue }
+        for (id, standing) in standings.sorted(by: { $0.key < $1.key }) {
             if limits.isReached(by: standing.heat) {
                 let since = former[id]?.since ?? now
                 self.hot[id] = Hot(since: since)
@@ -125,17 +122,12 @@ public struct SplitPolicy {
     ///
     /// Neighbours count as cold from when they were first heard of, so those that a split has just
     /// made, by hand too, are left alone for as long as any others.
-    private mutating func merges(
-        _ ids: [PartitionID],
-        _ standings: [PartitionID: Standing],
-        _ catalog: Catalog,
-        _ limits: SplitLimits,
-        _ now: Instant
-    ) -> [Decision] {
+    private mutating func merges(_ sight: Sight) -> [Decision] {
+        let (standings, catalog, limits, now) = sight
         let former = self.coldSince
         self.coldSince = [:]
         var decisions: [Decision] = []
-        for home in Set(ids.compactMap { catalog.map.table(of: $0) }).sorted() {
+        for home in Set(standings.keys.compactMap { catalog.map.table(of: $0) }).sorted() {
             guard let table = catalog.table(home) ?? catalog.index(home)?.table else { continue }
             let partitions = catalog.partitions(of: home)
             guard partitions.count > table.partitionCount else { continue }
