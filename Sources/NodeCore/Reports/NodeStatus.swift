@@ -66,7 +66,10 @@ extension Node {
     /// Whether the other nodes of the region hear this one.
     public func hearing(now: Instant) -> Hearing {
         let liveness = self.turn.peers.liveness
-        if liveness.isIsolated(now: now) { return .byFew }
+        // One that was not let in yet cannot know whom it ought to hear.
+        guard self.identity != nil, self.catalog.roster[self.settings.id] != nil,
+            !liveness.isIsolated(now: now)
+        else { return .byFew }
         return liveness.unheardCount(now: now) == 0 ? .byAll : .byMost
     }
 
