@@ -38,7 +38,9 @@ public enum GroupLimits {
     /// Bytes of changes in one batch, to another region or to an index.
     public static let batchBytes = 256 << 10
     /// Bytes of records in one part of the copy that heirs are given.
-    public static let bequestBytes = 64 << 10
+    public static let bequestBytes = 32 << 10
+    /// Copying for moves and heirs is so many times as fast at a node that has no clients.
+    public static let idleHaste = 4
     /// Bytes of batches on their way to indexes with which a node sends no more, but short ones.
     public static let indexWindowBytes = 1 << 20
     public static let indexBatchShortBytes = 32 << 10
@@ -65,6 +67,8 @@ public enum GroupTiming {
     public static let indexWindowPatience: Nanoseconds = .seconds(1)
     /// How often it is put on record how far an index is, while it changes.
     public static let indexRecord: Nanoseconds = .seconds(1)
+    /// A node that nobody has asked anything for so long has no clients.
+    public static let idle: Nanoseconds = .seconds(1)
     /// Between two parts of what heirs are given.
     public static let bequestRest: Nanoseconds = .milliseconds(10)
     /// Heirs that have not answered for so long are not known to be there.

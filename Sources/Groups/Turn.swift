@@ -18,6 +18,8 @@ public struct Turn {
     public var random: SplitMix64
     /// The store can no longer be read: the node stops.
     public var failure: StoreError?
+    /// When a client's request came last.
+    public var askedAt: Instant?
 
     public var schedule = Schedule()
     public var inboundLag = LagMeters()
@@ -58,6 +60,12 @@ public struct Turn {
 
     public var now: Instant { self.clocks.now }
     public var wall: WallTime { self.clocks.wall }
+
+    /// How many times as fast as beside clients partitions may be copied now.
+    public var haste: Int {
+        let hasClients = self.askedAt.map { self.now.since($0) < GroupTiming.idle } == true
+        return hasClients ? 1 : GroupLimits.idleHaste
+    }
 
     /// An item is read for a client: another region's transaction may be here in part.
     mutating func shown(_ origin: VersionOrigin?) {

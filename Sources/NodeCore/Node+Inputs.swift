@@ -18,6 +18,7 @@ extension Node {
             self.streamOpened(node)
         case .heard(let node):
             guard self.outbox.lists(node) else { return }
+            self.turn.peers.liveness.heard(node)
             self.failCalls(to: node)
             self.streamOpened(node)
         case .disconnected(let node): if self.outbox.lists(node) { self.streamClosed(node) }
@@ -88,7 +89,7 @@ extension Node {
         case .partitionEnded(let partition): self.partitionEnded(partition)
         case .moveReport(let partition, let since, let isDone):
             guard let move = self.catalog.moves[partition], move.since == since else { return }
-            self.ringRounds.heard(of: move, isDone: isDone, now: self.turn.now)
+            self.moving.heard(of: move, isDone: isDone, now: self.turn.now)
         case .lineage(let report): self.take(report)
         case .heat(let report): self.heat.policy.take(report, from: sender, now: self.turn.now)
         case .replicate(let batch): self.receive(batch)
@@ -113,6 +114,13 @@ extension Node {
                 )
             )
         }
+    }
+
+    private mutating func take(_ report: LineageReport) {
+        guard self.catalogLeader == self.settings.id,
+            let command = self.successions.take(report, self.catalog, self.turn)
+        else { return }
+        self.proposeToCatalog(.lineage(command), .internalChange)
     }
 
     private mutating func greeted(by sender: NodeID, boot: UInt64) {
@@ -185,7 +193,6 @@ extension Node {
         if self.rhythm.reconciles(now: self.turn.now) {
             if self.identity == nil { self.askToJoin() }
             self.reconcile()
-            self.reconcileRing()
             if self.rhythm.reconcilesMembers(now: self.turn.now) {
                 self.reconcileMembers()
                 self.sweepTombstones()

@@ -25,10 +25,9 @@ public struct Node: ~Copyable {
     /// What comes next of its tables, while this node leads it.
     var rounds: CatalogRounds
     /// And of its nodes.
-    var ringRounds = RingRounds()
-    var traffic = MoveTraffic()
+    var moving = MoveDesk()
     /// And of splits and merges.
-    var successions: LineageRounds
+    var successions: SuccessionDesk
 
     var requests: Requests
     var outgoingSnapshots: SlotTable<OutgoingSnapshot>
@@ -83,7 +82,7 @@ public struct Node: ~Copyable {
             streamsKeptFor: settings.shards.keptFor
         )
         self.outbox.follow(settings.layout)
-        self.successions = LineageRounds(conflictsKeptFor: settings.shards.keptFor)
+        self.successions = SuccessionDesk(conflictsKeptFor: settings.shards.keptFor)
         if settings.incarnation > 0 {
             self.identity = ReplicaID(node: settings.id, incarnation: settings.incarnation)
             try self.restoreGroups()
@@ -135,6 +134,7 @@ public struct Node: ~Copyable {
         self.settings.streamBytesMax = later.streamBytesMax
         self.rounds.delay = later.controlPlaneDelay
         self.rounds.streamsKeptFor = later.shards.keptFor
+        self.successions.keepConflicts(for: later.shards.keptFor)
         self.turn.settings.replicationDelay = later.replicationDelay
         self.turn.settings.expiryPeriod = later.expiryPeriod
         // Each replica's share of the bytes is worked out again and again.

@@ -27,8 +27,8 @@ public struct NodeSettings: Sendable {
     public var logRetained = GroupLimits.logRetained
     /// Bytes of a part of a snapshot.
     public var snapshotChunkBytes = NodeLimits.snapshotChunkBytes
-    /// What one node sends at most to fill replicas that move: clients come first.
-    public var moveBytesPerSecond = 8 << 20
+    /// What one node sends at most to fill replicas that move, while it has clients.
+    public var moveBytesPerSecond = 4 << 20
     /// Bytes that the items of one partition key and their local entries may take.
     public var collectionBytesMax = ItemLimits.collectionBytesMax
     /// Whether eventually consistent reads are answered by leaders alone, as strong ones are.

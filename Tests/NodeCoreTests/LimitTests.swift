@@ -50,6 +50,7 @@ private struct LoneNode: ~Copyable {
         let leader = ReplicaID(node: NodeID(0), incarnation: 1)
         let own = ReplicaID(node: NodeID(2), incarnation: 1)
         _ = lone.step(.connected(NodeID(0)))
+        _ = lone.step(.heard(NodeID(0)))
         let append = RaftMessage.append(
             .init(
                 term: Term(1),

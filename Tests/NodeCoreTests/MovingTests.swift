@@ -30,7 +30,7 @@ private struct Region {
             settings.bug = bug
             settings.logRetained = 4
             settings.snapshotChunkBytes = 2_000
-            if isSlow { settings.moveBytesPerSecond = 20_000 }
+            if isSlow { settings.moveBytesPerSecond = 10_000 }
         }
         self.cluster = Cluster.withTable("things", plan)
         for number in 0..<Self.items {
@@ -175,6 +175,35 @@ private struct Region {
         #expect(status.movesUndone > 0 && status.waitsFor == [NodeID(3)])
         cluster.change(NodeChange(removing: [3], end: .dead))
         region.expectRest(at: 4)
+    }
+
+    @Test("a new node passes on no write before its answer has a way back") func noWayBack() {
+        let region = Region(spares: 1)
+        let cluster = region.cluster
+        cluster.cut(1, 3)
+        cluster.change(NodeChange(adding: [3]))
+        region.wait("the catalog") { region.phase(of: 3, knownTo: 3) != nil }
+        let clients = (0..<8).map {
+            CounterClients(cluster, "things", "counter-\($0)", targets: [3])
+        }
+        for client in clients { client.start(writers: 1, readers: 0) }
+        cluster.run(for: .milliseconds(100))
+        cluster.healAll()
+        cluster.run(for: .seconds(2))
+        #expect(clients.allSatisfy { $0.acknowledged > 0 })
+        #expect(clients.map(\.unknown) == clients.map { _ in 0 })
+    }
+
+    @Test("a new node that is cut off does not pass for healthy where the founders have left")
+    func cutOffAfterFounders() {
+        let region = Region(spares: 4)
+        region.cluster.change(NodeChange(adding: [3, 4, 5], removing: [0, 1, 2]))
+        region.expectRest(at: 3)
+        region.cluster.isolate(6)
+        region.cluster.change(NodeChange(adding: [6]))
+        region.cluster.run(for: .seconds(2))
+        let node = region.cluster.machines[6].process?.loop.node.hearing(now: region.cluster.now)
+        #expect(node == .byFew)
     }
 
     @Test("as many new nodes as old ones die, and the old ones go on serving") func allNewDie() {

@@ -47,7 +47,7 @@ public struct LineageRounds {
     private static let keptMin: Nanoseconds = .seconds(10)
 
     /// How long the conflicts of a retired partition can be looked at.
-    private let conflictsKeptFor: Nanoseconds
+    public var conflictsKeptFor: Nanoseconds
     /// The last of each parent.
     private var words: [PartitionID: Word] = [:]
     /// Since when each retired partition has had nothing left.

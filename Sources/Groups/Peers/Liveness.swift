@@ -19,6 +19,8 @@ public struct Liveness {
         public let node: NodeID
         /// The connection stands; a broken one means that the process is probably gone.
         public var isConnected = false
+        /// Its stream to this node stands, too; without that no answer could come.
+        var hasWayBack = false
         /// When this node last heard anything from it.
         public var heardAt: Instant
         /// Until when it promised to follow this node where it does.
@@ -118,6 +120,7 @@ public struct Liveness {
         self.update(node) { peer in
             peer.heardAt = now
             peer.acknowledgedAt = now
+            peer.hasWayBack = true
             guard isPromise else { return }
             let until = since + (NodeTiming.lease - NodeTiming.leaseMargin)
             peer.leaseUntil = max(peer.leaseUntil, until)
@@ -138,9 +141,13 @@ public struct Liveness {
 
     public mutating func connected(_ node: NodeID) { self.update(node) { $0.isConnected = true } }
 
+    /// `node` has opened its stream to this one.
+    public mutating func heard(_ node: NodeID) { self.update(node) { $0.hasWayBack = true } }
+
     public mutating func disconnected(_ node: NodeID, now: Instant) {
         self.update(node) { peer in
             peer.isConnected = false
+            peer.hasWayBack = false
             peer.goneAt = now
         }
     }
@@ -161,6 +168,11 @@ public struct Liveness {
     /// How many of the region's other settled nodes do not show that they hear this one.
     public func unheardCount(now: Instant) -> Int {
         self.peers.count { !$0.isPassing && now.since($0.acknowledgedAt) > NodeTiming.silence }
+    }
+
+    /// The nodes that have not shown for so long that they hear this one.
+    public func silentNodes(for span: Nanoseconds, now: Instant) -> [NodeID] {
+        self.peers.filter { now.since($0.acknowledgedAt) > span }.map(\.node)
     }
 
     /// True while no majority of the region's nodes shows that it hears this one: nothing that
@@ -198,6 +210,14 @@ public struct Liveness {
     public func answers(_ node: NodeID, now: Instant) -> Bool {
         guard let peer = self[node] else { return true }
         return !peer.isLost && now.since(peer.acknowledgedAt) <= NodeTiming.silence
+    }
+
+    /// Whether it ``answers(_:now:)``, and has a way to.
+    ///
+    /// A node that has just started reaches the others before they reach it. A write that it passed
+    /// on meanwhile would be carried out, and nobody could say so.
+    func mayBeAsked(_ node: NodeID, now: Instant) -> Bool {
+        self[node]?.hasWayBack != false && self.answers(node, now: now)
     }
 
     private mutating func update(_ node: NodeID, _ change: (inout Peer) -> Void) {

@@ -50,7 +50,7 @@ public struct Peers {
 
     /// Whether a node can be asked, and will probably answer.
     public func isReachable(_ node: NodeID, now: Instant) -> Bool {
-        self.isConnected(to: node) && self.liveness.answers(node, now: now)
+        self.isConnected(to: node) && self.liveness.mayBeAsked(node, now: now)
     }
 
     /// Whether any node of a region is connected.

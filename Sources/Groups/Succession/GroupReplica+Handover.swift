@@ -112,7 +112,7 @@ extension GroupReplica {
             guard partition.settled.index >= reader.start else { return }
             let part = try partition.copy(
                 from: position,
-                bytesMax: GroupLimits.bequestBytes,
+                bytesMax: GroupLimits.bequestBytes * turn.haste,
                 recordsMax: turn.settings.indexBackfillRecords,
                 turn.store
             )

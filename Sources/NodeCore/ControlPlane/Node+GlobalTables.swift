@@ -206,9 +206,17 @@ extension Node {
     mutating func reconcile() {
         self.reportProgress()
         self.reportIndexes()
-        self.reportLineage()
+        let reports = SuccessionDesk.reports(self.catalog, self.groups, self.triggers, &self.turn)
+        for report in reports { self.tellCatalog(.lineage(report)) }
         guard self.leadsCatalog(now: self.turn.now) else { return }
+        for command in self.successions.round(self.catalog, self.turn) {
+            self.proposeToCatalog(.lineage(command), .internalChange)
+        }
         self.carryOut(self.rounds.round(self.catalog))
+        for command in self.moving.round(self.catalog, self.settings.layout, self.groups, self.turn)
+        {
+            self.proposeToCatalog(.ring(command), .internalChange)
+        }
     }
 
     private mutating func carryOut(_ steps: [CatalogRounds.Step]) {

@@ -30,7 +30,9 @@ extension Node {
         if group.awaitsSeal, case .append = message {
             self.outbox.send(.partitionEnded(id), to: from.node)
         }
-        if self.isArriving(to, in: group) { self.traffic.received(message.entryBytes) }
+        if self.catalog.isArriving(to, in: group) {
+            self.moving.traffic.received(message.entryBytes)
+        }
         // A replica that was given up is empty until it begins anew: it must not acknowledge.
         if group.receive(message, from: from, &self.turn) { self.settle(group) }
     }
@@ -124,7 +126,9 @@ extension Node {
             swap(&output, &outputs[place])
             switch consume output {
             case .send(let message, let peer):
-                if self.isArriving(peer, in: group) { self.traffic.sent(message.entryBytes) }
+                if self.catalog.isArriving(peer, in: group) {
+                    self.moving.traffic.sent(message.entryBytes)
+                }
                 let raft = Message.raft(group.id, from: group.replica, to: peer, message)
                 self.outbox.send(raft, to: peer.node)
             case .reached(let ticket): self.reached(ticket)
@@ -133,7 +137,11 @@ extension Node {
             case .ready: self.beginLeading(group)
             case .follows: self.cancelSnapshots(of: group.id)
             case .snapshotNeeded(let peer): self.beginSnapshot(group, to: peer)
-            case .progressed: self.reportHandover(group)
+            case .progressed:
+                guard let report = SuccessionDesk.report(ofParent: group, now: self.turn.now) else {
+                    break
+                }
+                self.tellCatalog(.lineage(report))
             case .ship(let shipment): self.ship(shipment, of: group)
             case .feed(let origin, let batch, let partition):
                 self.send(batch, origin, to: partition, of: group)

@@ -70,7 +70,7 @@ extension Node {
     private mutating func host(_ group: GroupReplica) -> GroupReplica {
         if let home = group.home {
             group.expect(self.readership(of: home))
-            group.expect(self.kin(of: group.id))
+            group.expect(Kin(of: group.id, self.catalog))
         }
         self.groups.insert(group, &self.turn)
         return group
@@ -340,6 +340,19 @@ extension Node {
         }
         readers.triggers = table.streamReaders.map(\.number)
         return readers
+    }
+
+    /// A split or a merge of a table or an index has got on.
+    mutating func follow(_ change: Catalog.LineageChange) {
+        for id in change.dropped { self.drop(id) }
+        self.foundPartitions(change.founded.compactMap { self.catalog.map.partition($0) })
+        self.lineageChanged(of: change.home)
+    }
+
+    mutating func lineageChanged(of home: TableID) {
+        for partition in self.catalog.groups(of: home) {
+            self.groups[partition.id]?.follow(Kin(of: partition.id, self.catalog), &self.turn)
+        }
     }
 
     /// The catalog changed a table, or has sealed it: who follows its partitions may be others.

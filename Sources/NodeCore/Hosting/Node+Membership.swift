@@ -47,41 +47,74 @@ extension Node {
     /// Its host goes on with another node in this one's place, which knows of no request.
     var isReplaced: Bool { self.settings.incarnation == 0 && self.identity != nil }
 
+    // MARK: Members
+
+    mutating func take(_ layout: ClusterLayout) {
+        guard layout.version > self.settings.layout.version else { return }
+        let gone = layout.members.filter { $0.standing == .gone && self.outbox.lists($0.id) }
+        self.settings.layout = layout
+        self.rounds.former = layout.former
+        self.outbox.follow(layout)
+        self.turn.peers.follow(layout, now: self.turn.now)
+        for member in gone { self.streamClosed(member.id) }
+        self.followRoster()
+    }
+
+    /// A node that comes or goes may be dead for good: its silence isolates nobody.
+    mutating func followRoster() {
+        self.turn.peers.liveness.rely { [roster = self.catalog.roster, outbox = self.outbox] in
+            roster[$0]?.phase == .settled && outbox.lists($0)
+        }
+    }
+
     /// One step of every group led here towards the members that the catalog names.
     mutating func reconcileMembers() {
         for case let group? in self.groups.slots where group.serves && !group.isChangingMembers {
             guard let wish = MemberWish(of: group.id, self.catalog) else { continue }
-            if !self.regroup(group, wish) { self.returnLeadership(group, to: wish.voters[0]) }
+            if group.approach(wish, self.catalog, &self.turn) {
+                self.settle(group)
+            } else {
+                self.returnLeadership(group, to: wish.voters[0])
+            }
         }
     }
 
-    /// Takes the next step of a group that serves here and has no change of members under way.
-    ///
-    /// - Returns: whether there was one.
-    mutating func regroup(_ group: GroupReplica, _ wish: MemberWish) -> Bool {
-        guard !wish.isSettled(group.members) else { return false }
-        let step = wish.step(
-            from: group.members,
-            leader: group.replica,
-            whole: self.wholeMembers(of: group),
-            isCurrent: self.catalog.isCurrent
-        )
-        switch step {
-        case nil: return false
-        case .propose(let members): group.propose(members, &self.turn)
-        case .handOver(let successor): group.handOver(to: successor, &self.turn)
+    /// Every tick, so that a group has an even number of voters for no longer than it must.
+    mutating func tendMoves() {
+        guard !self.catalog.roster.isAtRest else { return }
+        self.moving.traffic.tick(bytesPerSecond: self.settings.moveBytesPerSecond * self.turn.haste)
+        self.resumeSnapshots()
+        for id in [.catalog] + self.catalog.moves.underWay.map(\.partition) {
+            guard let group = self.groups[id], group.serves, !group.isChangingMembers,
+                let wish = MemberWish(of: id, self.catalog)
+            else { continue }
+            let isDone = wish.isMet(by: group.members)
+            if group.approach(wish, self.catalog, &self.turn) { self.settle(group) }
+            guard let move = self.catalog.moves[id],
+                let report = MoveDesk.report(on: move, isDone: isDone, self.rhythm)
+            else { continue }
+            self.tellCatalog(report)
         }
-        self.settle(group)
-        return true
     }
 
-    /// The members that hold the log of a group which is led here, and answer.
-    func wholeMembers(of group: GroupReplica) -> [ReplicaID] {
-        let peers = group.peers.filter {
-            $0.isLevel && $0.isConfirmed && $0.match >= group.membersIndex
-                && self.turn.peers.isConnected(to: $0.peer.node)
+    // MARK: Leaders
+
+    /// Hands over what is led here; a group without a successor waits for a later tick.
+    mutating func handOverAll() {
+        for case (let number, let group?) in self.groups.slots.enumerated() {
+            guard let successor = Relief.successor(in: group, self.turn, number: number) else {
+                continue
+            }
+            group.handOver(to: successor, &self.turn)
+            self.settle(group)
         }
-        return [group.replica] + peers.map(\.peer)
+    }
+
+    /// The groups that are led here, and have another voter that could.
+    public var transferableCount: Int {
+        self.groups.slots.count { group in
+            group.map { $0.isLeader && $0.members.voters.count > 1 } ?? false
+        }
     }
 
     /// Hands leadership to the replica that the map prefers, once its node has been up for a while

@@ -68,7 +68,7 @@ extension Node {
                     members: facts.members,
                     membersIndex: facts.membersIndex
                 ),
-                isPaced: self.isArriving(peer, in: group),
+                isPaced: self.catalog.isArriving(peer, in: group),
                 sent: base,
                 space: Self.snapshotSpaces[0],
                 deadline: self.turn.now + GroupTiming.snapshotPatience
@@ -77,12 +77,20 @@ extension Node {
         self.sendChunk(stream)
     }
 
+    /// Goes on with those that ``MoveTraffic`` has held back; who has waited longest goes first.
+    mutating func resumeSnapshots() {
+        let held = self.outgoingSnapshots.ids(where: \.isHeld).sorted {
+            self.outgoingSnapshots[$0]!.deadline < self.outgoingSnapshots[$1]!.deadline
+        }
+        for stream in held { self.sendChunk(stream) }
+    }
+
     /// Sends the next records, about a chunk's worth: one bounded step.
-    mutating func sendChunk(_ stream: UInt64) {
+    private mutating func sendChunk(_ stream: UInt64) {
         guard var snapshot = self.outgoingSnapshots[stream],
             let group = self.groups[snapshot.group]
         else { return self.endSnapshot(stream, succeeded: false) }
-        snapshot.isHeld = snapshot.isPaced && !self.traffic.hasRoom
+        snapshot.isHeld = snapshot.isPaced && !self.moving.traffic.hasRoom
         if snapshot.isHeld {
             self.outgoingSnapshots[stream] = snapshot
             return
@@ -113,7 +121,7 @@ extension Node {
             records: records
         )
         self.outgoingSnapshots[stream] = snapshot
-        if snapshot.isPaced { self.traffic.sent(chunk.bytes) }
+        if snapshot.isPaced { self.moving.traffic.sent(chunk.bytes) }
         self.outbox.send(.snapshotChunk(chunk), to: snapshot.peer.node)
     }
 
@@ -241,7 +249,9 @@ extension Node {
             group.receive(chunk, &self.turn)
         else { return }
         if chunk.group == .catalog, chunk.beginning != nil { self.keepCatalog() }
-        if self.isArriving(chunk.to, in: group) { self.traffic.received(chunk.bytes) }
+        if self.catalog.isArriving(chunk.to, in: group) {
+            self.moving.traffic.received(chunk.bytes)
+        }
         self.outbox.send(
             .snapshotReceived(
                 chunk.group,

@@ -46,6 +46,8 @@ public struct RingStatus: Equatable, Sendable {
     /// By this process, to fill replicas that move.
     public var bytesSent: UInt64
     public var bytesReceived: UInt64
+    /// Partitions that serve clients and are led here.
+    public var leads: Int
     /// Partitions that are led here, and whose preferred leader is another.
     public var leadsForOthers: Int
     /// No group counts on this node, and it has erased its partitions.
@@ -81,9 +83,13 @@ extension Node {
             underWay: self.catalog.moves.underWay.flatMap { self.replicaMoves(of: $0) },
             movesLeft: lacking.count,
             isAtRest: roster.isAtRest,
-            waitsFor: self.silentNodes(for: NodeTiming.silence, now: now).filter(awaited.contains),
-            bytesSent: self.traffic.bytesSent,
-            bytesReceived: self.traffic.bytesReceived,
+            waitsFor: self.turn.peers.liveness.silentNodes(for: NodeTiming.silence, now: now)
+                .filter(awaited.contains),
+            bytesSent: self.moving.traffic.bytesSent,
+            bytesReceived: self.moving.traffic.bytesReceived,
+            leads: hosted.count {
+                self.catalog.map.serves($0.id) && $0.leadsAlone(self.turn.peers, now: now)
+            },
             leadsForOthers: hosted.count { group in
                 group.isLeader && self.catalog.place(of: group.id)?.preferredLeader != group.replica
             },

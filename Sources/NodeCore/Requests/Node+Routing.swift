@@ -11,6 +11,7 @@ extension Node {
     /// Takes in a client's or a peer's operation.
     mutating func begin(_ operation: Operation, _ origin: Origin) {
         if self.isReplaced { return self.fail(origin, .internalServer) }
+        self.turn.askedAt = self.turn.now
         guard !self.requests.isFull
         else {
             let text = "Too many requests wait in this node"

@@ -1,5 +1,6 @@
 import Catalog
 import Consensus
+import Groups
 import Placement
 import Primitives
 
@@ -157,5 +158,35 @@ struct MemberWish {
     private func proposal(_ voters: [ReplicaID]) -> Step {
         let learners = self.learners(beside: voters)
         return .propose(Configuration(voters: voters, learners: learners, epoch: self.version))
+    }
+}
+
+extension GroupReplica {
+    /// The members that hold the log of a group which is led here, and answer.
+    func wholeMembers(_ nodes: Peers) -> [ReplicaID] {
+        let peers = self.peers.filter {
+            $0.isLevel && $0.isConfirmed && $0.match >= self.membersIndex
+                && nodes.isConnected(to: $0.peer.node)
+        }
+        return [self.replica] + peers.map(\.peer)
+    }
+
+    /// Takes the next step of a group that serves here and has no change of members under way.
+    ///
+    /// - Returns: whether there was one.
+    func approach(_ wish: MemberWish, _ catalog: Catalog, _ turn: inout Turn) -> Bool {
+        guard !wish.isSettled(self.members) else { return false }
+        let step = wish.step(
+            from: self.members,
+            leader: self.replica,
+            whole: self.wholeMembers(turn.peers),
+            isCurrent: catalog.isCurrent
+        )
+        switch step {
+        case nil: return false
+        case .propose(let members): self.propose(members, &turn)
+        case .handOver(let successor): self.handOver(to: successor, &turn)
+        }
+        return true
     }
 }

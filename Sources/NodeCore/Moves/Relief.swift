@@ -33,23 +33,3 @@ struct Relief {
         return fit.isEmpty ? nil : fit[number % fit.count]
     }
 }
-
-extension Node {
-    /// Hands over what is led here; a group without a successor waits for a later tick.
-    mutating func handOverAll() {
-        for case (let number, let group?) in self.groups.slots.enumerated() {
-            guard let successor = Relief.successor(in: group, self.turn, number: number) else {
-                continue
-            }
-            group.handOver(to: successor, &self.turn)
-            self.settle(group)
-        }
-    }
-
-    /// The groups that are led here, and have another voter that could.
-    public var transferableCount: Int {
-        self.groups.slots.count { group in
-            group.map { $0.isLeader && $0.members.voters.count > 1 } ?? false
-        }
-    }
-}
