@@ -89,18 +89,20 @@ extension Charter {
     }
 
     /// A node that joins does not get there: it leaves, and the node that it was to replace stays,
-    /// as do as many others as the copies need.
+    /// as do as many others as the copies and their zones need.
     public mutating func abandon(_ node: String) {
-        guard let id = self.id(ofNode: node) else { return }
+        guard let id = self.id(ofNode: node), self.nodes[id].standing == .joining else { return }
         let region = self.regions[self.nodes[id].rank].name
         let leaving = self.nodes(of: region).filter { $0.standing == .leaving }
         self.set(node, .leaving)
         if let relieved = leaving.first(where: { $0.ringName == self.nodes[id].ringName }) {
             self.set(relieved.name, .member)
         }
-        for other in leaving
-        where self.nodes(of: region).count(where: \.stays) < self.replicationFactor {
-            self.set(other.name, .member)
+        for other in leaving {
+            let zones = self.zonesOfNodes(in: region)
+            let lacksZone =
+                Set(zones).count < self.replicationFactor && !zones.contains(self.zone(of: other))
+            if zones.count < self.replicationFactor || lacksZone { self.set(other.name, .member) }
         }
     }
 

@@ -28,6 +28,7 @@ public struct Charter: Equatable, Sendable {
     public enum Standing: String, Sendable {
         /// It has not served yet: a node without data begins its region. Can transition to:
         /// - `settled` when all its nodes are ready,
+        /// - `leaving` when it is taken away before that,
         /// - `gone` when the topology changes before any table is there.
         case new
         /// A node without data has lost them. Can transition to:

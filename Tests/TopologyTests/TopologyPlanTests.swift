@@ -114,6 +114,17 @@ struct TopologyPlanTests {
         #expect(cluster.removing("us-b").differences == [])
     }
 
+    @Test("a newcomer that is given up, even twice, leaves a node in each of three zones")
+    func givingUp() throws {
+        var cluster = try Cluster("regions: [{name: us, nodes: 4}]")
+        cluster.begin(try cluster.plan("regions: [{name: us, nodes: 4, zones: [a, b, d]}]"))
+        for _ in 0..<2 {
+            cluster.charter.abandon("us-d")
+            let staying = cluster.charter.nodes.filter(\.stays).map(\.name)
+            #expect(staying.sorted() == ["us-a", "us-a2", "us-b", "us-c"])
+        }
+    }
+
     @Test("what copies, zones or limits forbid is refused")
     func refusals() throws {
         var cluster = try Cluster("regions: [us]")
