@@ -32,9 +32,14 @@ public enum Quantity {
         ("MB", 8_000_000), ("GB", 8_000_000_000),
     ]
 
+    private static let sizes: [Unit] = [
+        ("B", 1), ("kB", 1_000), ("MB", 1_000_000), ("GB", 1_000_000_000), ("KiB", 1 << 10),
+        ("MiB", 1 << 20), ("GiB", 1 << 30),
+    ]
+
     /// What may be written for each kind, for messages.
     public enum Form: Sendable {
-        case duration, signedDuration, ratio, drift, bandwidth
+        case duration, signedDuration, ratio, drift, bandwidth, size
 
         /// Examples, then the units.
         public var allowed: String {
@@ -45,6 +50,7 @@ public enum Quantity {
             case .drift: "a drift such as 40ppm or -40ppm (unit ppm, whole)"
             case .bandwidth:
                 "a rate a second such as 50Mbit or 10MB (units bit, kbit, Mbit, Gbit, kB, MB, GB)"
+            case .size: "bytes, or a size such as 100MB or 10GiB (units kB, MB, GB, KiB, MiB, GiB)"
             }
         }
     }
@@ -78,6 +84,11 @@ public enum Quantity {
     /// Bytes a second, rounded down.
     public static func bandwidth(_ text: String) throws(QuantityError) -> UInt64 {
         try self.unsigned(text, self.bandwidths) / 8
+    }
+
+    /// Bytes, which a number alone means too.
+    public static func size(_ text: String) throws(QuantityError) -> UInt64 {
+        try self.unsigned(text.last?.isNumber == true ? text + "B" : text, self.sizes)
     }
 
     private static func unsigned(_ text: String, _ units: [Unit]) throws(QuantityError) -> UInt64 {

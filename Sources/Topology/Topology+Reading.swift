@@ -224,19 +224,26 @@ extension TopologyReader {
             text: "100ms to 86400s",
             Quantity.duration
         )
-        let bytes = self.integer(
-            fields["item-collection-limit"],
-            of: "item-collection-limit",
+        let bytes = self.size(
+            fields,
+            "item-collection-limit",
             in: TopologyLimits.collectionBytes
         )
         let reads = self.choice(fields["eventual-reads"], of: "eventual-reads", EventualReads.self)
         if let delay { tables.controlPlaneDelay = delay }
         if let period { tables.expiryPeriod = period }
-        if let bytes { tables.collectionBytesMax = UInt64(bytes) }
+        if let bytes { tables.collectionBytesMax = bytes }
         if let reads { tables.eventualReads = reads }
         self.readStreams(fields, &tables)
         tables.splits = self.splits(fields)
         return tables
+    }
+
+    mutating func size(_ fields: FileFields, _ key: String, in range: ClosedRange<UInt64>)
+        -> UInt64?
+    {
+        let text = "\(range.lowerBound) to \(range.upperBound) bytes"
+        return self.quantity(fields[key], of: key, .size, in: range, text: text, Quantity.size)
     }
 
     private mutating func readStreams(_ fields: FileFields, _ tables: inout TableTopology) {
@@ -253,12 +260,8 @@ extension TopologyReader {
             )
             if let time { tables[keyPath: place] = time }
         }
-        let bytes = self.integer(
-            fields["stream-limit"],
-            of: "stream-limit",
-            in: TopologyLimits.streamBytes
-        )
-        if let bytes { tables.streamBytesMax = UInt64(bytes) }
+        let bytes = self.size(fields, "stream-limit", in: TopologyLimits.streamBytes)
+        if let bytes { tables.streamBytesMax = bytes }
         tables.kinesisPort = self.kinesisPort(fields["kinesis"])
     }
 

@@ -36,12 +36,12 @@ public enum TopologyLimits {
     public static let streamTimes: ClosedRange<Nanoseconds> =
         .milliseconds(100)...(.seconds(7 * 86_400))
     /// A megabyte to a terabyte.
-    public static let streamBytes: ClosedRange<Int> = (1 << 20)...(1 << 40)
-    public static let splitBytes: ClosedRange<Int> = 1_024...(1 << 40)
+    public static let streamBytes: ClosedRange<UInt64> = (1 << 20)...(1 << 40)
+    public static let splitBytes: ClosedRange<UInt64> = 1_024...(1 << 40)
     public static let splitUnits: ClosedRange<Int> = 1...1_000_000_000
     public static let splitTimes: ClosedRange<Nanoseconds> =
         .seconds(1)...(.seconds(365 * 86_400))
-    public static let collectionBytes: ClosedRange<Int> = 1_024...(10 << 30)
+    public static let collectionBytes: ClosedRange<UInt64> = 1_024...(10 << 30)
 
     // MARK: Links and clocks
 

@@ -4,13 +4,14 @@ extension TopologyReader {
     /// When partitions split and merge by themselves.
     mutating func splits(_ fields: FileFields) -> SplitLimits {
         var limits = SplitLimits()
-        for (key, place, range) in [
-            ("split-size", \SplitLimits.bytes, TopologyLimits.splitBytes),
-            ("split-read-units", \.readUnits, TopologyLimits.splitUnits),
-            ("split-write-units", \.writeUnits, TopologyLimits.splitUnits),
+        if let bytes = self.size(fields, "split-size", in: TopologyLimits.splitBytes) {
+            limits.bytes = bytes
+        }
+        for (key, place) in [
+            ("split-read-units", \SplitLimits.readUnits), ("split-write-units", \.writeUnits),
         ] {
-            guard let value = self.integer(fields[key], of: key, in: range) else { continue }
-            limits[keyPath: place] = UInt64(value)
+            let units = self.integer(fields[key], of: key, in: TopologyLimits.splitUnits)
+            if let units { limits[keyPath: place] = UInt64(units) }
         }
         for (key, place) in [
             ("split-after", \SplitLimits.splitAfter), ("merge-after", \.mergeAfter),

@@ -72,6 +72,14 @@ struct QuantityTests {
         #expect(throws: QuantityError.malformed) { try Quantity.bandwidth("50/s") }
     }
 
+    @Test("sizes are bytes, with a unit or without")
+    func sizes() throws {
+        #expect(try Quantity.size("4096") == 4_096 && Quantity.size("1.5kB") == 1_500)
+        #expect(try Quantity.size("10GiB") == 10 << 30)
+        #expect(throws: QuantityError.tooFine) { try Quantity.size("0.5") }
+        #expect(throws: QuantityError.unknownUnit("Mbit")) { try Quantity.size("1Mbit") }
+    }
+
     @Test("what is written can be read again")
     func roundTrip() throws {
         for value in [0, 1, 999, 1_000, 1_001, 69_650_000, 70_000_000, 1_500_000_000, .max]
