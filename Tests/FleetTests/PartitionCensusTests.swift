@@ -60,6 +60,9 @@ import Testing
         let first: JSONValue = ["table": "t", "partition": 1]
         #expect(order(first, lead: ["term": 1]) == .survey(partition: 1, node: "a"))
         #expect(order(first, lead: ["middle": "12"]) == .propose(parents: [1], at: "12"))
+        // Its place was another when the survey began.
+        let moved: JSONValue = ["table": "t", "partition": 2, "id": 1]
+        #expect(order(moved, lead: ["middle": "12"]) == .propose(parents: [1], at: "12"))
         #expect(
             order(first, lead: ["obstacle": "empty"])
                 == .propose(parents: [1], at: "4000000000000000")

@@ -39,6 +39,7 @@ import Topology
         if let region, let error = self.fleet.unknown([region]) { return error }
         let key = (wish["at"] ?? wish["key"])?.string
         let end = self.fleet.loop.now + Self.patience
+        var wish = wish
         while true {
             let regions = await self.look(table: table, region: region, key: key)
             // Past one that is silent the next would be split, which nobody has asked for.
@@ -52,7 +53,11 @@ import Topology
             case .refuse(let status, let text, let hint):
                 if status != 503 || isLate { return .error(status, text, hint: hint) }
             case .survey(let partition, let node):
-                if isLate { return ControlAnswer(202, ["surveying": true]) }
+                // Meanwhile others may split, and its place be another's.
+                wish["id"] = .integer(partition)
+                if isLate {
+                    return ControlAnswer(202, ["surveying": true, "id": .integer(partition)])
+                }
                 _ = await self.post("survey", ["partition": .integer(partition)], to: node)
             case .propose(let parents, let at):
                 return await self.propose(parents, at: at, of: table, census)

@@ -1,5 +1,7 @@
+import EventLoop
 import Glibc
 import HTTP
+import Primitives
 
 /// `atoll partitions split` and `merge`: begins one, and follows it to its end.
 struct ReshapeCommand {
@@ -7,15 +9,20 @@ struct ReshapeCommand {
     let console: Console
     let client: ControlClient
 
-    private static let pauseMicroseconds: UInt32 = 100_000
-    /// Looks without progress after which nobody waits: longer than the catalog does.
-    private static let stillMax = 600
+    /// For so long nobody waits without progress: longer than the catalog does.
+    private static let patience: Nanoseconds = .seconds(60)
 
     func run() throws(ClusterError) -> Int32 {
         let begun = try self.begin()
         let region = begun["region"]?.string ?? ""
-        let table = try self.follow(begun["succession"]?["heirs"] ?? .null, in: region)
         let heirs = begun["succession"]?.list("heirs") ?? []
+        let table = try FleetLoop.run { loop -> Result<JSONValue, ClusterError> in
+            do throws(ClusterError) {
+                return .success(try await self.follow(.array(heirs), in: region, loop))
+            } catch {
+                return .failure(error)
+            }
+        }.get()
         let done = table.list("history").first { $0.list("heirs") == heirs } ?? .null
         let partitions = table.list("partitions")
         let made = partitions.filter { heirs.contains($0["id"] ?? .null) }
@@ -64,17 +71,20 @@ struct ReshapeCommand {
                 if self.command.has("--json") { self.console.print(answer.json) }
                 throw ControlClient.error(answer.json, answer.status)
             }
+            wish["id"] = answer.json["id"]
             self.show("looking for the middle of its bytes")
         }
     }
 
     /// - Returns: the table or index, once these heirs serve.
-    private func follow(_ heirs: JSONValue, in region: String) throws(ClusterError) -> JSONValue {
+    @FleetLoop private func follow(_ heirs: JSONValue, in region: String, _ loop: EventLoop)
+        async throws(ClusterError) -> JSONValue
+    {
         let name = self.command.positionals[0]
         let page = "/v1/partitions?table=\(PercentCoding.encoded(name))&region=\(region)"
         let hint = "See atoll status, and atoll partitions \(name)\(self.command.choice)"
-        var (still, shown) = (0, JSONValue.null)
-        while still < Self.stillMax {
+        var (movedAt, shown) = (loop.now, JSONValue.null)
+        while loop.now - movedAt < Self.patience {
             let tables = try self.client.ask("GET", page).list("tables")
             for table in tables {
                 guard let ended = table.list("history").first(where: { $0["heirs"] == heirs })
@@ -84,13 +94,12 @@ struct ReshapeCommand {
                 throw ClusterError("it was given up; the partitions are as before", hint: hint)
             }
             let underWay = tables.flatMap { $0.list("underWay") }.first { $0["heirs"] == heirs }
-            still += 1
-            if let underWay, underWay["bytesCopied"] != shown["bytesCopied"] { still = 0 }
+            if let underWay, underWay["bytesCopied"] != shown["bytesCopied"] { movedAt = loop.now }
             if let underWay {
                 shown = underWay
                 self.show(PartitionView.progress(underWay))
             }
-            usleep(Self.pauseMicroseconds)
+            await loop.sleep(milliseconds: 100)
         }
         self.show("")
         throw ClusterError("it does not get on; it ends by itself once it can", hint: hint)

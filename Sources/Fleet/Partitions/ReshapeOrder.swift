@@ -10,6 +10,8 @@ public enum ReshapeOrder: Equatable, Sendable {
 
     /// `wish` has `table` and perhaps `index`, and `partition` (its place) or `key` or `at`; the
     /// census was asked where that key lies.
+    ///
+    /// With `id` that partition is halved, wherever it is now.
     public init(_ wish: JSONValue, isMerge: Bool, _ census: PartitionCensus) {
         let index = wish["index"] ?? .null
         let name = wish["table"]?.string ?? ""
@@ -20,6 +22,18 @@ public enum ReshapeOrder: Equatable, Sendable {
             return
         }
         let partitions = table.list("partitions")
+        if let id = wish["id"] {
+            guard let partition = partitions.first(where: { $0["id"] == id }) else {
+                self = .refuse(
+                    status: 409,
+                    "the partition was split or merged meanwhile",
+                    hint: list
+                )
+                return
+            }
+            self.init(halving: partition, census)
+            return
+        }
         let place = table["place"]?.string
         if let key = (wish["at"] ?? wish["key"])?.string, place == nil {
             let form = table["keyForm"]?.string ?? ""
