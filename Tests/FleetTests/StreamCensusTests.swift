@@ -43,6 +43,22 @@ private func census(_ answers: JSONValue?...) -> StreamCensus {
         #expect(census(node([1, 2])).json(of: "other").list("streams").isEmpty)
     }
 
+    @Test("reach back as far as the two parents of a merge do") func merged() throws {
+        func part(_ id: Int, _ from: String, _ to: String, since: Int) -> JSONValue {
+            [
+                "partition": .integer(id), "range": ["from": .string(from), "to": .string(to)],
+                "keptSinceNs": .integer(since), "closed": .bool(id < 3),
+                "followsParent": .bool(id == 3),
+            ]
+        }
+        var stream = node([]).list("streams")[0]
+        stream["led"] = [
+            part(1, "0", "8", since: 10), part(2, "8", "g", since: 20),
+            part(3, "0", "g", since: 90),
+        ]
+        #expect(try self.stream(census(["streams": [stream]]))["keptSinceNs"]?.int == 20)
+    }
+
     @Test("are not known where a partition has no leader") func partly() throws {
         let census = census(node([1]), nil)
         let stream = try self.stream(census)

@@ -42,9 +42,11 @@ public struct StreamCensus: Sendable {
             return self.parts.filter { id, part in
                 guard part["followsParent"] == true else { return true }
                 let keys = KeySpan(json: part["range"] ?? .null)
-                return !parents.contains {
-                    $0 < id && KeySpan(json: $1["range"] ?? .null).contains(keys)
+                // That of a merge has two.
+                let spans = parents.filter { $0.key < id }.map {
+                    KeySpan(json: $1["range"] ?? .null)
                 }
+                return !KeySpan.joined(spans).contains { $0.contains(keys) }
             }.compactMap { $1["keptSinceNs"]?.uint64 }.max()
         }
 
