@@ -18,6 +18,8 @@ extension NodeHost {
             "movesDone": .integer(ring.movesDone), "movesUndone": .integer(ring.movesUndone),
             "movesLeft": .integer(ring.movesLeft), "bytesReceived": .integer(ring.bytesReceived),
             "leadsForOthers": .integer(ring.leadsForOthers), "mayStop": .bool(ring.mayStop),
+            "leads": .integer(ring.leads),
+            "heardByAll": .bool(self.turns.node.hearing(now: now) == .byAll),
             "waitsFor": .array(ring.waitsFor.map(self.name)),
             "members": .array(ring.members.map(Self.json)),
         ]
@@ -38,6 +40,7 @@ extension NodeHost {
         [
             "id": .integer(member.node.index), "phase": .string(member.phase.description),
             "replicas": .integer(member.replicas), "votes": .bool(member.votes),
+            "preferred": .integer(member.preferred),
         ]
     }
 }

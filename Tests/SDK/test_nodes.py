@@ -68,7 +68,7 @@ def refusal(cluster, *arguments):
     return done.stderr
 
 
-def test_nodes_are_added_removed_and_replaced_under_load(cluster):
+def test_nodes_are_added_removed_and_replaced_under_load_and_no_request_fails(cluster):
     ports = {node["name"]: node["port"] for node in cluster.nodes()}
     with CountedLoad(cluster, "kept", [US]) as load:
         report = change(cluster, "node", "add", US, "--count", 2)
@@ -89,9 +89,7 @@ def test_nodes_are_added_removed_and_replaced_under_load(cluster):
     assert names(cluster) == [A2, B, B2, f"{C}2"] and cluster.node(B)["port"] == ports[B]
     # One copy in each zone, as before.
     assert [[node[len(US) + 1] for node in nodes] for nodes in holders(cluster)] == [list("abc")] * 8
-    # It should be none: docs/KNOWN-LIMITS.md tells of the write that fails now and then.
-    assert len(load.failures) <= 2, load.failures
-    assert all("InternalServerError" in text for text in load.failures), load.failures
+    assert load.failures == []
     assert set(load.check()) == KEYS
     assert cluster.json("status")["phase"] == "ready"
     assert A2 in cluster.atoll("top", "--once").stdout.replace(" a2", f" {A2}")
@@ -187,3 +185,15 @@ def test_a_new_node_that_does_not_last_is_given_up_and_the_old_one_stays(cluster
         load.go_on()
     assert holders(cluster) == [[A, B, C]] * 8 and names(cluster) == [A, B, C]
     assert set(load.check()) == KEYS
+
+
+def test_an_add_that_another_command_calls_back_fails(cluster):
+    cluster.fault("partition", f"{US}/b", "rest")
+    adding = subprocess.Popen(
+        [BINARY, "node", "add", US, "--zone", "b"], cwd=cluster.directory, env=cluster.environment,
+        stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+    pid(cluster, B2)
+    # Done, but not all can be shown while zone b is cut off.
+    assert cluster.atoll("node", "remove", B2, check=False, timeout=240).returncode == 2
+    assert f"has taken away {B2}" in adding.communicate(timeout=60)[1] and adding.returncode == 1
+    assert names(cluster) == [A, B, C]

@@ -209,6 +209,14 @@ def test_links_clocks_and_defaults_change_without_a_restart(filled):
     assert filled.control(f"{EU}-a", "status")["clock"]["offsetNs"] == 2_000_000_000
 
 
+def test_links_that_cannot_be_probed_are_not_called_proved(cluster_factory):
+    cluster = cluster_factory(text=regions_text(US, EU, network="{latency: 5ms}"))
+    cluster.fault("region-down", EU)
+    write(cluster, regions_text(US, EU, network="{latency: 9ms}"))
+    done = cluster.atoll("apply", check=False, timeout=240)
+    assert done.returncode == 2 and f"no answer of {EU}-a" in done.stdout, done.stdout
+
+
 def test_a_start_carries_out_what_was_edited(filled):
     start(filled, f"name: made-for-a-test\nregions: [{{name: {US}, nodes: 3}}]\nreplication-factor: 1\n")
     report = filled.json("wait", timeout=240)["change"]

@@ -1,4 +1,6 @@
+import EventLoop
 import HTTP
+import Primitives
 import Topology
 import Views
 
@@ -10,7 +12,11 @@ import Views
     /// Under way, or the last one.
     private var change: ClusterChange? { self.changes.last }
 
+    private var heldUntil: UInt64 = 0
+
     private static let keptMax = 16
+    /// An upgrade asks for its next step at once, unless its command was ended.
+    private static let holding: Nanoseconds = .seconds(3)
 
     init(of fleet: Supervisor) { self.fleet = fleet }
 
@@ -28,6 +34,9 @@ import Views
 
     /// The title of the change that is under way.
     var underWay: String? { self.change.flatMap { $0.isOver ? nil : $0.title } }
+
+    /// Begins no change between two steps of an upgrade.
+    func hold(_ isHeld: Bool) { self.heldUntil = isHeld ? self.fleet.loop.now + Self.holding : 0 }
 
     /// Tells the plan of a request; unless it is a trial, a plan without refusals is begun.
     func answer(_ body: JSONValue, isTrial: Bool) async -> ControlAnswer {
@@ -61,6 +70,9 @@ import Views
 
     /// A change that is under way takes in only what frees it, or calls a newcomer back.
     private func checkIsFree(for request: ChangeRequest) throws(ClusterError) {
+        guard self.fleet.loop.now >= self.heldUntil else {
+            throw ClusterError("an upgrade is under way", hint: "Wait for its end: atoll status")
+        }
         guard let change = self.change, !change.isOver, !change.isBlocked else { return }
         if case .remove(let name, false) = request, let id = self.fleet.charter.id(ofNode: name),
             self.fleet.charter.nodes[id].standing == .joining
@@ -86,10 +98,14 @@ import Views
             isResumed: false,
             of: fleet
         )
+        let calledBack = zip(fleet.charter.nodes, trial.plan.charter.nodes).filter {
+            $0.standing == .joining && !$1.stays
+        }.map(\.0.name)
         try await fleet.adopt(trial.plan.charter, file: request.file)
         let parts = trial.plan.differences.map { request.file == nil ? $0.steps : $0.subject }
         fleet.note("\(request.title): " + NameList.text(parts, max: 4), .node)
         if let change = self.change, change.state == .underWay {
+            change.calledBack += calledBack
             return change.add(trial.accounts, title: request.title)
         }
         self.run(next, trial.accounts)

@@ -17,9 +17,6 @@ import Topology
             guard let least = counts.min(), let most = counts.max() else { return "unknown" }
             return (least == most ? "\(least)" : "\(least) to \(most)") + " a node"
         }
-        let leads = nodes.compactMap {
-            self.fleet.changes.census.presentVoice(of: $0.index)?.leading
-        }
         let silent = nodes.filter { report.answers[$0.index] == nil }.map(\.name)
         return [
             Measurement(
@@ -33,7 +30,7 @@ import Topology
             Measurement(
                 "leaders in \(account.region)",
                 before: "",
-                after: span(leads.map { Int($0) })
+                after: span(nodes.compactMap { report.leads(of: $0.index) })
                     + (report.misled == 0 ? "" : ", \(report.misled) not where they should be")
                     + (silent.isEmpty ? "" : "; no answer of " + NameList.text(silent, max: 3)),
                 expected: "each where it should be",
@@ -78,34 +75,45 @@ import Topology
         await fleet.faultTurn.enter()
         defer { fleet.faultTurn.leave() }
         let now = fleet.topology
-        let nodes = former.nodes.map(\.id).filter { fleet.nodes[Int($0.index)].answers }
+        let nodes = former.nodes.map { Int($0.id.index) }.filter { !fleet.nodes[$0].isGone }
+        func id(_ index: Int) -> NodeID { NodeID(UInt16(index)) }
         var links: [DirectedLink] = []
         for source in nodes {
             for target in nodes
-            where now.linkSettings(from: source, to: target)
-                != former.linkSettings(from: source, to: target)
+            where now.linkSettings(from: id(source), to: id(target))
+                != former.linkSettings(from: id(source), to: id(target))
             {
-                links.append(DirectedLink(from: Int(source.index), to: Int(target.index)))
+                links.append(DirectedLink(from: source, to: target))
             }
         }
+        var set = nodes.filter { now.node(id($0)).clock != former.node(id($0)).clock }
+        let silent = Set(links.flatMap { [$0.source, $0.target] } + set).filter {
+            !fleet.nodes[$0].answers
+        }
+        links.removeAll { silent.contains($0.source) || silent.contains($0.target) }
+        set.removeAll(where: silent.contains)
         var measurements = links.isEmpty ? [] : await fleet.verify(fleet.sample(of: links))
-        let set = nodes.filter { now.node($0).clock != former.node($0).clock }.map { Int($0.index) }
+        if !silent.isEmpty {
+            let names = NameList.text(silent.sorted().map { fleet.nodes[$0].name }, max: 3)
+            measurements.append(Self.unproved("links and clocks", "no answer of \(names)"))
+        }
         guard !set.isEmpty else { return measurements }
         do throws(FaultError) {
             measurements += try await fleet.settleClocks(set, set.map { _ in nil })
         } catch {
-            measurements +=
-                error.measurements.isEmpty
-                ? [
-                    Measurement(
-                        "clocks",
-                        before: "",
-                        after: error.message,
-                        expected: "as the file says",
-                        isAsExpected: false
-                    )
-                ] : error.measurements
+            let told = error.measurements
+            measurements += told.isEmpty ? [Self.unproved("clocks", error.message)] : told
         }
         return measurements
+    }
+
+    private static func unproved(_ what: String, _ reason: String) -> Measurement {
+        Measurement(
+            what,
+            before: "",
+            after: reason,
+            expected: "as the file says",
+            isAsExpected: false
+        )
     }
 }

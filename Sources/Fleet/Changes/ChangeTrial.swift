@@ -95,8 +95,15 @@ import Topology
         }
         for region in leaving {
             for table in fleet.changes.census.tableNames(in: region) {
-                let description = await RegionQuestions(fleet: fleet).describe(table, in: region)
-                guard description?["DeletionProtectionEnabled"]?.bool == true else { continue }
+                let questions = RegionQuestions(fleet: fleet)
+                guard let isProtected = await questions.isProtected(table, in: region) else {
+                    self.refuse(
+                        "\(region) cannot say whether table \(table) is protected against deletion",
+                        wayOut: "Bring it back first: atoll heal --all"
+                    )
+                    break
+                }
+                guard isProtected else { continue }
                 self.refuse(
                     "table \(table) is protected against deletion in \(region)",
                     wayOut: "aws dynamodb update-table --region \(region) --table-name \(table) "

@@ -34,6 +34,8 @@ import Views
     private var obstacles: [String] = []
     private var obstaclesSince: [String: UInt64] = [:]
     private var failures: [String] = []
+    /// Nodes that were to join, and that a later request has taken away.
+    var calledBack: [String] = []
     private var proof: [Measurement] = []
     /// Nodes or regions came or went.
     private var movesData = false
@@ -122,7 +124,6 @@ import Views
     private func prove() async {
         let fleet = self.fleet
         self.state = .proving
-        self.endedAt = fleet.loop.now
         let proof = ChangeProof(fleet: fleet)
         await fleet.changes.look()
         self.lastNodes = self.nodes
@@ -131,6 +132,7 @@ import Views
         measurements += await proof.linksAndClocks(since: self.former)
         guard !fleet.isStopping else { return }
         self.proof = measurements
+        self.endedAt = fleet.loop.now
         let isProved = measurements.allSatisfy(\.isAsExpected)
         self.state = !self.failures.isEmpty ? .failed : isProved ? .done : .unproved
         let text =
@@ -151,20 +153,20 @@ import Views
             "progress": .array(self.round.progress.map { .string($0) }),
             "waitsFor": .array(self.obstacles.map { .string($0) }),
             "failures": .array(self.failures.map { .string($0) }),
+            "calledBack": .array(self.calledBack.map { .string($0) }),
             "moves": .array(self.accounts.map(\.json)), "nodes": self.lastNodes ?? self.nodes,
             "proof": .array(self.proof.map(\.json)),
         ]
     }
 
     private var nodes: JSONValue {
-        let census = self.fleet.changes.census
         let rows = self.accounts.flatMap { account in
             self.fleet.nodes.filter { node in
                 let wasThere =
                     node.index < self.former.nodes.count && !self.former.nodes[node.index].isGone
                 return node.region == account.region && (wasThere || !node.isGone)
             }.map { node -> JSONValue in
-                let leads = node.isGone ? nil : census.presentVoice(of: node.index)?.leading
+                let leads = node.isGone ? nil : account.last.leads(of: node.index)
                 let replicas = account.last.member(node.index)?.replicas
                 return [
                     "name": .string(self.fleet.charter.nodes[node.index].name),

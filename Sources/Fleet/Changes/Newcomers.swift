@@ -12,7 +12,7 @@ import Topology
 
     private static let startsMax = 4
     /// For so long a fault may keep one away, or it may hang.
-    private static let patience: Nanoseconds = .seconds(30)
+    static let patience: Nanoseconds = .seconds(30)
 
     init(of fleet: Supervisor) { self.fleet = fleet }
 

@@ -17,11 +17,15 @@ import Views
     private var drainedAt: [Int: UInt64] = [:]
     /// By region, since when only the leaders are not where they should be.
     private var restsSince: [String: UInt64] = [:]
+    /// And since when not all of its nodes hear each other.
+    private var cutSince: [String: UInt64] = [:]
 
     /// A node that is cut off never learns that it may stop.
     private static let stopPatience: Nanoseconds = .seconds(5)
     /// Leaders return to a node that has been up for five seconds.
     private static let leaderPatience: Nanoseconds = .seconds(30)
+    /// A node that is not heard for longer is cut off, and no leader will return to it.
+    private static let stallPatience: Nanoseconds = .seconds(3)
 
     init(of fleet: Supervisor, _ newcomers: Newcomers, _ standstill: Standstill) {
         self.fleet = fleet
@@ -71,7 +75,7 @@ import Views
         }
         let isMoving = !joining.isEmpty || !leaving.isEmpty || !isCurrent || !report.isAtRest
         if isMoving {
-            self.restsSince[region] = nil
+            (self.restsSince[region], self.cutSince[region]) = (nil, nil)
             self.tell(account, report, into: &round)
         } else if self.awaitsLeaders(of: region, nodes, report) {
             round.progress.append("\(region): all replicas are in place; leaders spread out")
@@ -107,9 +111,11 @@ import Views
         -> Bool
     {
         let now = self.fleet.loop.now
-        let since = self.restsSince[region] ?? now
-        self.restsSince[region] = since
-        return report.misled > 0 && nodes.allSatisfy(\.answers) && now - since < Self.leaderPatience
+        self.restsSince[region] = report.misled == 0 ? nil : self.restsSince[region] ?? now
+        self.cutSince[region] = report.isConnected ? nil : self.cutSince[region] ?? now
+        guard let since = self.restsSince[region], nodes.allSatisfy(\.answers) else { return false }
+        let isCut = now - (self.cutSince[region] ?? now) > Self.stallPatience
+        return !isCut && now - since < Self.leaderPatience
     }
 
     private func tell(_ account: RingAccount, _ report: RingReport, into round: inout ChangeRound) {
@@ -138,8 +144,15 @@ import Views
             )
         }
         let figures: [UInt64] = [UInt64(account.moved), account.bytes]
-        if self.standstill.hasLasted("nodes of \(region)", at: figures) {
-            round.obstacles.append(Self.text(ofStandstillIn: region, silent: silent.map(\.name)))
+        guard self.standstill.hasLasted("nodes of \(region)", at: figures) else { return }
+        if absent.isEmpty, let newcomer = silent.first?.name {
+            round.obstacles.append(
+                "\(newcomer), which is new and does not answer; it is given up after "
+                    + "\(Figures.duration(Newcomers.patience)), or at once: "
+                    + "atoll node remove \(newcomer)"
+            )
+        } else {
+            round.obstacles.append(Self.text(ofStandstillIn: region, silent: absent.map(\.name)))
         }
     }
 

@@ -126,6 +126,10 @@ import Views
                 continue
             }
             guard await self.questions.replica(of: table, in: region, by: heir) == "ACTIVE",
+                // It may have been put back into the file while these questions were asked.
+                self.fleet.charter.regions.contains(where: {
+                    $0.name == region && $0.standing == .leaving
+                }),
                 let refusal = await self.questions.update(table, "Delete", region, by: heir)
             else { continue }
             round.obstacles.append("\(table) in \(region): \(refusal) Mend that, \(back)")

@@ -16,6 +16,15 @@ import HTTP
         await self.ask("DescribeTable", ["TableName": .string(table)], in: region)?["Table"]
     }
 
+    /// Against deletion; nil when nobody says.
+    func isProtected(_ table: String, in region: String) async -> Bool? {
+        let answer = await self.ask("DescribeTable", ["TableName": .string(table)], in: region)
+        if answer?["__type"]?.string?.hasSuffix("ResourceNotFoundException") == true {
+            return false
+        }
+        return answer?["Table"].map { $0["DeletionProtectionEnabled"] == true }
+    }
+
     /// - Returns: why it is refused, where asking again would not help.
     func update(_ table: String, _ action: String, _ region: String, by other: String) async
         -> String?

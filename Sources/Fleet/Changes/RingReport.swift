@@ -43,8 +43,21 @@ struct RingReport {
 
     var hasLeader: Bool { self.answers.values.contains { $0["leadsCatalog"]?.bool == true } }
 
-    /// Partitions that are led by another node than the one that should.
-    var misled: Int { self.answers.values.reduce(0) { $0 + ($1["leadsForOthers"]?.int ?? 0) } }
+    /// Whether all that answer are heard by all others.
+    var isConnected: Bool { !self.answers.values.contains { $0["heardByAll"] == false } }
+
+    /// How many partitions a node leads; nil when it does not say.
+    func leads(of id: Int) -> Int? { self.answers[id]?["leads"]?.int }
+
+    /// Partitions that are led by another node than the one that should, or by none.
+    var misled: Int {
+        let usurped = self.answers.values.reduce(0) { $0 + ($1["leadsForOthers"]?.int ?? 0) }
+        let lacking = (self.latest?.list("members") ?? []).reduce(0) { sum, member in
+            guard let leads = member["id"]?.int.flatMap(self.leads) else { return sum }
+            return sum + max(0, (member["preferred"]?.int ?? 0) - leads)
+        }
+        return max(usurped, lacking)
+    }
 
     func member(_ id: Int) -> Member? {
         self.latest?.list("members").first { $0["id"]?.int == id }.map {

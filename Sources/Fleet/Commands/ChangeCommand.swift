@@ -132,6 +132,12 @@ struct ChangeCommand {
         var json = plan
         json["change"] = end
         self.show(ChangeView(json: end, style: self.console.style).result, json)
+        let calledBack = end.texts("calledBack").dropFirst(change.texts("calledBack").count)
+        guard calledBack.isEmpty || ["wait", "remove"].contains(self.command.spec.name) else {
+            let names = calledBack.joined(separator: ", ")
+            let text = "another command has taken away \(names), which was to join"
+            throw ClusterError(text, hint: "See: atoll status")
+        }
         switch end["state"]?.string {
         case "done": return ExitCode.done
         case "unproved": return ExitCode.undecided

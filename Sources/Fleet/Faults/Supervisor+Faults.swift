@@ -252,7 +252,8 @@ extension Supervisor {
         let alive = self.nodes.indices.filter { self.nodes[$0].answers }
         let clocks = await self.clocks(of: alive)
         let paused = await self.pausedReplication(of: alive)
-        for (index, node) in alive.enumerated() {
+        for (index, node) in alive.enumerated()
+        where self.charter.nodes[node].stays || clocks[index] != nil && paused[index] != nil {
             let name = self.nodes[node].name
             guard let clock = clocks[index], let halted = paused[index] else {
                 left.append("\(name) did not say how it stands")
