@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import zlib
@@ -130,6 +131,11 @@ def test_two_versions_serve_side_by_side_there_and_back(cluster_factory, earlier
         cluster.fault("restart", f"{US}-a", "--wipe", timeout=300)
         load.go_on(20)
         by_the_wipe = failures(load) - before
+        # Both follow a split, and a move to a node of the first.
+        cluster.atoll("partitions", "split", "mixed", "--partition", 1, "--region", US, timeout=300)
+        cluster.atoll("node", "replace", f"{US}-b", timeout=300, check=False)
+        assert f"{US}-b" not in running(cluster) and running(cluster)[f"{US}-b2"] == builds[0]
+        load.go_on(20)
         steps += upgrade(cluster, second)["steps"]
         assert set(running(cluster).values()) == {builds[1]}
         load.go_on(20)
@@ -215,6 +221,29 @@ def test_the_choice_outlives_restarts_and_the_file(cluster_factory, twin):
     cluster.heal()
     cluster.atoll("node", "add", US, timeout=300)
     assert list(running(cluster).values()) == [build] * 4
+
+
+def test_a_node_is_restarted_with_the_binary_of_the_start_though_its_file_is_another(
+        cluster_factory, twin, tmp_path):
+    binary = pathlib.Path(shutil.copy(BINARY, tmp_path / "atoll"))
+    cluster = cluster_factory(text=regions_text(US, nodes=3), binary=binary)
+    twin.replace(binary)
+    cluster.fault("restart", f"{US}-a")
+    started = os.readlink(f"/proc/{cluster.node(f'{US}-a')['pid']}/exe")
+    assert about(started)["build"] == about(BINARY)["build"]
+
+
+def test_no_change_begins_between_two_steps(cluster_factory, twin):
+    cluster = cluster_factory(text=regions_text(US, nodes=3))
+    first = cluster.node(f"{US}-a")["pid"]
+    upgrading = subprocess.Popen(
+        [BINARY, "upgrade", "--binary", twin], cwd=cluster.directory, env=cluster.environment,
+        stdout=subprocess.DEVNULL)
+    wait_until(lambda: not is_running(first), 60, "the first step")
+    adding = cluster.atoll("node", "add", US, check=False, timeout=240)
+    assert upgrading.wait(240) == 0
+    # On a busy machine it may have come too late to be refused.
+    assert adding.returncode == 0 or "an upgrade is under way" in adding.stderr, adding.stderr
 
 
 def test_what_cannot_go_well_is_refused_before_anything_is_touched(cluster_factory, twin, tmp_path):

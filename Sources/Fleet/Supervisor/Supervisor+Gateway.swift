@@ -22,6 +22,7 @@ extension Supervisor {
         _ onExit: @escaping (String) -> Void
     ) throws(ClusterError) -> ChildProcess {
         try self.prepareFiles()
+        let program = try self.programs.file(toStart: .own)
         do throws(LoopError) {
             let log = try self.openLog(self.directory.gatewayLog)
             defer { close(log) }
@@ -44,7 +45,7 @@ extension Supervisor {
                 let json = JSONValue.array(faults).serialized()
                 arguments += ["--endpoints", String(decoding: json, as: UTF8.self)]
             }
-            let command = ChildProcess.Command(self.programs.path(of: .own), arguments, output: log)
+            let command = ChildProcess.Command(program, arguments, output: log)
             return try self.loop.spawn(command) { status, signal in
                 onExit(signal != 0 ? "killed by signal \(signal)" : "exit status \(status)")
             }

@@ -103,6 +103,7 @@ extension Supervisor {
         // It would be a process that nobody ends.
         guard !self.isStopping else { throw ClusterError("the cluster is stopping", hint: "") }
         try self.prepareFiles(of: node)
+        let program = try self.programs.file(toStart: self.programs.program(of: node.name))
         do throws(LoopError) {
             let log = try self.openLog(self.directory.nodeLog(node.name))
             defer { close(log) }
@@ -126,7 +127,7 @@ extension Supervisor {
             self.wrongClocks.begin(clocks)
             self.wrongClocks.settle(clocks)
             try node.start(
-                ChildProcess.Command(self.programs.path(of: node.name), arguments, output: log),
+                ChildProcess.Command(program, arguments, output: log),
                 on: self.loop
             ) { self.exitedUnexpectedly($0) }
         } catch {

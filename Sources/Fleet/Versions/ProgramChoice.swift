@@ -31,7 +31,13 @@ struct ProgramChoice {
     /// It was given another binary, and the cluster was not seen whole since.
     func isInDoubt(_ node: String) -> Bool { self.changes[node]?.isProven == false }
 
-    func path(of node: String) -> String { self.path(of: self.program(of: node)) }
+    /// The file to start a binary from now.
+    ///
+    /// That of the supervisor may have been built anew; then its own binary is copied first.
+    func file(toStart program: Program) throws(ClusterError) -> String {
+        if UpCommand.program != self.origin { try self.shelf.addOwn() }
+        return self.path(of: program)
+    }
 
     func path(of program: Program) -> String {
         let isOrigin = program.build == Program.own.build && !self.shelf.has(program.build)

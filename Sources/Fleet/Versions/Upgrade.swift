@@ -23,7 +23,7 @@ import Views
     private static let orderMilliseconds: UInt64 = 300_000
 
     /// Answers `POST /v1/upgrade`: `{"build", "only"}` asks for the steps, `{"build", "nodes"}`
-    /// has one taken.
+    /// has one taken, and with `"more": true` says that another follows.
     func answer(_ body: JSONValue, for request: ControlRequest) async -> ControlAnswer {
         await self.fleet.faultTurn.enter()
         defer { self.fleet.faultTurn.leave() }
@@ -44,6 +44,8 @@ import Views
         }
         let sight = await self.look()
         answer.body["programs"] = self.fleet.programs.json(sight.nodes.map { ($0.name, $0.report) })
+        let goesOn = body["more"] == true || !answer.body.list("steps").isEmpty
+        self.fleet.desk.hold(answer.status == 200 && goesOn)
         return answer
     }
 
@@ -116,7 +118,8 @@ import Views
 
     private func check(_ program: Program, beside sight: ClusterSight) throws(FaultError) {
         guard let objection = sight.objection(to: program) else { return }
-        let isLater = program.formats.written > Formats.own.written
+        let held = sight.nodes.compactMap { Program($0.program)?.formats.written }.max()
+        let isLater = program.formats.written > held ?? Formats.own.written
         throw FaultError(
             "build \(program.build) cannot join this cluster: \(objection)",
             hint: isLater
@@ -199,6 +202,8 @@ import Views
             let leaders = await self.relieve(nodes[0])
             result["handedOver"] = .integer(max(0, leaders.before - leaders.after))
             result["unnoticed"] = .bool(isSpare && isDrained && leaders.after == 0)
+        } else if nodes.contains(where: \.answers) {
+            result["unnoticed"] = false
         }
         self.fleet.note("restarting \(names) with build \(program.build)", .node)
         await self.fleet.remark("note", "\(names): restarted with build \(program.build)")

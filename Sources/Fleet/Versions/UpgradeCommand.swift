@@ -53,11 +53,14 @@ struct UpgradeCommand {
         for (nodes, line) in zip(steps, lines) {
             self.say(line + String(repeating: " ", count: width - line.count + 2))
             do throws(ClusterError) {
-                let step = try self.ask(["build": .string(program.build), "nodes": .array(nodes)])
+                let step = try self.ask([
+                    "build": .string(program.build), "nodes": .array(nodes),
+                    "more": .bool(nodes != steps.last),
+                ])
                 self.report["steps"] = .array(self.report.list("steps") + [step])
                 self.say(self.text(of: step) + "\n")
             } catch {
-                self.say(self.console.style.red("stopped") + "\n")
+                self.say(self.console.style.red("the upgrade stops here") + "\n")
                 let again = "To go on once the cluster is whole: the same command again"
                 throw ClusterError(
                     error.message,
