@@ -161,6 +161,44 @@ import Testing
         #expect(cluster.violations == [])
     }
 
+    @Test("changes stay owed to a region until both its halves have them") func oneHalf() {
+        let cluster = self.cluster(regions: 2)
+        cluster.split(0, at: KeyBoundary(1 << 63), at: 3)
+        let half = cluster.partitions(at: 3)[1].id
+        cluster.filter = { message, from, _ in
+            if case .raft(half, _, _, _) = message { from < 3 } else { true }
+        }
+        self.fill(cluster, 30)
+        // A retired parent stays for as long as it owes anything.
+        cluster.split(0, at: KeyBoundary(1 << 62))
+        cluster.run(for: .seconds(15))
+        let owes = { cluster.machines[0].process!.loop.node.unfinishedSuccession != nil }
+        #expect(owes())
+        cluster.filter = nil
+        #expect(cluster.run(within: .seconds(30)) { !owes() } != nil)
+        #expect(self.values(cluster, 30, at: 3) == (0..<30).map { _ in 1 })
+    }
+
+    @Test("a copy of an heir answers no read before it has what the parent left") func lateCopy() {
+        let cluster = self.cluster()
+        self.fill(cluster, 30)
+        let parent = cluster.partitions()[0].id
+        // It follows the heirs' leaders, and is given nothing of the parent.
+        cluster.filter = { message, _, to in
+            guard to == 2, case .raft(let id, _, _, .append(let append)) = message else {
+                return true
+            }
+            return id == .catalog || id == parent
+                || !append.entries.contains { $0.kind == .command }
+        }
+        cluster.split(0, at: KeyBoundary(1 << 63))
+        cluster.run(for: .milliseconds(100))
+        for number in 0..<30 {
+            let get = Requests.get("music", Requests.key("k\(number)"), isConsistent: false)
+            #expect(cluster.insist(get, of: 2).item?.value == 1)
+        }
+    }
+
     @Test("a region that joins after a split is not given what heirs have deleted")
     func joins() {
         var plan = Cluster.Plan(seed: 1)
