@@ -108,9 +108,11 @@ struct IdentityRecord: Equatable {
         }
         // Every format ends in this line: a damaged number must not pass for another Atoll's.
         let summed = lines.dropLast(2)
-        let checksum = value("checksum", lines[lines.count - 2]).flatMap { UInt32($0) }
+        let checksum = value("checksum", lines[lines.count - 2])
         let sum = CRC32.checksum(Array((summed.joined(separator: "\n") + "\n").utf8))
-        guard checksum ?? sum == sum else { throw .corrupt("\(file) is damaged; \(refillAdvice)") }
+        if let checksum, checksum != "\(sum)" {
+            throw .corrupt("\(file) is damaged; \(refillAdvice)")
+        }
         // The format comes first and is read alone: the lines of another one may be different.
         let format = value("format", lines[1]).flatMap { UInt16($0) }
         if let format, !Formats.own.reads(Int(format)) {
