@@ -1,4 +1,5 @@
 import Catalog
+import Consensus
 import DataModel
 import Groups
 import NodeCore
@@ -185,7 +186,7 @@ import Testing
         let parent = cluster.partitions()[0].id
         // It follows the heirs' leaders, and is given nothing of the parent.
         cluster.filter = { message, _, to in
-            guard to == 2, case .raft(let id, _, _, .append(let append)) = message else {
+            guard to == 2, case .raft(let id, _, _, RaftMessage.append(let append)) = message else {
                 return true
             }
             return id == .catalog || id == parent
