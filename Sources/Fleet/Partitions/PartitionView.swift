@@ -42,7 +42,7 @@ public struct PartitionView {
             + table.list("underWay").map {
                 self.style.yellow("under way") + ": " + Self.progress($0)
             }
-            + table.list("retired").map(Self.retired) + Self.history(table.list("history"))
+            + Self.retired(table.list("retired")) + Self.history(table.list("history"))
         return head + "\n" + grid.rendered(self.style) + lines.map { "  \($0)\n" }.joined()
     }
 
@@ -128,12 +128,15 @@ public struct PartitionView {
             + (isFilling ? "\(sizes[0]) of \(sizes[1]) copied" : "handing over")
     }
 
-    private static func retired(_ partition: JSONValue) -> String {
-        let waits = partition.texts("waitsFor")
-        return "retired: \(Self.range(partition)), "
-            + (waits.isEmpty
-                ? "kept a while for late requests and transactions"
-                : "waits for " + waits.joined(separator: ", "))
+    /// Those that wait for nothing are only counted: there may be hundreds.
+    private static func retired(_ partitions: [JSONValue]) -> [String] {
+        let waiting = partitions.filter { !$0.texts("waitsFor").isEmpty }
+        let kept = Figures.count(partitions.count - waiting.count, "partition")
+        return waiting.map {
+            "retired: \(Self.range($0)), waits for " + $0.texts("waitsFor").joined(separator: ", ")
+        }
+            + (waiting.count == partitions.count
+                ? [] : ["retired: \(kept), kept a while for late requests and transactions"])
     }
 
     private static func history(_ successions: [JSONValue]) -> [String] {
