@@ -170,6 +170,8 @@ def run(settings):
         [way, text(sum(costs.values()), digits=0), len(files[way])]
         for way, costs in ways.items()]))
     forwarded = files["PutItem, forwarded"]
+    if not forwarded:
+        raise BenchError("the binary does not say what its files are: build it with debug information")
     targets = collections.Counter(file.partition("/")[0] for file in forwarded)
     print("  files of a forwarded PutItem: "
           + ", ".join(f"{target} {count}" for target, count in targets.most_common()))
