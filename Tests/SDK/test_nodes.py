@@ -194,6 +194,7 @@ def test_an_add_that_another_command_calls_back_fails(cluster):
         stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
     pid(cluster, B2)
     # Done, but not all can be shown while zone b is cut off.
-    assert cluster.atoll("node", "remove", B2, check=False, timeout=240).returncode == 2
+    done = cluster.atoll("node", "remove", B2, check=False, timeout=240)
+    assert done.returncode == 2 and f"✗ copies: {B}: 0 of" in done.stdout, done.stdout
     assert f"has taken away {B2}" in adding.communicate(timeout=60)[1] and adding.returncode == 1
     assert names(cluster) == [A, B, C]

@@ -41,7 +41,7 @@ import Topology
 
     /// Every copy is whole, and the regions hold the same.
     func data() async -> [Measurement] {
-        let left = await self.fleet.copies.leftovers(self.fleet.renewal)
+        let left = await self.fleet.copies.leftovers(withLate: true, self.fleet.renewal)
         let absent = self.fleet.members.filter { !$0.answers }.map { "\($0.name) does not answer" }
         let lacks = left + absent
         let request = ComparisonRequest(regions: Set(self.fleet.regionNames), wait: Self.patience)

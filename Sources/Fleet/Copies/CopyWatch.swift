@@ -85,8 +85,11 @@ import Primitives
 
     /// What is not whole although it could be by now, for people; nothing when all copies are.
     ///
-    /// `renewal` gives the commands that begin a region anew.
-    func leftovers(_ renewal: @FleetLoop (String) -> String) async -> [String] {
+    /// `renewal` gives the commands that begin a region anew. Copies that are only cut off or behind
+    /// are told of `withLate`.
+    func leftovers(withLate: Bool = false, _ renewal: @FleetLoop (String) -> String) async
+        -> [String]
+    {
         let start = self.loop.now
         while true {
             let report = await self.look()
@@ -105,8 +108,10 @@ import Primitives
                     ? "\(told.text)\n  \(told.wayOut(renewal(told.region)))" : told.text
             }
                 + partial.compactMap { node in
-                    guard let filling = report.filling(of: node.name), filling.refilling > 0
-                    else { return nil }
+                    guard let filling = report.filling(of: node.name) else { return nil }
+                    guard filling.refilling > 0 else {
+                        return withLate ? "\(node.name): \(filling.text)" : nil
+                    }
                     return "\(node.name) is still being refilled: \(filling.text)"
                 }
         }
