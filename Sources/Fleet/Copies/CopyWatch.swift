@@ -85,8 +85,8 @@ import Primitives
 
     /// What is not whole although it could be by now, for people; nothing when all copies are.
     ///
-    /// `renewal` gives the commands that begin a region anew. Copies that are only cut off or behind
-    /// are told of `withLate`.
+    /// `renewal` gives the commands that begin a region anew. Copies that are only cut off or
+    /// behind are told of `withLate`.
     func leftovers(withLate: Bool = false, _ renewal: @FleetLoop (String) -> String) async
         -> [String]
     {
