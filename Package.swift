@@ -13,6 +13,14 @@ let strict: [SwiftSetting] = [
 let settings =
     strict + [.unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))]
 
+/// For what no request passes: optimised for size, it is built in half the time.
+let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
+
+let offTheDataPath: Set = [
+    "Protocols", "Monitoring", "FaultInjection", "Scaling", "Pricing", "Topology", "Views", "Fleet",
+    "Terminal", "Shell", "Laboratory",
+]
+
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
 /// saves.
 let testSettings = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
@@ -26,7 +34,7 @@ func module(_ name: String, _ dependencies: [Target.Dependency] = [], resources:
         dependencies: dependencies,
         exclude: ["README.md"],
         resources: resources,
-        swiftSettings: settings
+        swiftSettings: offTheDataPath.contains(name) ? compact : settings
     )
 }
 
