@@ -1,3 +1,5 @@
+import Primitives
+
 /// Where entries of secondary indexes lie: byte order is the order of pages.
 ///
 /// ```
@@ -12,15 +14,28 @@ extension IndexDefinition {
     /// The key of an item's entry in a global index; nil when it has none: an attribute of the key
     /// is missing, or cannot be one.
     public func globalKey(of item: Item, at key: ItemKey) -> ItemKey? {
-        guard var bytes = try? self.globalPrefix(of: item) else { return nil }
+        var bytes = Self.room(forMoreThan: key.bytes.count)
+        for attribute in self.keys.partition {
+            guard let value = Self.keyBytes(attribute, of: item, isSortKey: false) else {
+                return nil
+            }
+            self.append(partition: value, to: &bytes)
+        }
+        Self.seal(&bytes)
+        for attribute in self.keys.sort {
+            guard let value = Self.keyBytes(attribute, of: item, isSortKey: true) else {
+                return nil
+            }
+            Self.close(value, into: &bytes)
+        }
         bytes.append(contentsOf: key.bytes)
         return ItemKey(trusted: bytes)
     }
 
     /// The key of an item's entry in the local index of this number, or nil as above.
     public func localKey(_ number: UInt8, of item: Item, at key: ItemKey) -> [UInt8]? {
-        guard let attribute = self.keys.sort.first, let value = item[attribute.name],
-            let sort = try? ItemKey.keyBytes(value, attribute, isSortKey: true)
+        guard let attribute = self.keys.sort.first,
+            let sort = Self.keyBytes(attribute, of: item, isSortKey: true)
         else { return nil }
         var bytes: [UInt8] = [number]
         bytes.reserveCapacity(key.bytes.count + sort.count + 8)
@@ -30,40 +45,45 @@ extension IndexDefinition {
         return bytes
     }
 
-    /// Everything of a global entry's key but the item's.
-    private func globalPrefix(of item: Item) throws(KeyError) -> [UInt8] {
-        var values: [PackedValue] = []
-        for attribute in self.keys.attributes {
-            guard let value = item[attribute.name] else { throw .missing(attribute) }
-            values.append(value)
-        }
-        let count = self.keys.partition.count
-        var bytes = try self.partitionPrefix(Array(values[..<count]))
-        for (attribute, value) in zip(self.keys.sort, values[count...]) {
-            Self.close(try ItemKey.keyBytes(value, attribute, isSortKey: true), into: &bytes)
-        }
-        return bytes
-    }
-
     /// What all entries of one partition key of a global index begin with.
     public func partitionPrefix(_ values: [PackedValue]) throws(KeyError) -> [UInt8] {
         precondition(values.count == self.keys.partition.count)
-        var key: [UInt8] = []
+        var bytes = Self.room(forMoreThan: 0)
         for (attribute, value) in zip(self.keys.partition, values) {
-            let bytes = try ItemKey.keyBytes(value, attribute, isSortKey: false)
-            if values.count == 1 {
-                key.append(contentsOf: bytes)
-            } else {
-                Self.close(bytes, into: &key)
-            }
+            let value = try ItemKey.keyBytes(value, attribute, isSortKey: false)
+            self.append(partition: value, to: &bytes)
         }
-        let token = ItemKey.token(of: key[...])
-        var bytes = ItemKey.lowerBound(of: token)
-        bytes.reserveCapacity(bytes.count + key.count + 64)
-        bytes.append(UInt8(key.count >> 8))
-        bytes.append(UInt8(key.count & 0xFF))
-        bytes.append(contentsOf: key)
+        Self.seal(&bytes)
         return bytes
+    }
+
+    static func keyBytes(_ attribute: KeyAttribute, of item: Item, isSortKey: Bool)
+        -> ArraySlice<UInt8>?
+    {
+        guard let value = item[attribute.name] else { return nil }
+        return try? ItemKey.keyBytes(value, attribute, isSortKey: isSortKey)
+    }
+
+    /// The beginning of a key, with zeros for its token and length.
+    private static func room(forMoreThan count: Int) -> [UInt8] {
+        [UInt8](unsafeUninitializedCapacity: ItemKey.bytesMin + count + 64) { buffer, count in
+            count = ItemKey.bytesMin
+            UnsafeMutableBufferPointer(rebasing: buffer[..<count]).initialize(repeating: 0)
+        }
+    }
+
+    private func append(partition value: ArraySlice<UInt8>, to bytes: inout [UInt8]) {
+        guard self.keys.partition.count == 1 else { return Self.close(value, into: &bytes) }
+        bytes.append(contentsOf: value)
+    }
+
+    /// Writes token and length before a partition key that is whole.
+    private static func seal(_ bytes: inout [UInt8]) {
+        bytes.withUnsafeMutableBytes { bytes in
+            let key = UnsafeRawBufferPointer(rebasing: bytes[ItemKey.bytesMin...])
+            bytes.storeBytes(of: XXHash64.hash(key).bigEndian, as: UInt64.self)
+            bytes.storeBytes(of: UInt16(key.count).bigEndian, toByteOffset: 8, as: UInt16.self)
+        }
     }
 
     private static func close(_ value: ArraySlice<UInt8>, into bytes: inout [UInt8]) {
@@ -74,6 +94,7 @@ extension IndexDefinition {
 
     /// A value that may go on: what begins with it follows.
     private static func open(_ value: ArraySlice<UInt8>, into bytes: inout [UInt8]) {
+        guard value.contains(0) else { return bytes.append(contentsOf: value) }
         for byte in value {
             bytes.append(byte)
             if byte == 0 { bytes.append(0xFF) }

@@ -39,7 +39,7 @@ extension Item {
         let entries = locals.filter { index in
             index.keys.sort.allSatisfy { self[$0.name] != nil }
         }
-        let size = entries.reduce(self.size) { $0 + $1.image(of: self, schema).size }
+        let size = entries.reduce(self.size) { $0 + $1.imageSize(of: self, schema) }
         return size > ItemLimits.itemBytesMax
     }
 }

@@ -57,12 +57,11 @@ extension Partition {
         guard !self.descriptor.locals.isEmpty else { return part }
         let present = new?.item
         var delta = (new?.size ?? 0) - (old?.size ?? 0)
-        for (position, local) in self.descriptor.locals.enumerated() {
-            let before = self.localEntry(local, position, former, key)
-            let after = self.localEntry(local, position, present, key)
+        for local in self.descriptor.locals {
+            let (before, after) = (self.entrySize(local, former), self.entrySize(local, present))
             let change = IndexPart.LocalDelta(
                 items: (after == nil ? 0 : 1) - (before == nil ? 0 : 1),
-                bytes: (after?.image.size ?? 0) - (before?.image.size ?? 0)
+                bytes: (after ?? 0) - (before ?? 0)
             )
             delta += change.bytes
             part.locals.append(change)
@@ -93,39 +92,36 @@ extension Partition {
     /// Write units of each index whose entry a change makes, removes, moves or rewrites.
     func indexUnits(_ key: ItemKey, from old: Item?, to new: Item?) -> [IndexUnits] {
         var found: [IndexUnits] = []
-        let add = { (index: IndexDefinition, id: TableID?, before: Entry?, after: Entry?) in
-            let units = Self.units(before, after)
-            guard units > 0, let entry = after ?? before else { return }
-            var share = IndexUnits(index: index.name, isLocal: id == nil, units: units)
-            share.entry = id.map { ($0, entry.key) }
-            found.append(share)
-        }
-        for (position, local) in self.descriptor.locals.enumerated() {
-            let before = self.localEntry(local, position, old, key)
-            add(local, nil, before, self.localEntry(local, position, new, key))
+        for local in self.descriptor.locals {
+            let units = self.units(local, from: old, to: new)
+            if units > 0 {
+                found.append(IndexUnits(index: local.name, isLocal: true, units: units))
+            }
         }
         for index in self.proposedIndexes {
-            let entry = { (item: Item?) -> Entry? in
-                guard let item, let place = index.definition.globalKey(of: item, at: key) else {
-                    return nil
-                }
-                return (place.bytes, index.definition.image(of: item, self.descriptor.schema))
-            }
-            add(index.definition, index.id, entry(old), entry(new))
+            let units = self.units(index.definition, from: old, to: new)
+            guard units > 0 else { continue }
+            let entry = { (item: Item) in index.definition.globalKey(of: item, at: key) }
+            var share = IndexUnits(index: index.definition.name, isLocal: false, units: units)
+            share.entry = (new.flatMap(entry) ?? old.flatMap(entry)).map { (index.id, $0.bytes) }
+            found.append(share)
         }
         return found
     }
 
-    private typealias Entry = (key: [UInt8], image: Item)
-
     /// One for each KB; an entry that moves is removed and made.
-    private static func units(_ before: Entry?, _ after: Entry?) -> Int {
-        let units = { (entry: Entry?) in entry.map { max(1, ($0.image.size + 1_023) / 1_024) } ?? 0
+    private func units(_ index: IndexDefinition, from old: Item?, to new: Item?) -> Int {
+        let units = { (item: Item?) in
+            self.entrySize(index, item).map { max(1, ($0 + 1_023) / 1_024) } ?? 0
         }
-        guard let before, let after, before.key == after.key else {
-            return units(before) + units(after)
-        }
-        return before.image == after.image ? 0 : max(units(before), units(after))
+        guard let old, let new, index.hasSameKey(old, new) else { return units(old) + units(new) }
+        return index.hasSameImage(old, new) ? 0 : max(units(old), units(new))
+    }
+
+    /// Nil when there is no entry.
+    private func entrySize(_ index: IndexDefinition, _ item: Item?) -> Int? {
+        guard let item, index.hasEntry(for: item) else { return nil }
+        return index.imageSize(of: item, self.descriptor.schema)
     }
 
     private func localEntry(

@@ -1,0 +1,72 @@
+import Primitives
+
+/// What an index holds of items, weighed and compared where it lies: no entry is made for that.
+extension IndexDefinition {
+    /// Whether an item has all attributes of the index's key, and they can be such.
+    public func hasEntry(for item: Item) -> Bool {
+        self.keys.partition.allSatisfy { Self.keyBytes($0, of: item, isSortKey: false) != nil }
+            && self.keys.sort.allSatisfy { Self.keyBytes($0, of: item, isSortKey: true) != nil }
+    }
+
+    /// The size of ``image(of:_:)``.
+    public func imageSize(of item: Item, _ table: KeySchema) -> Int {
+        if case .all = self.projection { return item.size }
+        return item.bytes.withUnsafeBytes { buffer in
+            var (cursor, size) = (PackedCursor(buffer, at: 0), 0)
+            for _ in 0..<cursor.varint() {
+                let name = cursor.block()
+                guard self.projects(cursor.slice(name), table) else {
+                    _ = cursor.payload()
+                    continue
+                }
+                size += name.count + cursor.storedSize()
+            }
+            return size
+        }
+    }
+
+    /// Whether two versions of an item have their entries at the same place.
+    public func hasSameKey(_ one: Item, _ other: Item) -> Bool {
+        self.keys.partition.allSatisfy { one.agrees(with: other, in: $0.name) }
+            && self.keys.sort.allSatisfy { one.agrees(with: other, in: $0.name) }
+    }
+
+    /// Whether two versions with the same key also have the same image.
+    public func hasSameImage(_ one: Item, _ other: Item) -> Bool {
+        switch self.projection {
+        case .all: one == other
+        case .keysOnly: true
+        case .include(let names): names.allSatisfy { one.agrees(with: other, in: $0) }
+        }
+    }
+
+    private func projects(_ name: UnsafeRawBufferPointer, _ table: KeySchema) -> Bool {
+        let isIt = { (other: [UInt8]) in
+            other.count == name.count
+                && other.withUnsafeBytes { ByteOrder.compare($0, name) == .equal }
+        }
+        if case .include(let names) = self.projection, names.contains(where: isIt) { return true }
+        return isIt(table.partitionKey.name) || table.sortKey.map { isIt($0.name) } == true
+            || self.keys.partition.contains { isIt($0.name) }
+            || self.keys.sort.contains { isIt($0.name) }
+    }
+}
+
+extension Item {
+    /// Whether both lack an attribute, or have the same value for it; packing is canonical.
+    fileprivate func agrees(with other: Item, in name: [UInt8]) -> Bool {
+        switch (self.find(name), other.find(name)) {
+        case (.absent, .absent): true
+        case (.found(_, let own), .found(_, let others)):
+            self.bytes.withUnsafeBytes { ownBytes in
+                other.bytes.withUnsafeBytes { otherBytes in
+                    ByteOrder.compare(
+                        UnsafeRawBufferPointer(rebasing: ownBytes[own]),
+                        UnsafeRawBufferPointer(rebasing: otherBytes[others])
+                    ) == .equal
+                }
+            }
+        case (.absent, .found), (.found, .absent): false
+        }
+    }
+}
