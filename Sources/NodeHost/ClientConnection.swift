@@ -1,5 +1,17 @@
 import EventLoop
 import HTTP
+import NodeCore
+import Service
+
+/// What the answer to a request goes by.
+struct PendingRequest {
+    var keepsAlive = true
+    var isHead = false
+    /// How the answer may be compressed.
+    var encoding: ContentEncoding?
+    /// When its last bytes were read.
+    var arrivedAt: UInt64 = 0
+}
 
 /// One client's connection: it has one request under way at a time, so that a read that was sent
 /// behind a write sees it, and one answer waits here at most.
@@ -10,6 +22,12 @@ final class ClientConnection {
     @exclusivity(unchecked) var pace: ClientPace
     /// A request waits for its answer.
     @exclusivity(unchecked) var isBusy = false
+    /// That one, or the last that was answered.
+    @exclusivity(unchecked) var request = PendingRequest()
+    /// Of what other nodes are given as it was sent; it holds on to the parser's bytes.
+    @exclusivity(unchecked) var asSent: HandedOver?
+    /// Once the request is read; nil for what is not DynamoDB's.
+    @exclusivity(unchecked) var subject: RequestLedger.Subject?
     /// Its requests are being taken, further up in the stack.
     @exclusivity(unchecked) var isAdvancing = false
     /// What follows is not read any more: the last request, or what was none, ends the connection.

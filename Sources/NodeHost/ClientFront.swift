@@ -6,21 +6,6 @@ public import NodeCore
 public import Primitives
 public import Service
 
-/// A client's request that waits for its answer.
-struct PendingRequest {
-    var connection: ClientConnection
-    var keepsAlive: Bool
-    var isHead: Bool
-    /// How the answer may be compressed.
-    var encoding: ContentEncoding?
-    /// Of what other nodes are given as it was sent.
-    var asSent: HandedOver?
-    /// When its last bytes were read.
-    var arrivedAt: UInt64
-    /// Once it is read; nil for what is not DynamoDB's.
-    var subject: RequestLedger.Subject?
-}
-
 /// The node's own DynamoDB port: HTTP requests in, answers out.
 public final class ClientFront {
     /// A request on a path below `/_atoll/`.
@@ -38,7 +23,8 @@ public final class ClientFront {
     private let lanes: ClientLanes
     private var listener: TCPListener?
     @exclusivity(unchecked) private var writer: ResponseWriter
-    @exclusivity(unchecked) private var pending: [UInt64: PendingRequest] = [:]
+    /// Who waits for an answer, by the number of the request.
+    @exclusivity(unchecked) private var pending: [UInt64: ClientConnection] = [:]
     @exclusivity(unchecked) private var nextRequest: UInt64 = 1
     /// Open connections of clients, the oldest first; there is room for so many.
     @exclusivity(unchecked) private var connections: [ClientConnection] = []
@@ -164,8 +150,8 @@ public final class ClientFront {
         self.nextRequest += 1
         let bytes = client.parser.bytes
         self.spans?.arrived(request, bytes, as: id)
-        let waiting = PendingRequest(
-            connection: client,
+        self.pending[id.number] = client
+        client.request = PendingRequest(
             keepsAlive: request.keepsAlive,
             isHead: request.method == .head,
             encoding: request.acceptEncoding.isEmpty
@@ -176,13 +162,10 @@ public final class ClientFront {
             request.path.count > 1
             && TriggerPath.isLambda(String(decoding: bytes[request.path], as: UTF8.self))
         let isOperation = request.method == .post && request.path.count == 1
-        guard isOperation || isLambda else {
-            self.pending[id.number] = waiting
-            return self.takeOther(request, bytes, id)
-        }
+        guard isOperation || isLambda else { return self.takeOther(request, bytes, id) }
         guard request.body.count <= self.limits.smallBodyBytesMax, request.contentEncoding.isEmpty
-        else { return self.takeLarge(request, isLambda: isLambda, id, waiting) }
-        guard let (operation, _) = self.decode(request, isLambda: isLambda, id, waiting) else {
+        else { return self.takeLarge(request, isLambda: isLambda, id, client) }
+        guard let (operation, _) = self.decode(request, isLambda: isLambda, id, client) else {
             return
         }
         let lane = self.lanes.lane(of: operation)
@@ -205,12 +188,11 @@ public final class ClientFront {
         _ request: HTTPRequest,
         isLambda: Bool,
         _ id: RequestID,
-        _ waiting: PendingRequest
+        _ client: ClientConnection
     ) {
-        self.pending[id.number] = waiting
         let job: Lane.Job = { [unowned self] isLate in
             guard self.isAwaited(id, isLate: isLate),
-                let (operation, bytes) = self.decode(request, isLambda: isLambda, id, waiting)
+                let (operation, bytes) = self.decode(request, isLambda: isLambda, id, client)
             else { return }
             self.lanes.largeUnderWay.add(id, weight: bytes)
             self.pass(operation, id, self.lanes.lane(of: operation))
@@ -222,8 +204,8 @@ public final class ClientFront {
 
     /// Whether a request that had to wait is still to be carried out; if not, it ends here.
     private func isAwaited(_ id: RequestID, isLate: Bool) -> Bool {
-        guard let waiting = self.pending[id.number] else { return false }
-        guard isLate || !waiting.connection.connection.isOpen else { return true }
+        guard let client = self.pending[id.number] else { return false }
+        guard isLate || !client.connection.isOpen else { return true }
         let text = "Too many requests wait in this node; this one was not carried out"
         self.answer(id, .failure(ServiceError(.throttling, text)))
         return false
@@ -234,10 +216,9 @@ public final class ClientFront {
         _ request: HTTPRequest,
         isLambda: Bool,
         _ id: RequestID,
-        _ waiting: PendingRequest
+        _ client: ClientConnection
     ) -> (operation: Operation, bytes: Int)? {
-        var waiting = waiting
-        let bytes = waiting.connection.parser.bytes
+        let bytes = client.parser.bytes
         do throws(ServiceError) {
             // Almost every request is taken where it lies.
             let (source, target, body) =
@@ -253,18 +234,16 @@ public final class ClientFront {
                 at: self.endpoint
             )
             if operation.goesAsSent {
-                waiting.asSent = HandedOver(
+                client.asSent = HandedOver(
                     target: target,
                     body: body,
                     tellsVersions: request.tellsVersions,
                     in: source
                 )
             }
-            if !isLambda { waiting.subject = RequestLedger.Subject(operation) }
-            self.pending[id.number] = waiting
+            if !isLambda { client.subject = RequestLedger.Subject(operation) }
             return (request.tellsVersions ? operation.tellingVersions() : operation, body.count)
         } catch {
-            self.pending[id.number] = waiting
             if !isLambda { self.requests.count(nil, .failure(error), took: 0) }
             self.answer(id, .failure(error))
             return nil
@@ -351,17 +330,13 @@ public final class ClientFront {
     public func answer(_ id: RequestID, _ answer: Answer) {
         let encoded = AnswerEncoder.encode(answer, bytesMax: self.limits.answerBytesMax)
         let status = Int(encoded.status)
-        guard let waiting = self.end(id, status, encoded.body) else { return }
+        guard let client = self.end(id, status, encoded.body) else { return }
         let now = self.loop.now
-        if let subject = waiting.subject {
-            self.requests.count(
-                subject,
-                answer,
-                status: status,
-                took: now - min(now, waiting.arrivedAt)
-            )
+        if let subject = client.subject.take() {
+            let took = now - min(now, client.request.arrivedAt)
+            self.requests.count(subject, answer, status: status, took: took)
         }
-        self.send(to: waiting, status, .amazonJSON, encoded.body, encoded.fields, now: now)
+        self.send(to: client, status, .amazonJSON, encoded.body, encoded.fields, now: now)
     }
 
     public func answer(
@@ -371,8 +346,9 @@ public final class ClientFront {
         _ body: [UInt8],
         _ fields: [UInt8] = []
     ) {
-        guard let waiting = self.end(id, status, body) else { return }
-        self.send(to: waiting, status, type, body, fields, now: self.loop.now)
+        guard let client = self.end(id, status, body) else { return }
+        client.subject = nil
+        self.send(to: client, status, type, body, fields, now: self.loop.now)
     }
 
     /// How requests have ended since the last call.
@@ -381,24 +357,25 @@ public final class ClientFront {
         return self.requests
     }
 
-    private func end(_ id: RequestID, _ status: Int, _ body: [UInt8]) -> PendingRequest? {
+    private func end(_ id: RequestID, _ status: Int, _ body: [UInt8]) -> ClientConnection? {
         self.lanes.answered(id)
         self.spans?.answered(id, status: status, body: body)
         return self.pending.removeValue(forKey: id.number)
     }
 
     private func send(
-        to waiting: PendingRequest,
+        to client: ClientConnection,
         _ status: Int,
         _ type: ContentType,
         _ body: [UInt8],
         _ fields: [UInt8],
         now: UInt64
     ) {
-        guard waiting.connection.connection.isOpen else { return }
+        client.asSent = nil
+        guard client.connection.isOpen else { return }
+        let waiting = client.request
         var head = ResponseHead(status: status, contentType: type, keepsAlive: waiting.keepsAlive)
         head.isHead = waiting.isHead
-        let client = waiting.connection
         var body = body
         var fields = fields
         if let encoding = waiting.encoding, type == .amazonJSON,
