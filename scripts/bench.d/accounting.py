@@ -1,7 +1,9 @@
 """What counting and throttling cost a request, by callgrind; and the memory of many keys."""
+import contextlib
 import itertools
 import pathlib
 import re
+import statistics
 import subprocess
 import tempfile
 import time
@@ -10,15 +12,13 @@ import types
 from client import Connection, ServiceError, item_of_size
 from cluster import BenchError, die_with_parent, resident_bytes, table_definition, wait_until
 from figures import Targets, table, text
-from instructions import REGION, CountedNode, counted
+from instructions import REGION, CountedNode
 
 TOPOLOGY = f"name: counted\nregions:\n  - name: {REGION}\n    nodes: 1\nreplication-factor: 1\n"
 NODE = f"{REGION}-a"
-OWN_FILES = re.compile(r"/Sources/(NodeCore/(Usage|Capacity)/|Throttling/|NodeHost/\S*Usage)")
-KEYS = 1000
-# As if the node had so many requests a second: the supervisor asks once a second, and for keys at
-# every tenth time. Beneath valgrind there are too few to meet a limit.
-REQUESTS_A_ROUND = 1000
+# The last commit that counts nothing but the heat of partitions.
+BEFORE = "004dafe8"
+KEYS = 500
 
 
 class Collector:
@@ -28,13 +28,20 @@ class Collector:
         self.connection, self.mark = connection, ""
 
     def ask(self, with_keys):
-        try:
-            answer = self.connection.get(f"/_atoll/usage?keys={int(with_keys)}{self.mark}")
-        except ServiceError:  # A binary that counts nothing.
-            return []
+        answer = self.connection.get(f"/_atoll/usage?keys={int(with_keys)}{self.mark}")
         if answer["pages"]:
             self.mark = f"&boot={answer['boot']}&through={answer['pages'][-1]['number']}"
         return answer["pages"]
+
+
+def indexed_definition():
+    """A table with a global index that has the keys and one more attribute."""
+    definition = table_definition("indexed")
+    definition["AttributeDefinitions"].append({"AttributeName": "group", "AttributeType": "S"})
+    definition["GlobalSecondaryIndexes"] = [{
+        "IndexName": "by-group", "KeySchema": [{"AttributeName": "group", "KeyType": "HASH"}],
+        "Projection": {"ProjectionType": "INCLUDE", "NonKeyAttributes": ["turn"]}}]
+    return definition
 
 
 def serve(connection):
@@ -45,12 +52,19 @@ def serve(connection):
             return error.name == "ResourceInUseException"
         return True
 
-    wait_until(lambda: succeeds("CreateTable", table_definition("counted")), 60, "the table", 0.2)
-    wait_until(lambda: succeeds("PutItem", put(0)), 60, "the table serves", 0.2)
+    for definition, body in [(table_definition("counted"), put), (indexed_definition(), indexed)]:
+        wait_until(lambda: succeeds("CreateTable", definition), 60, "the table", 0.2)
+        wait_until(lambda: succeeds("PutItem", body(0)), 60, "the table serves", 0.2)
 
 
 def put(number):
     return {"TableName": "counted", "Item": item_of_size(1024, pk=f"key-{number % KEYS}")}
+
+
+def indexed(number):
+    """It changes its entry each time."""
+    return {"TableName": "indexed", "Item": item_of_size(
+        1024, pk=f"key-{number % KEYS}", group=f"group-{number % 50}", turn=str(number))}
 
 
 def get(number):
@@ -58,41 +72,82 @@ def get(number):
             "ConsistentRead": True}
 
 
-def costs(settings, binary, capacity):
-    """By operation, all instructions of a request, and those in the files of accounting."""
-    settings.progress(f"accounting: {binary}, capacity {capacity or 'off'}")
-    with tempfile.TemporaryDirectory(prefix="atoll-bench-") as name:
-        directory = pathlib.Path(name)
+REQUESTS = {
+    "GetItem": ("GetItem", get), "PutItem": ("PutItem", put),
+    "PutItem, an index": ("PutItem", indexed)}
+
+
+class Subject:
+    """One binary at one capacity, beneath valgrind: too slow there to meet a limit."""
+
+    def __init__(self, binary, capacity, port_offset, stack):
+        directory = pathlib.Path(
+            stack.enter_context(tempfile.TemporaryDirectory(prefix="atoll-bench-")))
         (directory / "topology.yaml").write_text(
             TOPOLOGY + (f"capacity: {capacity}\n" if capacity else ""))
-        node = CountedNode(
-            NODE, types.SimpleNamespace(binary=binary, port_offset=settings.port_offset), directory)
-        try:
-            connection = node.connection()
-            serve(connection)
-            collector, numbers = Collector(connection), itertools.count(1)
+        self.node = CountedNode(
+            NODE, types.SimpleNamespace(binary=binary, port_offset=port_offset), directory)
+        stack.callback(self.node.close)
+        self.connection = self.node.connection()
+        self.collector, self.numbers = Collector(self.connection), itertools.count(1)
+        serve(self.connection)
+        for name in REQUESTS:
+            self.send(name, KEYS)
+        self.idle = 0
+        self.idle = statistics.median(self.rate() for _ in range(3))
 
-            def work(operation, body):
-                number = next(numbers)
-                connection.call(operation, body(number), REGION)
-                if number % REQUESTS_A_ROUND == 0:
-                    collector.ask(number % (10 * REQUESTS_A_ROUND) == 0)
+    def send(self, name, count):
+        operation, body = REQUESTS[name]
+        for number in itertools.islice(self.numbers, count):
+            self.connection.call(operation, body(number), REGION)
 
-            for _ in range(KEYS):
-                work("PutItem", put)
-            work("GetItem", get)
-            start = time.monotonic()
-            spent = counted([node], lambda: time.sleep(settings.seconds), 1, {})
-            idle = {file: cost / (time.monotonic() - start) for file, cost in spent.items()}
-            found = {}
-            for operation, body in [("GetItem", get), ("PutItem", put)]:
-                by_file = counted([node], lambda: work(operation, body), settings.requests, idle)
-                found[operation] = {
-                    "all": sum(by_file.values()),
-                    "own": sum(cost for file, cost in by_file.items() if OWN_FILES.search(file))}
-            return found
-        finally:
-            node.close()
+    def spent(self, work):
+        """Instructions beyond those of an idle node, and the seconds from count to count."""
+        self.node.dump()
+        start = time.monotonic()
+        self.node.forget()
+        work()
+        self.node.dump()
+        seconds = time.monotonic() - start
+        return self.node.total() - self.idle * seconds, seconds
+
+    def rate(self):
+        instructions, seconds = self.spent(lambda: time.sleep(1))
+        return instructions / seconds
+
+    def request(self, name, count):
+        return self.spent(lambda: self.send(name, count))[0] / count
+
+    def question(self, with_keys):
+        """What the supervisor's question costs when all keys were read since the last."""
+        self.collector.ask(True)
+        self.send("GetItem", KEYS)
+        return self.spent(lambda: self.collector.ask(with_keys))[0]
+
+
+def built_baseline():
+    script = pathlib.Path(__file__).parents[1] / "earlier"
+    built = subprocess.run([script, "--optimised", BEFORE], stdout=subprocess.PIPE, text=True)
+    if built.returncode:
+        raise BenchError("there is no binary to compare with; name one: --baseline FILE")
+    return built.stdout.strip()
+
+
+def costs(settings):
+    """By request and way, the instructions of each round; and those of questions."""
+    ways = {"before": (settings.baseline or built_baseline(), None), "off": (settings.binary, None),
+            "real": (settings.binary, "real")}
+    rounds = {name: {way: [] for way in ways} for name in REQUESTS}
+    with contextlib.ExitStack() as stack:
+        settings.progress("accounting: three nodes start beneath valgrind")
+        subjects = {
+            way: Subject(binary, capacity, settings.port_offset + 100 * place, stack)
+            for place, (way, (binary, capacity)) in enumerate(ways.items())}
+        for name, number in itertools.product(REQUESTS, range(settings.rounds)):
+            settings.progress(f"accounting: {name}, round {number + 1}")
+            for way, subject in subjects.items():
+                rounds[name][way].append(subject.request(name, settings.requests))
+        return rounds, [subjects["off"].question(with_keys) for with_keys in (False, True)]
 
 
 def memory(settings):
@@ -136,28 +191,22 @@ def memory(settings):
 
 def run(settings):
     start = time.monotonic()
-    ways = {"off": costs(settings, settings.binary, None),
-            "real": costs(settings, settings.binary, "real")}
-    baseline = costs(settings, settings.baseline, None) if settings.baseline else None
+    rounds, questions = costs(settings)
     grown = memory(settings)
     verdict, rows = Targets(), []
-    for (capacity, way), operation in itertools.product(ways.items(), ["GetItem", "PutItem"]):
-        whole, own = way[operation]["all"], way[operation]["own"]
-        more = whole - baseline[operation]["all"] if baseline else None
-        if more is None and not own:
-            raise BenchError("the binary does not say what its files are: build it with debug "
-                             "information, or name a --baseline")
-        rows.append([operation, capacity, text(whole, digits=0), text(own, digits=0),
-                     "–" if more is None else text(more, digits=0)])
-        cost = own if more is None else more
-        verdict.at_most(
-            f"accounting of a {operation}, capacity {capacity}"
-            + (", own files only" if more is None else ""), 100 * cost / (whole - cost), 2, "%")
-    print(f"{KEYS} items of 1 KB in turn, one node. Its own files lack what accounting spends in "
-          "the runtime;\n--baseline, a binary without accounting, shows all.")
-    print(table(["a request", "capacity", "instructions", "in its own files", "over the baseline"],
-                rows))
+    for (name, ways), way in itertools.product(rounds.items(), ["off", "real"]):
+        # Round by round, so that the stores are equally full; a flush spoils only its round.
+        more = sorted(100 * (own / before - 1) for own, before in zip(ways[way], ways["before"]))
+        rows.append([name, way, text(statistics.median(ways["before"]), digits=0),
+                     text(statistics.median(ways[way]), digits=0),
+                     f"{statistics.median(more):.1f} %", f"{more[0]:.1f} to {more[-1]:.1f} %"])
+        verdict.at_most(f"accounting of a {name}, capacity {way}", statistics.median(more), 2, "%")
+    print(f"Instructions of one node, one request at a time, {KEYS} items of 1 KB in turn.")
+    print(table(["a request", "capacity", "before", "now", "more", "in the rounds"], rows))
+    read = statistics.median(rounds["GetItem"]["off"])
+    print(f"  The supervisor's question, once a second, costs as much as {questions[0] / read:.0f} "
+          f"GetItems; with the keys, every tenth time, as {questions[1] / read:.0f}.")
     for count, size in grown.items():
         verdict.at_most(f"memory while {count:,} keys are counted", size / 1e6, 16, "MB")
-    return {"instructions": ways, "baseline": baseline, "bytes": grown}, verdict, (
+    return {"instructions": rounds, "questions": questions, "bytes": grown}, verdict, (
         time.monotonic() - start)

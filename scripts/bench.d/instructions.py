@@ -52,15 +52,29 @@ class CountedNode:
             return re.search(r"DynamoDB requests on 127\.0\.0\.1:(\d+)", self.log.read_text())
         return Connection(int(wait_until(port, 60, f"{self.name} serves")[1]), 60)
 
-    def taken(self):
-        """Instructions by file since the last time, each where its function stands."""
+    def dump(self):
+        """Has it write down what it has counted, and begin anew."""
         subprocess.run(["callgrind_control", "-d", str(self.process.pid)],
                        check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        found = collections.Counter()
+
+    def dumps(self):
+        """The files that were written since the last time; each goes once it is read."""
         for path in sorted(self.directory.glob(f"{self.name}.count*")):
-            found.update(by_file(path))
+            yield path
             path.unlink()
-        return found
+
+    def forget(self):
+        for _ in self.dumps():
+            pass
+
+    def total(self):
+        found = (re.search(rb"^totals: (\d+)", path.read_bytes(), re.M) for path in self.dumps())
+        return sum(int(match[1]) for match in found if match)
+
+    def taken(self):
+        """Instructions by file since the last time, each where its function stands."""
+        self.dump()
+        return sum(map(by_file, self.dumps()), collections.Counter())
 
     def close(self):
         self.process.send_signal(signal.SIGTERM)
