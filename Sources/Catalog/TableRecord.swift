@@ -70,6 +70,7 @@ public struct TableRecord: Equatable, Sendable {
 
     /// True while items may be read and written in a region: not while the table is made or deleted
     /// there, nor while it is still given what other regions hold.
+    @inline(__always)
     public func serves(in region: RegionID) -> Bool {
         guard self.status == .active || self.status == .updating else { return false }
         guard let global = self.global else { return true }

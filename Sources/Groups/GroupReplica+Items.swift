@@ -19,23 +19,6 @@ extension GroupReplica {
         return record
     }
 
-    /// Items by their keys, until they are as many bytes as one partition gives at once.
-    public func items(
-        _ keys: [[UInt8]],
-        bytesMax: Int,
-        _ turn: inout Turn
-    ) throws(StoreError) -> [[UInt8]?] {
-        var items: [[UInt8]?] = []
-        items.reserveCapacity(keys.count)
-        var bytes = 0
-        for key in keys where bytes < bytesMax {
-            let item = try self.record(ItemKey(trusted: key), &turn)?.item
-            bytes += item?.size ?? 0
-            items.append(item?.bytes)
-        }
-        return items
-    }
-
     /// Reads a page; one that finds only tombstones ends after so many records all the same, and
     /// its key leads on.
     public func page(_ read: RangeRead, _ turn: inout Turn) throws(ReadError) -> Page {

@@ -93,7 +93,9 @@ extension Node {
             self.moving.heard(of: move, isDone: isDone, now: self.turn.now)
         case .lineage(let report): self.take(report)
         case .heat(let report): self.heat.policy.take(report, from: sender, now: self.turn.now)
-        case .capacity(let news): self.take(news, from: sender)
+        case .capacity(let news):
+            let (keeper, now) = (self.catalogLeader, self.turn.now)
+            self.gate.capacity.take(news, from: sender, keeper: keeper, self.catalog, now: now)
         case .replicate(let batch): self.receive(batch)
         case .replicated(let answer): self.receive(answer)
         case .globalTable(let notice): self.receive(notice)
@@ -187,7 +189,7 @@ extension Node {
         self.tendMoves()
         self.retryHeldBatches()
         self.releasePacedBatches()
-        self.shareCapacity()
+        if self.gate.isThrottling { self.shareCapacity() }
         self.tickFeeds()
         self.triggers.tick(self.rhythm, self.catalog, self.groups, &self.turn, &self.outbox)
         self.sweepExpired()

@@ -32,9 +32,8 @@ public struct Node: ~Copyable {
     var requests: Requests
     var outgoingSnapshots: SlotTable<OutgoingSnapshot>
     var triggers: TriggerDesk
-    var heat: HeatDesk
-    var usage = UsageLedger()
-    var capacity: CapacityDesk
+    var gate: Gate
+    var heat = HeatDesk()
     var rhythm = Rhythm()
     var relief = Relief()
     /// What was said in groups that this copy of the catalog does not name yet.
@@ -74,8 +73,7 @@ public struct Node: ~Copyable {
             region: settings.regionName,
             recordsDeliveries: settings.recordsApplies
         )
-        self.heat = HeatDesk(now: now)
-        self.capacity = CapacityDesk(settings)
+        self.gate = Gate(settings, now: now)
         self.boot = max(1, now.nanoseconds)
         self.catalog = Self.emptyCatalog(settings)
         self.rounds = CatalogRounds(
@@ -122,11 +120,15 @@ public struct Node: ~Copyable {
         self.outbox.begin(&effects)
         // Flushing can apply entries of single-replica groups, which can give others an input.
         while let group = self.turn.schedule.next() { self.flush(group) }
-        if self.usage.isBehind(catalogVersion: self.catalog.version) {
-            self.usage.follow(self.catalog)
+        if self.gate.usage.isBehind(catalogVersion: self.catalog.version) {
+            self.gate.usage.follow(self.catalog)
         }
-        if self.capacity.isPressing { self.shareCapacity() }
+        if self.gate.capacity.isPressing { self.shareCapacity() }
         self.outbox.end(&effects)
+    }
+
+    mutating func shareCapacity() {
+        self.gate.capacity.share(keeper: self.catalogLeader, self.catalog, self.turn, &self.outbox)
     }
 
     /// Takes over the settings that can change while it runs.
@@ -139,7 +141,7 @@ public struct Node: ~Copyable {
         self.settings.shards = later.shards
         self.settings.splits = later.splits
         self.settings.capacity = later.capacity
-        self.capacity.follow(later.capacity)
+        self.gate.capacity.follow(later.capacity)
         self.settings.streamBytesMax = later.streamBytesMax
         self.rounds.delay = later.controlPlaneDelay
         self.rounds.streamsKeptFor = later.shards.keptFor

@@ -33,11 +33,10 @@ public final class Account {
         var untold: Int64 = 0
 
         /// - Returns: whether so much of what was left is untold that others should hear soon.
+        @inline(__always)
         mutating func spend(_ microunits: Int64, now: Instant) -> Bool {
-            let level = self.bucket.level(at: now) - microunits
-            self.bucket.set(level: level, now: now)
             self.untold = min(self.untold + microunits, CapacityNews.amountMax)
-            return self.untold >= level / 8
+            return self.untold >= self.bucket.take(microunits: microunits, now: now) &>> 3
         }
     }
 
@@ -49,6 +48,7 @@ public final class Account {
     @exclusivity(unchecked) private var whole: Copy
     /// Sorted; one that is not here is full.
     @exclusivity(unchecked) private var ranges: [(id: RangeID, copy: Copy)] = []
+    @exclusivity(unchecked) private var rangeNumbers = SortedNumbers()
     /// Before this some key range has nothing left.
     @exclusivity(unchecked) private var rangesOpenAt = Instant.zero
 
@@ -74,6 +74,7 @@ public final class Account {
         self.peak.advance(to: now)
         self.follow(self.terms, now: now)
         self.ranges.removeAll { $0.copy.untold == 0 && $0.copy.bucket.isFull(at: now) }
+        self.rangeNumbers = SortedNumbers(self.ranges.map(\.id.number))
     }
 
     // MARK: Admitting
@@ -108,20 +109,24 @@ public final class Account {
 
     /// - Returns: whether other nodes should hear of it without delay.
     public func spend(microunits: Int64, at place: Place?, now: Instant) -> Bool {
-        let isPressing = self.spend(microunits, in: nil, now: now)
-        guard let range = place.flatMap(self.range) else { return isPressing }
+        let isPressing = self.spendOfWhole(microunits, now: now)
+        guard let place, let range = self.range(at: place) else { return isPressing }
         return self.spend(microunits, in: range, now: now) || isPressing
     }
 
-    private func spend(_ microunits: Int64, in range: RangeID?, now: Instant) -> Bool {
-        guard let range else {
-            self.peak.count(microunits: microunits, now: now)
-            return self.whole.spend(microunits, now: now)
-        }
-        let position = self.open(range, now: now)
-        let isPressing = self.ranges[position].copy.spend(microunits, now: now)
+    @inline(__always)
+    private func spendOfWhole(_ microunits: Int64, now: Instant) -> Bool {
+        self.peak.count(microunits: microunits, now: now)
+        return self.whole.spend(microunits, now: now)
+    }
+
+    @inline(__always)
+    private func spend(_ microunits: Int64, in range: RangeID, now: Instant) -> Bool {
+        let position = self.rangeNumbers.position(of: range.number) ?? self.open(range, now: now)
+        guard self.ranges[position].copy.spend(microunits, now: now) else { return false }
+        // A bucket that has nothing left is pressing too.
         self.rangesOpenAt = max(self.rangesOpenAt, self.ranges[position].copy.bucket.opensAt)
-        return isPressing
+        return true
     }
 
     // MARK: Sharing
@@ -151,6 +156,7 @@ public final class Account {
             peak: self.peak.previous
         )
         self.whole.untold = 0
+        entry.ranges.reserveCapacity(self.ranges.count)
         for position in self.ranges.indices where isNews(self.ranges[position].copy) {
             entry.ranges.append(.init(self.ranges[position].id, amount(self.ranges[position].copy)))
             self.ranges[position].copy.untold = 0
@@ -163,7 +169,7 @@ public final class Account {
     /// - Returns: whether other nodes should hear of it without delay.
     public func take(spending entry: CapacityNews.Entry, now: Instant) -> Bool {
         self.raisePeak(to: entry.peak, now: now)
-        var isPressing = self.spend(max(0, entry.whole), in: nil, now: now)
+        var isPressing = self.spendOfWhole(max(0, entry.whole), now: now)
         for range in entry.ranges where self.spend(max(0, range.amount), in: range.id, now: now) {
             isPressing = true
         }
@@ -175,7 +181,8 @@ public final class Account {
         self.raisePeak(to: entry.peak, now: now)
         self.whole.bucket.set(level: entry.whole - self.whole.untold, now: now)
         for range in entry.ranges {
-            let position = self.open(range.id, now: now)
+            let position =
+                self.rangeNumbers.position(of: range.id.number) ?? self.open(range.id, now: now)
             let level = range.amount - self.ranges[position].copy.untold
             self.ranges[position].copy.bucket.set(level: level, now: now)
         }
@@ -191,36 +198,26 @@ public final class Account {
     // MARK: Key ranges
 
     /// Nil for what goes through several.
+    @inline(__always)
     private func range(at place: Place) -> RangeID? {
         guard place.token != nil || self.rangeBits == 0 else { return nil }
-        return RangeID(place.partition, slice: UInt8((place.token ?? 0) >> (64 - self.rangeBits)))
+        let leading = (place.token ?? 0) &>> 56
+        return RangeID(place.partition, slice: UInt8(leading &>> (8 &- self.rangeBits)))
     }
 
     private func bucket(at place: Place) -> TokenBucket? {
-        guard let id = self.range(at: place) else { return nil }
-        let position = self.ranges.partitioningIndex { $0.id >= id }
-        guard position < self.ranges.count, self.ranges[position].id == id else { return nil }
-        return self.ranges[position].copy.bucket
+        self.range(at: place).flatMap { self.rangeNumbers.position(of: $0.number) }
+            .map { self.ranges[$0].copy.bucket }
     }
 
+    /// - Returns: the position of the new bucket.
+    @inline(never)
     private func open(_ id: RangeID, now: Instant) -> Int {
-        let position = self.ranges.partitioningIndex { $0.id >= id }
-        if position == self.ranges.count || self.ranges[position].id != id {
-            let copy = Copy(bucket: TokenBucket(.keyRange(self.use), now: now))
-            self.ranges.insert((id, copy), at: position)
-        }
+        let position = self.rangeNumbers.insert(id.number)
+        self.ranges.insert(
+            (id, Copy(bucket: TokenBucket(.keyRange(self.use), now: now))),
+            at: position
+        )
         return position
-    }
-}
-
-extension Array {
-    /// The first position of those at the end for which something holds.
-    func partitioningIndex(where holds: (Element) -> Bool) -> Int {
-        var (low, high) = (0, self.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if holds(self[middle]) { high = middle } else { low = middle + 1 }
-        }
-        return low
     }
 }

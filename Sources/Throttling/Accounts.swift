@@ -4,19 +4,16 @@ public import Primitives
 public struct Accounts {
     /// By table, then by use.
     public private(set) var all: [Account] = []
-    /// For each of them its table and use as one number, so that a search touches no account.
-    private var numbers: [UInt64] = []
+    private var numbers = SortedNumbers()
     private var hasNews = false
     /// Little is left of something, so that the news should not wait for the next tick.
     public private(set) var isPressing = false
 
     public init() {}
 
+    @inline(__always)
     public subscript(table: TableID, use: CapacityUse) -> Account? {
-        let number = Self.number(table, use)
-        let position = self.numbers.partitioningIndex { $0 >= number }
-        return position < self.numbers.count && self.numbers[position] == number
-            ? self.all[position] : nil
+        self.numbers.position(of: Self.number(table, use)).map { self.all[$0] }
     }
 
     private static func number(_ table: TableID, _ use: CapacityUse) -> UInt64 {
@@ -24,24 +21,23 @@ public struct Accounts {
     }
 
     public mutating func open(_ account: Account) {
-        precondition(self[account.table, account.use] == nil, "an account is opened once")
-        let number = Self.number(account.table, account.use)
-        let position = self.numbers.partitioningIndex { $0 >= number }
-        self.all.insert(account, at: position)
-        self.numbers.insert(number, at: position)
+        self.all.insert(account, at: self.numbers.insert(Self.number(account.table, account.use)))
     }
 
     public mutating func close(where isGone: (Account) -> Bool) {
         self.all.removeAll(where: isGone)
-        self.numbers = self.all.map { Self.number($0.table, $0.use) }
+        self.numbers = SortedNumbers(self.all.map { Self.number($0.table, $0.use) })
     }
 
+    /// Nothing is taken from an account that is not open.
     public mutating func spend(
         microunits: Int64,
-        of account: Account,
+        of table: TableID,
+        _ use: CapacityUse,
         at place: Account.Place?,
         now: Instant
     ) {
+        guard let account = self[table, use] else { return }
         self.hasNews = true
         if account.spend(microunits: microunits, at: place, now: now) { self.isPressing = true }
     }

@@ -1,7 +1,7 @@
 public import Primitives
 
 /// What stands for one partition of the service: a partition, or a part of its keys' hashes.
-public struct RangeID: Comparable, Sendable {
+public struct RangeID: Equatable, Sendable {
     let partition: PartitionID
     let slice: UInt8
 
@@ -10,9 +10,7 @@ public struct RangeID: Comparable, Sendable {
         self.slice = slice
     }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool {
-        (lhs.partition.number, lhs.slice) < (rhs.partition.number, rhs.slice)
-    }
+    var number: UInt64 { self.partition.number &<< 8 | UInt64(self.slice) }
 }
 
 /// What the nodes of a region tell each other of capacity, in millionths of a unit.

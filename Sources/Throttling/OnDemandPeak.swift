@@ -18,8 +18,9 @@ public struct OnDemandPeak: Equatable, Sendable {
 
     public init(now: Instant) { self.minuteBegan = now }
 
+    @inline(__always)
     public mutating func count(microunits: Int64, now: Instant) {
-        self.advance(to: now)
+        if now.since(self.minuteBegan) >= Self.minute { self.advance(to: now) }
         self.minuteMicrounits = min(self.minuteMicrounits + microunits, 1 << 60)
     }
 

@@ -19,15 +19,18 @@ public struct TokenBucket: Equatable, Sendable {
         self.level = self.depth
     }
 
-    /// Units a second are millionths a microsecond.
-    private var rate: Int64 { Int64(self.allowance.unitsPerSecond) }
-    private var depth: Int64 { self.rate * Int64(self.allowance.burstSeconds) * 1_000_000 }
-    private var floor: Int64 { -self.rate * Self.debtSecondsMax * 1_000_000 }
+    /// Units a second are millionths a microsecond; an ``Allowance`` is too small to overflow.
+    private var rate: Int64 { Int64(truncatingIfNeeded: self.allowance.unitsPerSecond) }
+    private var depth: Int64 {
+        self.rate &* Int64(truncatingIfNeeded: self.allowance.burstSeconds) &* 1_000_000
+    }
+    private var floor: Int64 { self.rate &* (-Self.debtSecondsMax * 1_000_000) }
 
     /// What is left, in millionths of a unit; a debt is below zero.
+    @inline(__always)
     public func level(at now: Instant) -> Int64 {
-        let microseconds = Int64(min(now.since(self.filledAt), .seconds(3_600)) / 1_000)
-        return min(self.depth, self.level + microseconds * self.rate)
+        let microseconds = min(now.since(self.filledAt) / 1_000, 3_600_000_000)
+        return min(self.depth, self.level &+ Int64(microseconds) &* self.rate)
     }
 
     public func admits(at now: Instant) -> Bool { self.level > 0 || self.level(at: now) > 0 }
@@ -46,11 +49,15 @@ public struct TokenBucket: Equatable, Sendable {
         return self.filledAt + .microseconds(UInt64(-self.level / self.rate + 1))
     }
 
-    public mutating func take(microunits: Int64, now: Instant) {
+    /// - Returns: what is left.
+    @discardableResult @inline(__always)
+    public mutating func take(microunits: Int64, now: Instant) -> Int64 {
         self.set(level: self.level(at: now) - microunits, now: now)
+        return self.level
     }
 
     /// Takes over what somebody knows better.
+    @inline(__always)
     public mutating func set(level: Int64, now: Instant) {
         self.level = min(max(level, self.floor), self.depth)
         // The rest of a microsecond counts the next time.

@@ -1,4 +1,6 @@
 import Catalog
+import DataModel
+import Groups
 import Placement
 import Primitives
 import Service
@@ -18,6 +20,8 @@ struct CapacityDesk {
     }
 
     private(set) var scale: CapacityScale?
+    private var microunitsPerHalfUnit: Int64 = 0
+    private let own: NodeID
     private let region: RegionID
     private let regionName: String
     private var accounts = Accounts()
@@ -29,14 +33,16 @@ struct CapacityDesk {
     private static let tendPeriod: Nanoseconds = .seconds(1)
 
     init(_ settings: NodeSettings) {
-        self.scale = settings.capacity
+        self.own = settings.id
         self.region = settings.region
         self.regionName = settings.regionName
+        self.follow(settings.capacity)
     }
 
     mutating func follow(_ scale: CapacityScale?) {
         if scale != self.scale { self.accounts = Accounts() }
         self.scale = scale
+        self.microunitsPerHalfUnit = scale?.microunitsPerHalfUnit ?? 0
     }
 
     // MARK: Requests
@@ -49,7 +55,7 @@ struct CapacityDesk {
         _ catalog: Catalog,
         now: Instant
     ) -> Refusal? {
-        guard let account = self.account(home, use, catalog, now) else { return nil }
+        guard let account = self.open(home, use, catalog, now) else { return nil }
         if let room = account.refusal(at: place, now: now) {
             return self.refusal(room, by: account, catalog)
         }
@@ -73,15 +79,15 @@ struct CapacityDesk {
         _ catalog: Catalog,
         now: Instant
     ) throws(Refusal) -> Int {
-        guard let scale, let position = catalog.position(of: home) else { return .max }
+        guard let position = catalog.position(of: home) else { return .max }
         if let refusal = self.refusal(.write, of: home, at: place, catalog, now: now) {
             throw refusal
         }
-        let unit = 2 * scale.microunitsPerHalfUnit
+        let unit = 2 * self.microunitsPerHalfUnit
         let indexes = catalog.tables[position].options.globals.filter { $0.status != .deleting }
         var units = Int.max
         for id in [home] + indexes.map(\.id) {
-            guard let account = self.account(id, .write, catalog, now) else { continue }
+            guard let account = self.open(id, .write, catalog, now) else { continue }
             let room = account.room(
                 at: id == home ? place : nil,
                 yieldingTo: yields ? unit : nil,
@@ -95,17 +101,15 @@ struct CapacityDesk {
         return units
     }
 
-    mutating func spend(
-        _ use: CapacityUse,
-        halfUnits: Int,
-        of home: TableID,
-        at place: Account.Place?,
-        _ catalog: Catalog,
-        now: Instant
-    ) {
-        guard let scale, let account = self.account(home, use, catalog, now) else { return }
-        let microunits = Int64(halfUnits) * scale.microunitsPerHalfUnit
-        self.accounts.spend(microunits: microunits, of: account, at: place, now: now)
+    @inline(__always)
+    mutating func spend(_ charge: Charge, now: Instant) {
+        self.accounts.spend(
+            microunits: Int64(charge.halfUnits) * self.microunitsPerHalfUnit,
+            of: charge.home,
+            charge.use,
+            at: charge.partition.map { Account.Place($0, token: charge.key?.token) },
+            now: now
+        )
     }
 
     private func refusal(_ room: Account.Room, by account: Account, _ catalog: Catalog)
@@ -127,15 +131,21 @@ struct CapacityDesk {
     // MARK: Terms
 
     /// Nil while capacity is off, and for what the catalog does not know.
-    private mutating func account(
+    @discardableResult @inline(__always)
+    mutating func open(_ home: TableID, _ use: CapacityUse, _ catalog: Catalog, _ now: Instant)
+        -> Account?
+    {
+        guard self.scale != nil else { return nil }
+        if self.version != catalog.version { self.follow(catalog, now) }
+        return self.accounts[home, use] ?? self.openAnew(home, use, catalog, now)
+    }
+
+    private mutating func openAnew(
         _ home: TableID,
         _ use: CapacityUse,
         _ catalog: Catalog,
         _ now: Instant
     ) -> Account? {
-        guard self.scale != nil else { return nil }
-        if self.version != catalog.version { self.follow(catalog, now) }
-        if let account = self.accounts[home, use] { return account }
         guard let terms = catalog.terms(of: home, use, in: self.region) else { return nil }
         let account = Account(home, use, terms, now: now)
         self.accounts.open(account)
@@ -156,9 +166,17 @@ struct CapacityDesk {
     /// News should not wait for the next tick.
     var isPressing: Bool { self.accounts.isPressing }
 
-    /// What the keeper is to tell all others, or anybody else the keeper.
-    mutating func news(isKeeper: Bool, _ catalog: Catalog, now: Instant) -> CapacityNews? {
-        guard self.scale != nil else { return nil }
+    /// The keeper tells all others, and anybody else tells the keeper.
+    mutating func share(keeper: NodeID?, _ catalog: Catalog, _ turn: Turn, _ outbox: inout Outbox) {
+        let isKeeper = keeper == self.own
+        guard let news = self.news(isKeeper: isKeeper, catalog, now: turn.now) else { return }
+        for peer in turn.peers.liveness.peers where isKeeper || peer.node == keeper {
+            guard turn.peers.isReachable(peer.node, now: turn.now) else { continue }
+            outbox.send(.capacity(news), to: peer.node)
+        }
+    }
+
+    private mutating func news(isKeeper: Bool, _ catalog: Catalog, now: Instant) -> CapacityNews? {
         if self.version != catalog.version { self.follow(catalog, now) }
         let isDue = self.tendAt <= now
         if isDue {
@@ -172,9 +190,17 @@ struct CapacityDesk {
         )
     }
 
-    mutating func take(_ news: CapacityNews, _ catalog: Catalog, now: Instant) {
+    /// Levels count only from the keeper, and spending only at the keeper.
+    mutating func take(
+        _ news: CapacityNews,
+        from sender: NodeID,
+        keeper: NodeID?,
+        _ catalog: Catalog,
+        now: Instant
+    ) {
+        guard keeper == (news.kind == .levels ? sender : self.own) else { return }
         for entry in news.entries {
-            guard let account = self.account(entry.table, entry.use, catalog, now) else { continue }
+            guard let account = self.open(entry.table, entry.use, catalog, now) else { continue }
             self.accounts.take(entry, news.kind, of: account, now: now)
         }
     }

@@ -1,7 +1,6 @@
 import Catalog
 import DataModel
 import Groups
-import Placement
 import Primitives
 import Service
 import Tables
@@ -10,101 +9,93 @@ import Throttling
 /// The parts of batches and scans, as far as there is capacity for them.
 ///
 /// The units are those that the whole request's `ConsumedCapacity` tells.
-extension Node {
-    /// Reads keys until one is refused; whoever asked comes back for the rest.
-    mutating func meteredRead(_ keys: [[UInt8]], isConsistent: Bool, _ group: GroupReplica)
-        -> WorkResult
-    {
-        let wanted = keys.map { ItemKey(trusted: $0) }
-        if let refusal = self.refusal(.read, at: wanted.first, group) {
-            return self.turnAway(wanted, refusal, group)
-        }
-        let result = self.read(keys, group)
-        guard case .items(let items) = result else { return result }
-        for (place, (key, item)) in zip(wanted, items).enumerated() {
-            if place > 0, self.refusal(.read, at: key, group) != nil {
-                return .items(Array(items[..<place]))
+extension Gate {
+    /// Reads keys until one is refused, or the items are as many bytes as a partition gives at a
+    /// time; whoever asked comes back for the rest.
+    mutating func read(
+        _ keys: [[UInt8]],
+        isConsistent: Bool,
+        _ group: GroupReplica,
+        _ catalog: Catalog,
+        _ turn: inout Turn
+    ) -> WorkResult {
+        var items: [[UInt8]?] = []
+        items.reserveCapacity(keys.count)
+        var bytes = 0
+        for packed in keys where bytes < NodeLimits.batchReadBytes {
+            let key = ItemKey(trusted: packed)
+            if let refusal = self.refusal(.read, at: key, group, catalog, now: turn.now) {
+                guard items.isEmpty else { break }
+                return self.turnAway(keys.map { ItemKey(trusted: $0) }, refusal, group)
             }
-            let bytes = item.map { Item(trusted: $0).size } ?? 0
-            let halfUnits = Capacity.readHalfUnits(bytes: bytes, isConsistent: isConsistent)
-            self.charge(.read, halfUnits: halfUnits, at: key, group)
+            let record: ItemRecord?
+            do throws(StoreError) {
+                record = try group.record(key, &turn)
+            } catch {
+                turn.failure = error
+                return .failed
+            }
+            let size = record?.size ?? 0
+            let halfUnits = Capacity.readHalfUnits(bytes: size, isConsistent: isConsistent)
+            self.charge(.read, halfUnits: halfUnits, at: key, group, now: turn.now)
+            items.append(record?.image)
+            bytes += size
         }
-        return result
+        return .items(items)
     }
 
     /// A page is rounded up once, so each partition is charged what it adds to it.
-    mutating func meteredPage(_ range: ScanRange, isConsistent: Bool, _ group: GroupReplica)
-        -> WorkResult
-    {
-        if let refusal = self.refusal(.read, at: nil, group) {
+    mutating func page(
+        _ range: ScanRange,
+        isConsistent: Bool,
+        _ group: GroupReplica,
+        _ catalog: Catalog,
+        _ turn: inout Turn
+    ) -> WorkResult {
+        if let refusal = self.refusal(.read, at: nil, group, catalog, now: turn.now) {
             return self.turnAway([nil], refusal, group)
         }
-        let result = self.page(range, group)
+        let result = group.scan(range, &turn)
         guard case .page(_, _, let bytes) = result, bytes > 0 else { return result }
         let halfUnits = {
             $0 > 0 ? Capacity.readHalfUnits(bytes: $0, isConsistent: isConsistent) : 0
         }
         let before = max(0, NodeLimits.pageBytes - range.bytesMax)
         let added = halfUnits(before + bytes) - halfUnits(before)
-        if added > 0 { self.charge(.read, halfUnits: added, at: nil, group) }
+        if added > 0 { self.charge(.read, halfUnits: added, at: nil, group, now: turn.now) }
         return result
     }
 
     /// Writes until the capacity is used up; the rest is unprocessed.
-    mutating func meteredWrite(_ writes: [RecordWrite], isCounted: Bool, _ group: GroupReplica)
-        -> WorkReply
-    {
-        let keys = writes.map { ItemKey(trusted: $0.key) }
-        let first = self.firstRefusal(.write, among: keys, group)
+    mutating func write(
+        _ writes: [RecordWrite],
+        isCounted: Bool,
+        _ group: GroupReplica,
+        _ catalog: Catalog,
+        _ turn: inout Turn
+    ) -> WorkReply {
+        let (keys, now) = (writes.map { ItemKey(trusted: $0.key) }, turn.now)
+        let first = self.firstRefusal(.write, among: keys, group, catalog, now: now)
         if let first, first.place == 0 {
             return WorkReply(self.turnAway(keys, first.refusal, group))
         }
+        let left = try? self.writeUnitsLeft(at: keys.first, group, for: .client, catalog, now: now)
         let (reply, costs) = group.write(
             writes.prefix(first?.place ?? .max),
-            unitsMax: (try? self.writeUnitsLeft(at: keys.first, group, for: .client)) ?? 1,
+            unitsMax: left ?? 1,
             isCounted: isCounted,
-            &self.turn
+            &turn
         )
         for (key, cost) in zip(keys, costs) {
-            self.chargeWrite(halfUnits: 2 * cost.units, cost.indexes, at: key, group)
+            let halfUnits = 2 * cost.units
+            self.chargeWrite(halfUnits: halfUnits, cost.indexes, at: key, group, catalog, now: now)
         }
         let rest = Array(keys.dropFirst(costs.count))
-        if !costs.isEmpty, let next = self.firstRefusal(.write, among: rest, group) {
+        if !costs.isEmpty,
+            let next = self.firstRefusal(.write, among: rest, group, catalog, now: now)
+        {
             for key in rest { self.count(next.refusal, at: key, group) }
         }
         return reply
-    }
-
-    /// What an answer says that it took, and no partition was charged.
-    mutating func chargeRest(of coordinator: Coordinator) {
-        switch coordinator {
-        case .scan(let scan):
-            guard let halfUnits = scan.halfUnitsOfEmptyPage else { return }
-            self.charge(.read, halfUnits: halfUnits, to: scan.view.home)
-        case .transactWrite(let write): self.charge(write.bill)
-        case .transactGet(let get): self.charge(get.bill)
-        case .batchGet, .batchWrite, .stream, .upkeep: break
-        }
-    }
-
-    mutating func firstRefusal(
-        _ use: CapacityUse,
-        among keys: [ItemKey],
-        _ group: GroupReplica
-    ) -> (place: Int, refusal: CapacityDesk.Refusal)? {
-        guard self.capacity.scale != nil else { return nil }
-        for (place, key) in keys.enumerated() {
-            if let refusal = self.refusal(use, at: key, group) { return (place, refusal) }
-        }
-        return nil
-    }
-
-    mutating func turnAway(
-        _ keys: [ItemKey?],
-        _ refusal: CapacityDesk.Refusal,
-        _ group: GroupReplica
-    ) -> WorkResult {
-        for key in keys { self.count(refusal, at: key, group) }
-        return .throttled(refusal.throttle)
     }
 }

@@ -1,3 +1,4 @@
+import Catalog
 import DataModel
 import Groups
 import Primitives
@@ -5,15 +6,6 @@ import Replication
 import Service
 import Tables
 import Throttling
-
-/// What one item of a transaction that is over takes from its table.
-struct BilledItem {
-    let use: CapacityUse
-    let halfUnits: Int
-    let table: TableID
-    let partition: PartitionID
-    let key: ItemKey
-}
 
 /// What prepared transactions will take from global indexes, should they commit.
 ///
@@ -39,57 +31,63 @@ struct PreparedEntries {
 ///
 /// Charged share by share, the first would take what the second needs, and each new attempt to
 /// read would pay again.
-extension Node {
-    mutating func meteredTransaction(_ work: TransactionWork, _ group: GroupReplica) -> WorkReply {
+extension Gate {
+    mutating func perform(
+        _ work: TransactionWork,
+        _ group: GroupReplica,
+        _ catalog: Catalog,
+        _ turn: inout Turn
+    ) -> WorkReply {
         switch work {
-        case .prepare(let share): return self.prepare(share, group)
+        case .prepare(let share): return self.prepare(share, group, catalog, &turn)
         case .look(let keys, tellsItems: true):
             let keys = keys.map { ItemKey(trusted: $0) }
-            if let first = self.firstRefusal(.read, among: keys, group) {
+            if let first = self.firstRefusal(.read, among: keys, group, catalog, now: turn.now) {
                 return WorkReply(self.turnAway(keys, first.refusal, group))
             }
-            for key in keys { self.heat.count(.read, halfUnits: 4, at: key, group) }
+            for key in keys { self.warm(group, .read, halfUnits: 4, at: key) }
         case .commit(let id, _, _):
-            self.chargeGlobalIndexes(self.requests.preparedEntries.remove(id, in: group.id))
-        case .cancel(let id): _ = self.requests.preparedEntries.remove(id, in: group.id)
+            self.chargeGlobalIndexes(self.prepared.remove(id, in: group.id), catalog, now: turn.now)
+        case .cancel(let id): _ = self.prepared.remove(id, in: group.id)
         default: break
         }
-        return group.perform(work, &self.turn)
+        return group.perform(work, &turn)
     }
 
-    private mutating func prepare(_ share: PrepareWork, _ group: GroupReplica) -> WorkReply {
+    private mutating func prepare(
+        _ share: PrepareWork,
+        _ group: GroupReplica,
+        _ catalog: Catalog,
+        _ turn: inout Turn
+    ) -> WorkReply {
         guard let schema = group.partition?.descriptor.schema else { return .notLeader }
         let keys = share.actions.compactMap { try? $0.key(schema) }
-        let refusal = self.firstRefusal(.write, among: keys, group)?.refusal
-        let reply = group.perform(.prepare(share), throttle: refusal?.throttle, &self.turn)
+        let refusal = self.firstRefusal(.write, among: keys, group, catalog, now: turn.now)?.refusal
+        let reply = group.perform(.prepare(share), throttle: refusal?.throttle, &turn)
         if case .throttled = reply.result, let refusal { _ = self.turnAway(keys, refusal, group) }
         guard case .transaction(.prepared(let answers)) = reply.result else { return reply }
         for (key, answer) in zip(keys, answers) {
-            self.heat.count(.write, halfUnits: answer.halfUnits, at: key, group)
+            self.warm(group, .write, halfUnits: answer.halfUnits, at: key)
         }
         let entries = answers.flatMap(\.cost.indexes)
         if share.isWhole {
-            self.chargeGlobalIndexes(entries)
+            self.chargeGlobalIndexes(entries, catalog, now: turn.now)
         } else {
-            self.requests.preparedEntries.add(entries, of: share.transaction.id, in: group.id)
+            self.prepared.add(entries, of: share.transaction.id, in: group.id)
         }
         return reply
-    }
-
-    mutating func charge(_ bill: [BilledItem]) {
-        for item in bill {
-            self.charge(
-                item.use,
-                halfUnits: item.halfUnits,
-                to: item.table,
-                in: item.partition,
-                at: item.key
-            )
-        }
     }
 }
 
 extension ActionAnswer {
     /// Twice what a single write takes from its table; of local indexes once.
     var halfUnits: Int { 4 * max(1, self.cost.units) + self.cost.indexes.localHalfUnits }
+}
+
+extension ItemSight {
+    /// Twice what a strong read takes.
+    var halfUnits: Int {
+        let bytes = self.image.map { Item(trusted: $0).size } ?? 0
+        return 2 * Capacity.readHalfUnits(bytes: bytes, isConsistent: true)
+    }
 }

@@ -7,34 +7,92 @@ import Service
 import Tables
 import Throttling
 
-/// The one gate that all work on items passes: admitted before, and charged after.
+/// What all work on items passes: it is admitted before, and charged after.
 ///
-/// What is charged goes to the buckets, to the partition's heat, and into the ledger of usage.
-extension Node {
-    /// Whether there is capacity at a key, or without one in the whole partition.
-    mutating func refusal(_ use: CapacityUse, at key: ItemKey?, _ group: GroupReplica)
-        -> CapacityDesk.Refusal?
-    {
-        guard self.capacity.scale != nil, let home = group.home else { return nil }
-        let place = Account.Place(group.id, token: key?.token)
-        return self.capacity.refusal(use, of: home, at: place, self.catalog, now: self.turn.now)
+/// A charge goes to the buckets, to its partition's heat, and into the ledger of usage, so that the
+/// three never disagree. Only the buckets decide anything here, and only while capacity is on.
+struct Gate {
+    typealias Refusal = CapacityDesk.Refusal
+
+    var capacity: CapacityDesk
+    var heat: HeatMeters
+    var usage = UsageLedger()
+    var prepared = PreparedEntries()
+
+    init(_ settings: NodeSettings, now: Instant) {
+        self.capacity = CapacityDesk(settings)
+        self.heat = HeatMeters(now: now)
     }
 
+    var isThrottling: Bool { self.capacity.scale != nil }
+
+    // MARK: Admitting
+
     /// - Throws: what a client is told when there is no capacity.
-    mutating func admit(_ use: CapacityUse, at key: ItemKey?, _ group: GroupReplica)
-        throws(ServiceError)
-    {
-        guard let refusal = self.refusal(use, at: key, group) else { return }
+    @inline(__always)
+    mutating func admit(
+        _ use: CapacityUse,
+        at key: ItemKey,
+        _ group: GroupReplica,
+        _ catalog: Catalog,
+        now: Instant
+    ) throws(ServiceError) {
+        guard let refusal = self.refusal(use, at: key, group, catalog, now: now) else { return }
         self.count(refusal, at: key, group)
         throw ServiceError(refusal.throttle)
     }
 
-    /// Counts one read or write that is turned away.
-    mutating func count(
-        _ refusal: CapacityDesk.Refusal,
+    /// Whether there is capacity at a key, or without one in the whole partition.
+    @inline(__always)
+    mutating func refusal(
+        _ use: CapacityUse,
         at key: ItemKey?,
-        _ group: GroupReplica
-    ) {
+        _ group: GroupReplica,
+        _ catalog: Catalog,
+        now: Instant
+    ) -> Refusal? {
+        guard self.isThrottling, let home = group.home else { return nil }
+        let place = Account.Place(group.id, token: key?.token)
+        return self.capacity.refusal(use, of: home, at: place, catalog, now: now)
+    }
+
+    mutating func firstRefusal(
+        _ use: CapacityUse,
+        among keys: [ItemKey],
+        _ group: GroupReplica,
+        _ catalog: Catalog,
+        now: Instant
+    ) -> (place: Int, refusal: Refusal)? {
+        guard self.isThrottling else { return nil }
+        for (place, key) in keys.enumerated() {
+            guard let refusal = self.refusal(use, at: key, group, catalog, now: now) else {
+                continue
+            }
+            return (place, refusal)
+        }
+        return nil
+    }
+
+    /// So many units of writes use up what is left at a key; other regions yield to clients.
+    mutating func writeUnitsLeft(
+        at key: ItemKey?,
+        _ group: GroupReplica,
+        for source: UsageSource,
+        _ catalog: Catalog,
+        now: Instant
+    ) throws(Refusal) -> Int {
+        guard self.isThrottling, let home = group.home else { return .max }
+        return try self.capacity.writeUnitsLeft(
+            of: home,
+            at: Account.Place(group.id, token: key?.token),
+            yields: source == .replication,
+            catalog,
+            now: now
+        )
+    }
+
+    /// Counts one read or write that is turned away.
+    mutating func count(_ refusal: Refusal, at key: ItemKey?, _ group: GroupReplica) {
         let (use, cause) = (refusal.throttle.use, refusal.throttle.cause)
         let isOwn = refusal.home == group.home
         self.usage.throttled(
@@ -45,116 +103,94 @@ extension Node {
             key: isOwn ? key : nil
         )
         // A partition at its limit is as hot as what it is asked for.
-        if isOwn, refusal.isOfRange { self.heat.count(use, halfUnits: 2, at: key, group) }
+        if isOwn, refusal.isOfRange { self.warm(group, use, halfUnits: 2, at: key) }
     }
 
-    /// So many units of writes use up what is left at a key; other regions yield to clients.
-    mutating func writeUnitsLeft(at key: ItemKey?, _ group: GroupReplica, for source: UsageSource)
-        throws(CapacityDesk.Refusal) -> Int
+    mutating func turnAway(_ keys: [ItemKey?], _ refusal: Refusal, _ group: GroupReplica)
+        -> WorkResult
     {
-        guard self.capacity.scale != nil, let home = group.home else { return .max }
-        return try self.capacity.writeUnitsLeft(
-            of: home,
-            at: Account.Place(group.id, token: key?.token),
-            yields: source == .replication,
-            self.catalog,
-            now: self.turn.now
-        )
+        for key in keys { self.count(refusal, at: key, group) }
+        return .throttled(refusal.throttle)
     }
 
     // MARK: Charging
 
+    /// For work that was admitted at this replica, which has opened its account.
     mutating func charge(
         _ use: CapacityUse,
         halfUnits: Int,
         at key: ItemKey?,
         _ group: GroupReplica,
-        source: UsageSource = .client
+        source: UsageSource = .client,
+        now: Instant
     ) {
         guard let home = group.home else { return }
-        self.heat.count(use, halfUnits: halfUnits, at: key, group)
-        self.charge(use, halfUnits: halfUnits, to: home, in: group.id, at: key, source: source)
+        self.warm(group, use, halfUnits: halfUnits, at: key)
+        self.book(Charge(use, halfUnits: halfUnits, to: home, in: group.id, at: key), source, now)
     }
 
     /// Local indexes take their units from the table, global ones from their own.
+    @inline(__always)
     mutating func chargeWrite(
         halfUnits: Int,
         _ indexes: [IndexUnits],
-        at key: ItemKey?,
+        at key: ItemKey,
         _ group: GroupReplica,
-        source: UsageSource = .client
+        source: UsageSource = .client,
+        _ catalog: Catalog,
+        now: Instant
     ) {
-        if !indexes.isEmpty { self.chargeGlobalIndexes(indexes) }
-        self.charge(
-            .write,
-            halfUnits: halfUnits + indexes.localHalfUnits,
-            at: key,
-            group,
-            source: source
-        )
+        var halfUnits = halfUnits
+        if !indexes.isEmpty {
+            self.chargeGlobalIndexes(indexes, catalog, now: now)
+            halfUnits += indexes.localHalfUnits
+        }
+        self.charge(.write, halfUnits: halfUnits, at: key, group, source: source, now: now)
     }
 
-    mutating func chargeGlobalIndexes(_ indexes: [IndexUnits]) {
+    mutating func chargeGlobalIndexes(_ indexes: [IndexUnits], _ catalog: Catalog, now: Instant) {
         for share in indexes {
             guard let (index, entry) = share.entry else { continue }
-            self.charge(
+            let charge = Charge(
                 .write,
                 halfUnits: 2 * share.units,
                 to: index,
-                in: self.catalog.map.partition(of: index, holding: entry)?.id,
-                at: ItemKey(trusted: entry),
-                source: .index
+                in: catalog.map.partition(of: index, holding: entry)?.id,
+                at: ItemKey(trusted: entry)
             )
+            self.charge(charge, source: .index, catalog, now: now)
         }
     }
 
+    /// For work that is done at other replicas, where it is heat.
     mutating func charge(
-        _ use: CapacityUse,
-        halfUnits: Int,
-        to home: TableID,
-        in partition: PartitionID? = nil,
-        at key: ItemKey? = nil,
-        source: UsageSource = .client
+        _ charge: Charge,
+        source: UsageSource = .client,
+        _ catalog: Catalog,
+        now: Instant
     ) {
-        self.usage.consumed(
-            use,
-            halfUnits: halfUnits,
-            of: home,
-            in: partition,
-            key: key,
-            source: source
-        )
-        guard self.capacity.scale != nil else { return }
-        self.capacity.spend(
-            use,
-            halfUnits: halfUnits,
-            of: home,
-            at: partition.map { Account.Place($0, token: key?.token) },
-            self.catalog,
-            now: self.turn.now
-        )
+        self.capacity.open(charge.home, charge.use, catalog, now)
+        self.book(charge, source, now)
     }
 
-    // MARK: Other nodes
-
-    mutating func shareCapacity() {
-        guard self.capacity.scale != nil else { return }
-        let (keeper, now) = (self.catalogLeader, self.turn.now)
-        let isKeeper = keeper == self.settings.id
-        guard let news = self.capacity.news(isKeeper: isKeeper, self.catalog, now: now) else {
-            return
-        }
-        for peer in self.turn.peers.liveness.peers where isKeeper || peer.node == keeper {
-            guard self.turn.peers.isReachable(peer.node, now: now) else { continue }
-            self.outbox.send(.capacity(news), to: peer.node)
+    /// Entries are charged where their items are written, and are heat where they arrive.
+    mutating func tookIn(_ batch: IndexBatch, _ group: GroupReplica) {
+        for change in batch.changes where change.key.count >= ItemKey.bytesMin {
+            let halfUnits = Capacity.writeHalfUnits(bytes: change.image?.count ?? 0)
+            self.warm(group, .write, halfUnits: halfUnits, at: ItemKey(trusted: change.key))
         }
     }
 
-    mutating func take(_ news: CapacityNews, from sender: NodeID) {
-        guard self.catalogLeader == (news.kind == .levels ? sender : self.settings.id) else {
-            return
-        }
-        self.capacity.take(news, self.catalog, now: self.turn.now)
+    @inline(__always)
+    mutating func warm(_ group: GroupReplica, _ use: CapacityUse, halfUnits: Int, at key: ItemKey?)
+    {
+        self.heat.count(use, halfUnits: halfUnits, at: key, of: group.id, slot: group.slot)
+    }
+
+    @inline(__always)
+    private mutating func book(_ charge: Charge, _ source: UsageSource, _ now: Instant) {
+        self.usage.consumed(charge, source: source)
+        if self.isThrottling { self.capacity.spend(charge, now: now) }
     }
 }
 

@@ -15,7 +15,7 @@ extension Node {
             partitionsPerTable: self.settings.partitionsPerTable,
             wall: self.turn.wall,
             hasKinesis: self.settings.hasKinesis,
-            limitsChanges: self.settings.capacity != nil
+            limitsChanges: self.gate.isThrottling
         )
     }
 

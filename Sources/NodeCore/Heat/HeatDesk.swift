@@ -3,35 +3,17 @@ import DataModel
 import Groups
 import Placement
 import Primitives
-import Service
 import Tables
-import Throttling
 
-/// All that a node does so that partitions split and merge when they should: it meters its
-/// replicas, surveys those that are too large, and decides while it leads the catalog.
+/// What a node does so that partitions split and merge when they should: it reports what the
+/// ``Gate`` has metered, surveys what is too large, and decides while it leads the catalog.
 struct HeatDesk {
-    var meters: HeatMeters
     private(set) var surveys = SizeSurveys()
     var policy = SplitPolicy()
     private var hasReported = false
 
     /// Keys are reported from this part of a limit on: reads spread over all replicas.
     private static let warmDivisor = UInt64(PlacementLimits.replicasMax)
-
-    init(now: Instant) { self.meters = HeatMeters(now: now) }
-
-    mutating func count(_ use: CapacityUse, halfUnits: Int, at key: ItemKey?, _ group: GroupReplica)
-    {
-        self.meters.count(use, halfUnits: halfUnits, at: key, of: group.id, slot: group.slot)
-    }
-
-    /// Entries are charged where their items are written, and are heat where they arrive.
-    mutating func tookIn(_ batch: IndexBatch, _ group: GroupReplica) {
-        for change in batch.changes where change.key.count >= ItemKey.bytesMin {
-            let halfUnits = Capacity.writeHalfUnits(bytes: change.image?.count ?? 0)
-            self.count(.write, halfUnits: halfUnits, at: ItemKey(trusted: change.key), group)
-        }
-    }
 
     /// An operator wants to know the middle of a partition that is led here.
     mutating func survey(_ group: GroupReplica?) {
@@ -54,12 +36,12 @@ struct HeatDesk {
     /// What the catalog's leader is told of the period that has ended; nil when there is nothing
     /// to tell, and was not the last time.
     mutating func report(
+        _ period: HeatMeters.Period,
         _ catalog: Catalog,
         _ groups: GroupTable,
         _ limits: SplitLimits,
         _ turn: Turn
     ) -> HeatReport? {
-        guard let period = self.meters.last else { return nil }
         self.surveys.keep { catalog.map.serves($0) && groups[$0]?.serves == true }
         var entries: [HeatReport.Entry] = []
         for case let group? in groups.slots where catalog.map.serves(group.id) {

@@ -9,9 +9,10 @@ extension Node {
         let now = self.turn.now
         self.heat.advanceSurvey(self.groups, &self.turn)
         guard let limits = self.settings.splits,
-            self.heat.meters.endPeriod(after: limits.period, now: now)
+            self.gate.heat.endPeriod(after: limits.period, now: now),
+            let period = self.gate.heat.last
         else { return }
-        if let report = self.heat.report(self.catalog, self.groups, limits, self.turn) {
+        if let report = self.heat.report(period, self.catalog, self.groups, limits, self.turn) {
             self.tellCatalog(.heat(report))
         }
         guard self.catalogLeader == self.settings.id else {

@@ -206,7 +206,7 @@ extension Node {
                 let group = self.groups[partition.id]
                 if group?.sweepExpired(by: attribute, &self.turn) == true { left -= 1 }
             }
-            self.usage.expired(self.turn.takeExpiredCount(), of: table.id)
+            self.gate.usage.expired(self.turn.takeExpiredCount(), of: table.id)
         }
     }
 

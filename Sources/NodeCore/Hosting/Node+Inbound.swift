@@ -5,9 +5,7 @@ import Groups
 import Placement
 import Primitives
 import Replication
-import Service
 import Tables
-import Throttling
 
 /// Changes of other regions on their way in.
 extension Node {
@@ -77,7 +75,7 @@ extension Node {
     mutating func releasePacedBatches() {
         for partition in self.requests.pacedBatches.partitions {
             if let group = self.writable(partition),
-                (try? self.writeUnitsLeft(at: nil, group, for: .replication)) == nil
+                !self.gate.hasRoomForChanges(group, self.catalog, now: self.turn.now)
             {
                 continue
             }
@@ -85,20 +83,6 @@ extension Node {
                 message.isRelayed = false
                 self.receive(message)
             }
-        }
-    }
-
-    /// So many units may be taken by what is new in a batch; nil while it has to wait.
-    private mutating func unitsLeft(for batch: ChangeBatch, _ group: GroupReplica) -> Int? {
-        guard self.capacity.scale != nil, case .following = batch.extent,
-            let partition = group.partition,
-            let next = partition.firstUndecided(of: batch)
-        else { return .max }
-        do throws(CapacityDesk.Refusal) {
-            return try self.writeUnitsLeft(at: next, group, for: .replication)
-        } catch {
-            self.count(error, at: next, group)
-            return nil
         }
     }
 
@@ -161,9 +145,9 @@ extension Node {
         if case .following(_, let ordinal) = batch.extent {
             answer.outcome = .applied(upTo: ordinal)
         }
-        guard let unitsMax = self.unitsLeft(for: batch, group) else {
-            return self.pace(message, group)
-        }
+        guard
+            let unitsMax = self.gate.unitsLeft(for: batch, group, self.catalog, now: self.turn.now)
+        else { return self.pace(message, group) }
         do throws(StoreError) {
             switch try group.evaluate(batch, unitsMax: unitsMax, &self.turn) {
             case .duplicate(let have):
@@ -180,7 +164,7 @@ extension Node {
                 guard let index = try? group.propose(proposal, &self.turn) else {
                     return self.hold(message, until: until)
                 }
-                self.charge(counts.costs, group)
+                self.gate.charge(counts.costs, group, self.catalog, now: self.turn.now)
                 if let ordinal = counts.cutAt {
                     answer.outcome = .gap(have: ordinal, sentAt: batch.sentAt)
                     if counts.isOutOfUnits {
@@ -197,24 +181,13 @@ extension Node {
                     return self.outbox.send(.replicated(answer), to: message.sourceNode)
                 }
                 if !batch.changes.isEmpty, !counts.isOutOfUnits, let table = group.home {
-                    self.usage.received(bytes: message.batch.count, from: batch.source, of: table)
+                    let bytes = message.batch.count
+                    self.gate.usage.received(bytes: bytes, from: batch.source, of: table)
                 }
                 self.wait(for: index, in: group, .replication(message, answer))
             }
         } catch {
             self.turn.failure = error
-        }
-    }
-
-    private mutating func charge(_ costs: [RemoteCost], _ group: GroupReplica) {
-        for cost in costs {
-            self.chargeWrite(
-                halfUnits: Capacity.writeHalfUnits(bytes: cost.bytes),
-                cost.indexes,
-                at: cost.key,
-                group,
-                source: .replication
-            )
         }
     }
 

@@ -51,7 +51,7 @@ extension Node {
     }
 
     /// How long the last period of the meters was; nil before the first is over.
-    public var heatPeriod: Nanoseconds? { self.heat.meters.last?.span }
+    public var heatPeriod: Nanoseconds? { self.gate.heat.last?.span }
 
     /// Known only to the leader of the catalog.
     public func hot(_ partition: PartitionID) -> SplitPolicy.Hot? {
@@ -80,7 +80,7 @@ extension Node {
                 CutReport.Replica(
                     partition: group.id,
                     lead: self.cutLead(group, now),
-                    meter: self.heat.meters.last?.meters[group.id]
+                    meter: self.gate.heat.last?.meters[group.id]
                 )
             }
         )

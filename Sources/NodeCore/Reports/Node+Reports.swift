@@ -57,6 +57,41 @@ public struct LedgerEntry: Sendable {
 
 /// Copies of what a node knows, for operators.
 extension Node {
+    /// Those since the last call, in order; see ``NodeSettings/recordsWaits``.
+    public mutating func takeWaits() -> [WaitRecord] {
+        guard !self.requests.waits.isEmpty else { return [] }
+        defer { self.requests.waits = [] }
+        return self.requests.waits
+    }
+
+    /// The client or node for whom a call is under way; nil when it is for nobody's request.
+    public func requester(ofCall call: UInt64) -> Origin? { self.requests.requester(ofCall: call) }
+
+    public func change(in partition: PartitionID, at index: UInt64) -> OwedChange? {
+        self.groups[partition]?.owedChange(at: LogIndex(index))
+    }
+
+    public func resourceReports() -> [ResourceReport] {
+        self.catalog.resourceReports(in: self.settings.region)
+    }
+
+    public func backfillShares(now: Instant) -> [BackfillShare] {
+        self.catalog.backfillShares { partition in
+            guard let group = self.groups[partition], group.leads(self.turn.peers, now: now) else {
+                return []
+            }
+            return group.indexProgress
+        }
+    }
+
+    /// What was counted since the last call, or for keys since the last that asked for them.
+    public mutating func takeUsage(withKeys: Bool) -> UsagePage {
+        for (table, source, lags) in self.turn.inboundLag.takeUntold() {
+            self.gate.usage.applied(lags, from: source, of: table)
+        }
+        return self.gate.usage.takePage(withKeys: withKeys, self.catalog)
+    }
+
     /// The groups that a replica here leads, the catalog among them.
     public var groupsLed: [PartitionID] {
         self.groups.slots.compactMap { group in group?.isLeader == true ? group?.id : nil }

@@ -2,7 +2,7 @@ import Catalog
 import DataModel
 import Groups
 import Placement
-public import Primitives
+import Primitives
 public import Service
 
 /// A table or a global index and what it may use, by this node's catalog.
@@ -28,17 +28,19 @@ public struct BackfillShare: Sendable {
     public var millionths: UInt64
 }
 
-extension Node {
+extension Catalog {
     /// Each table with its global indexes behind it.
-    public func resourceReports() -> [ResourceReport] {
-        self.catalog.tables.flatMap { table in
-            ([nil] + table.options.globals).compactMap { self.resourceReport(table, $0) }
+    func resourceReports(in region: RegionID) -> [ResourceReport] {
+        self.tables.flatMap { table in
+            ([nil] + table.options.globals).compactMap { Self.report(table, $0, in: region) }
         }
     }
 
-    private func resourceReport(_ table: TableRecord, _ index: IndexRecord?) -> ResourceReport? {
+    private static func report(_ table: TableRecord, _ index: IndexRecord?, in region: RegionID)
+        -> ResourceReport?
+    {
         let id = index?.id ?? table.id
-        guard let capacity = table.capacity(of: id, in: self.settings.region) else { return nil }
+        guard let capacity = table.capacity(of: id, in: region) else { return nil }
         let keys = index?.definition.keys ?? IndexKeys(table.schema)
         let names = { (attributes: [KeyAttribute]) in
             attributes.map { String(decoding: $0.name, as: UTF8.self) }
@@ -58,15 +60,16 @@ extension Node {
         )
     }
 
-    public func backfillShares(now: Instant) -> [BackfillShare] {
+    /// `progress` is that of the indexes of a partition, if it is led here.
+    func backfillShares(_ progress: (PartitionID) -> [IndexProgress]) -> [BackfillShare] {
         // Thousands of tables are passed over here: of those without indexes nothing is copied.
-        let indexed = self.catalog.tables.indices.filter {
-            !self.catalog.tables[$0].options.globals.isEmpty
+        let indexed = self.tables.indices.filter {
+            !self.tables[$0].options.globals.isEmpty
         }
-        return indexed.map { self.catalog.tables[$0] }.flatMap { table in
+        return indexed.map { self.tables[$0] }.flatMap { table in
             table.options.globals.filter { $0.isAdded && $0.status == .creating }.map { index in
-                let shares = self.catalog.partitions(of: table.id).map {
-                    self.backfilled(of: $0, for: index.id, now: now)
+                let shares = self.partitions(of: table.id).compactMap { partition in
+                    progress(partition.id).first { $0.id == index.id }?.millionths(of: partition)
                 }
                 return BackfillShare(
                     table: table.name,
@@ -76,15 +79,12 @@ extension Node {
             }
         }
     }
+}
 
-    private func backfilled(of partition: PlacedPartition, for index: TableID, now: Instant)
-        -> UInt64
-    {
-        guard let group = self.groups[partition.id], group.leads(self.turn.peers, now: now),
-            let progress = group.indexProgress.first(where: { $0.id == index })
-        else { return 0 }
+extension IndexProgress {
+    fileprivate func millionths(of partition: PlacedPartition) -> UInt64 {
         let (start, end) = (partition.range.start.token, partition.range.end?.token ?? .max)
-        let reached = min(max(progress.backfilledTo, start), end)
+        let reached = min(max(self.backfilledTo, start), end)
         return (reached - start).multipliedFullWidth(by: 1_000_000).high
     }
 }

@@ -25,6 +25,12 @@ extension Capacity {
         return consumed
     }
 
+    /// Of a page, with the blocks of items that were read for the entries of a local index.
+    static func readHalfUnits(bytes: Int, fetchedBlocks: Int, isConsistent: Bool) -> Int {
+        self.readHalfUnits(bytes: bytes, isConsistent: isConsistent)
+            + fetchedBlocks * (isConsistent ? 2 : 1)
+    }
+
     /// What reading an index takes: its entries, and the items that were read for a local one.
     static func consumed(
         _ asked: ReturnConsumedCapacity,
@@ -38,12 +44,14 @@ extension Capacity {
         guard let index = view.index?.definition else {
             return self.consumed(asked, table: table, halfUnits: halfUnits)
         }
-        let fetched = fetchedBlocks * (isConsistent ? 2 : 1)
-        guard
-            var consumed = self.consumed(asked, table: table, halfUnits: halfUnits + fetched)
-        else { return nil }
+        let all = self.readHalfUnits(
+            bytes: bytes,
+            fetchedBlocks: fetchedBlocks,
+            isConsistent: isConsistent
+        )
+        guard var consumed = self.consumed(asked, table: table, halfUnits: all) else { return nil }
         guard asked == .indexes else { return consumed }
-        consumed.tableHalfUnits = fetched
+        consumed.tableHalfUnits = all - halfUnits
         let own = IndexCapacity(index: index.name, halfUnits: halfUnits)
         if view.isGlobal { consumed.globals = [own] } else { consumed.locals = [own] }
         return consumed

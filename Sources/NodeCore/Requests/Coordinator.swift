@@ -89,6 +89,16 @@ enum Coordinator {
         }
     }
 
+    /// What its answer says that it took, and no partition was charged.
+    var bill: [Charge] {
+        switch self {
+        case .scan(let scan): scan.bill
+        case .transactWrite(let transaction): transaction.bill
+        case .transactGet(let transaction): transaction.bill
+        case .batchGet, .batchWrite, .stream, .upkeep: []
+        }
+    }
+
     var isOver: Bool {
         if case .upkeep(let upkeep) = self { upkeep.isOver } else { self.answer != nil }
     }
@@ -228,19 +238,37 @@ extension Node {
         switch part.work {
         case .read(let keys, let isConsistent):
             if let group = self.readable(part.partition.id, isConsistent) {
-                let result = self.meteredRead(keys, isConsistent: isConsistent, group)
+                let result = self.gate.read(
+                    keys,
+                    isConsistent: isConsistent,
+                    group,
+                    self.catalog,
+                    &self.turn
+                )
                 return self.take(result, of: part.part, id)
             }
         case .page(let range, let isConsistent):
             if let group = self.readable(part.partition.id, isConsistent) {
-                let result = self.meteredPage(range, isConsistent: isConsistent, group)
+                let result = self.gate.page(
+                    range,
+                    isConsistent: isConsistent,
+                    group,
+                    self.catalog,
+                    &self.turn
+                )
                 return self.take(result, of: part.part, id)
             }
         case .write(_, let writes, let isCounted):
             if let group = self.writable(part.partition.id) {
                 self.requests.coordinators.update(id) { $0.sent(part.part) }
                 let origin = WorkOrigin.part(coordinator: id, part: part.part)
-                let reply = self.meteredWrite(writes, isCounted: isCounted, group)
+                let reply = self.gate.write(
+                    writes,
+                    isCounted: isCounted,
+                    group,
+                    self.catalog,
+                    &self.turn
+                )
                 self.answer(origin, reply, group)
                 return false
             }
@@ -294,7 +322,9 @@ extension Node {
             if case .transactWrite(let write) = coordinator { self.tellTokenPartition(of: write) }
             return self.park(operation, origin, deadline)
         }
-        self.chargeRest(of: coordinator)
+        for charge in coordinator.bill {
+            self.gate.charge(charge, self.catalog, now: self.turn.now)
+        }
         self.answer(origin, answer)
         switch coordinator {
         case .transactWrite(let transaction):

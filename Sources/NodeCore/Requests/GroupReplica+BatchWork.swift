@@ -5,8 +5,24 @@ import Primitives
 import Service
 import Tables
 
-/// What a partition's leader does for batches: work in, a reply out.
+/// What a partition's replica does for scans and batches: work in, a reply out.
 extension GroupReplica {
+    /// One page of a scan over a range of keys, unfiltered.
+    func scan(_ range: ScanRange, _ turn: inout Turn) -> WorkResult {
+        guard self.partition?.range.covers(range.keys) == true else { return .failed }
+        do throws(ReadError) {
+            let page = try self.page(RangeRead(range), &turn)
+            return .page(
+                items: page.items.map(\.bytes),
+                next: page.end == .exhausted ? nil : page.last?.bytes,
+                bytes: page.scannedBytes
+            )
+        } catch {
+            if case .store(let error) = error { turn.failure = error }
+            return .failed
+        }
+    }
+
     /// The writes of a batch that fall to the partition; one answer when all are applied.
     ///
     /// What stands behind a write that is refused, or behind the one that takes the last of

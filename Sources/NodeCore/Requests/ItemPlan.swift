@@ -118,19 +118,19 @@ extension ItemPlan {
 
     /// Refuses what an index of the table could not take, as far as the request tells, and paths
     /// into keys.
-    func check(_ options: TableOptions, _ schema: KeySchema) throws(ServiceError) {
+    func check(_ table: TableLayout) throws(ServiceError) {
         if case .get(_, let projection?) = self.action {
-            return try schema.checkPaths(of: projection)
+            return try table.schema.checkPaths(of: projection)
         }
-        guard !options.locals.isEmpty || !options.globals.isEmpty else { return }
+        guard !table.locals.isEmpty || !table.globals.isEmpty else { return }
         switch self.action {
         case .put(let item):
-            guard !item.isTooLarge(with: options.locals, schema) else { throw .itemTooLarge }
+            guard !item.isTooLarge(with: table.locals, table.schema) else { throw .itemTooLarge }
         case .update(let update?):
             guard let values = update.assignedValues else { return }
             do throws(IndexKeyFault) {
-                for index in options.globals { try index.definition.check(values) }
-                for index in options.locals { try index.check(values) }
+                for index in table.globals { try index.definition.check(values) }
+                for index in table.locals { try index.check(values) }
             } catch {
                 throw .indexKey(error, isComputed: false, isUpdate: true)
             }

@@ -16,19 +16,16 @@ extension Node {
     {
         do throws(ServiceError) {
             let plan = try ItemPlan(operation)
-            guard let position = self.catalog.position(named: plan.table),
-                self.catalog.tables[position].serves(in: self.settings.region)
+            guard
+                let table = self.catalog.layout(ofTable: plan.table, servedIn: self.settings.region)
             else { return self.confirmMissing(operation, origin, retryUntil) }
-            let id = self.catalog.tables[position].id
-            guard plan.tableID == nil || plan.tableID == id else {
+            guard plan.tableID == nil || plan.tableID == table.id else {
                 throw .requestedResourceNotFound
             }
-            let key = try plan.itemKey(self.catalog.tables[position].schema)
-            try plan.check(
-                self.catalog.tables[position].options,
-                self.catalog.tables[position].schema
-            )
-            guard let partition = self.catalog.map.partition(of: id, holding: key.bytes) else {
+            let key = try plan.itemKey(table.schema)
+            try plan.check(table)
+            guard let partition = self.catalog.map.partition(of: table.id, holding: key.bytes)
+            else {
                 return self.confirmMissing(operation, origin, retryUntil)
             }
             let needsLeader = plan.needsLeader
@@ -72,7 +69,7 @@ extension Node {
         _ group: GroupReplica,
         _ origin: Origin
     ) throws(ServiceError) {
-        try self.admit(.read, at: key, group)
+        try self.gate.admit(.read, at: key, group, self.catalog, now: self.turn.now)
         let record: ItemRecord?
         do throws(StoreError) {
             record = try group.record(key, &self.turn)
@@ -80,7 +77,7 @@ extension Node {
             throw self.unreadable(error)
         }
         let halfUnits = Capacity.readHalfUnits(bytes: record?.size ?? 0, isConsistent: isConsistent)
-        self.charge(.read, halfUnits: halfUnits, at: key, group)
+        self.gate.charge(.read, halfUnits: halfUnits, at: key, group, now: self.turn.now)
         let item = record?.item
         var response = GetItemResponse(item: item)
         if let projection, let item { response.item = projection.apply(to: item) }
@@ -98,18 +95,6 @@ extension Node {
             origin,
             isStatement ? .statement(.page(StatementPage(response))) : .getItem(response),
             note: note
-        )
-    }
-
-    /// One page of a scan over a range of keys, unfiltered.
-    mutating func page(_ range: ScanRange, _ group: GroupReplica) -> WorkResult {
-        guard let partition = group.partition, partition.range.covers(range.keys),
-            let page = try? self.readPage(RangeRead(range), group)
-        else { return .failed }
-        return .page(
-            items: page.items.map(\.bytes),
-            next: page.end == .exhausted ? nil : page.last?.bytes,
-            bytes: page.scannedBytes
         )
     }
 
@@ -149,7 +134,7 @@ extension Node {
     )
         throws(ServiceError) -> Bool
     {
-        try self.admit(.write, at: key, group)
+        try self.gate.admit(.write, at: key, group, self.catalog, now: self.turn.now)
         let isAlone = group.leadsAlone(self.turn.peers, now: self.turn.now)
         let decision: Evaluated
         do throws(WriteError) {
@@ -162,14 +147,12 @@ extension Node {
             }
             throw ServiceError(error, plan)
         }
-        guard isAlone || decision.isProposal else { return false }
-        let (bytes, indexes) = decision.cost
-        self.chargeWrite(halfUnits: Capacity.writeHalfUnits(bytes: bytes), indexes, at: key, group)
         switch decision {
         case .proposal(let proposal, let outcome):
+            self.charge(bytes: outcome.largerSize, outcome.indexUnits, at: key, group)
             let index = try self.propose(proposal, group)
             if self.settings.bug == .throttledWriteHappens {
-                try self.admit(.write, at: key, group)
+                try self.gate.admit(.write, at: key, group, self.catalog, now: self.turn.now)
             }
             let response = self.response(to: plan, outcome)
             let note = plan.note(of: outcome)
@@ -179,6 +162,8 @@ extension Node {
             }
             self.wait(for: index, in: group, .answer(origin, response, note))
         case .unchanged(let outcome, let dependsOn):
+            guard isAlone else { return false }
+            self.charge(bytes: outcome.largerSize, outcome.indexUnits, at: key, group)
             let response = self.response(to: plan, outcome)
             let note = plan.note(of: outcome)
             if let dependsOn {
@@ -187,6 +172,9 @@ extension Node {
                 self.succeed(origin, response, note: note)
             }
         case .conditionFailed(let item, let stamp, let dependsOn):
+            guard isAlone else { return false }
+            // It costs as much as the item that it met.
+            self.charge(bytes: item?.size ?? 0, [], at: key, group)
             var error = ServiceError.conditionFailed(
                 item: plan.returnsItemOnConditionFailure ? item : nil
             )
@@ -196,10 +184,22 @@ extension Node {
             guard let dependsOn, self.settings.bug != .refusedBeforeCommit else { throw error }
             group.wait(under: dependsOn, self.ticket(for: .refusal(origin, error)))
         case .impossible(let error, let dependsOn):
+            guard isAlone else { return false }
+            self.charge(bytes: 0, [], at: key, group)
             let refusal = ServiceError(error, plan)
             group.wait(under: dependsOn, self.ticket(for: .refusal(origin, refusal)))
         }
         return true
+    }
+
+    private mutating func charge(
+        bytes: Int,
+        _ indexes: [IndexUnits],
+        at key: ItemKey,
+        _ group: GroupReplica
+    ) {
+        let (halfUnits, now) = (Capacity.writeHalfUnits(bytes: bytes), self.turn.now)
+        self.gate.chargeWrite(halfUnits: halfUnits, indexes, at: key, group, self.catalog, now: now)
     }
 
     private func response(to plan: ItemPlan, _ outcome: WriteOutcome) -> OperationResponse {
@@ -213,11 +213,10 @@ extension Node {
         }
         var response = ItemChangedResponse(attributes: attributes)
         if plan.capacity != .none {
-            let bytes = max(outcome.oldSize, outcome.newSize)
             response.consumed = Capacity.written(
                 plan.capacity,
                 table: plan.table,
-                halfUnits: Capacity.writeHalfUnits(bytes: bytes),
+                halfUnits: Capacity.writeHalfUnits(bytes: outcome.largerSize),
                 outcome.indexUnits
             )
         }
@@ -246,25 +245,15 @@ extension Node {
     }
 }
 
-extension Evaluated {
-    fileprivate var isProposal: Bool { if case .proposal = self { true } else { false } }
-
-    /// What its capacity goes by; a condition that fails costs as much as the item that it met.
-    fileprivate var cost: (bytes: Int, indexes: [IndexUnits]) {
-        switch self {
-        case .proposal(_, let outcome), .unchanged(let outcome, _):
-            (max(outcome.oldSize, outcome.newSize), outcome.indexUnits)
-        case .conditionFailed(let item, _, _): (item?.size ?? 0, [])
-        case .impossible: (0, [])
-        }
-    }
+extension WriteOutcome {
+    /// What its capacity goes by.
+    fileprivate var largerSize: Int { max(self.oldSize, self.newSize) }
 }
 
 extension WriteCost {
     init(_ outcome: WriteOutcome) {
-        let bytes = max(outcome.oldSize, outcome.newSize)
         self.init(
-            units: Capacity.writeHalfUnits(bytes: bytes) / 2,
+            units: Capacity.writeHalfUnits(bytes: outcome.largerSize) / 2,
             indexes: outcome.indexUnits,
             collection: outcome.collectionBytes
         )

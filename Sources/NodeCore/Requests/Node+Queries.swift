@@ -1,6 +1,7 @@
 import Catalog
 import DataModel
 import Expressions
+import Groups
 import Placement
 import Primitives
 import Service
@@ -46,15 +47,14 @@ extension Node {
             }
             // It counts for its partition key as a whole: a cut behind it would not part its heat.
             let collection = ItemKey(trusted: ItemKey(trusted: first).partitionPrefix)
-            try self.admit(.read, at: collection, group)
+            try self.gate.admit(.read, at: collection, group, self.catalog, now: self.turn.now)
             let page = try self.readPage(read, group)
-            let halfUnits =
-                Capacity.readHalfUnits(
-                    bytes: page.scannedBytes,
-                    isConsistent: request.consistentRead
-                )
-                + page.fetchedBlocks * (request.consistentRead ? 2 : 1)
-            self.charge(.read, halfUnits: halfUnits, at: collection, group)
+            let halfUnits = Capacity.readHalfUnits(
+                bytes: page.scannedBytes,
+                fetchedBlocks: page.fetchedBlocks,
+                isConsistent: request.consistentRead
+            )
+            self.gate.charge(.read, halfUnits: halfUnits, at: collection, group, now: self.turn.now)
             self.succeed(origin, .page(PageResponse(page, of: read, request, view)))
         } catch {
             self.fail(origin, error)

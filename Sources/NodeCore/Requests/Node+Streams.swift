@@ -117,7 +117,7 @@ extension Node {
             let response = try self.shardReader.records(iterator, limit, of: table, group)
             if case .records(let records, _) = response {
                 let bytes = records.reduce(0) { $0 + $1.size }
-                self.usage.returned(records: records.count, bytes: bytes, of: table.id)
+                self.gate.usage.returned(records: records.count, bytes: bytes, of: table.id)
             }
             self.succeed(origin, .stream(response))
         } catch {

@@ -14,11 +14,23 @@ extension Node {
         switch work {
         case .read(let keys, let isConsistent):
             guard let group = self.readable(partition, isConsistent) else { break }
-            let result = self.meteredRead(keys, isConsistent: isConsistent, group)
+            let result = self.gate.read(
+                keys,
+                isConsistent: isConsistent,
+                group,
+                self.catalog,
+                &self.turn
+            )
             return self.workFinished(origin, result)
         case .page(let range, let isConsistent):
             guard let group = self.readable(partition, isConsistent) else { break }
-            let result = self.meteredPage(range, isConsistent: isConsistent, group)
+            let result = self.gate.page(
+                range,
+                isConsistent: isConsistent,
+                group,
+                self.catalog,
+                &self.turn
+            )
             return self.workFinished(origin, result)
         case .write(let table, let writes, let isCounted):
             // Of a table that leaves the region nothing more is taken in: it has told that all it
@@ -26,7 +38,13 @@ extension Node {
             guard let group = self.writable(partition), group.home == table,
                 self.catalog.serves(table, in: self.settings.region)
             else { break }
-            let reply = self.meteredWrite(writes, isCounted: isCounted, group)
+            let reply = self.gate.write(
+                writes,
+                isCounted: isCounted,
+                group,
+                self.catalog,
+                &self.turn
+            )
             return self.answer(origin, reply, group)
         case .shards:
             guard let group = self.answering(partition) else { break }
@@ -34,7 +52,7 @@ extension Node {
         case .index(let batch):
             guard let group = self.writable(partition) else { break }
             let reply = group.take(batch, &self.turn)
-            if case .written = reply.result { self.heat.tookIn(batch, group) }
+            if case .written = reply.result { self.gate.tookIn(batch, group) }
             return self.answer(origin, reply, group)
         case .bequest(let bequest):
             // That it answers is taken for a sign that it can open.
@@ -56,7 +74,7 @@ extension Node {
             // This copy of the catalog may be behind.
             return .notLeader
         }
-        let reply = self.meteredTransaction(work, group)
+        let reply = self.gate.perform(work, group, self.catalog, &self.turn)
         if case .noteToken = work { self.requests.tokensNoted.insert(group.id) }
         if case .transaction(.settled(let decided)) = reply.result, let table = group.home {
             self.requests.transactions.recovered(decided.map(\.id), table)
@@ -74,16 +92,6 @@ extension Node {
             self.wait(for: index, in: group, .work(origin, reply.result))
         case .restsOn(let index):
             group.wait(under: index, self.ticket(for: .work(origin, reply.result)))
-        }
-    }
-
-    /// Reads items until they are as many bytes as a partition gives at a time.
-    mutating func read(_ keys: [[UInt8]], _ group: GroupReplica) -> WorkResult {
-        do throws(StoreError) {
-            return .items(try group.items(keys, bytesMax: NodeLimits.batchReadBytes, &self.turn))
-        } catch {
-            self.turn.failure = error
-            return .failed
         }
     }
 

@@ -57,11 +57,15 @@ extension Node {
     }
 
     /// Has something told once an entry that was just proposed is applied.
+    @inline(__always)
     mutating func wait(for index: LogIndex, in group: GroupReplica, _ pending: Pending) {
-        let party = self.settings.recordsWaits ? self.party(behind: pending) : nil
         let ticket = self.ticket(for: pending)
         group.wait(for: index, ticket)
-        guard let party else { return }
+        if self.settings.recordsWaits { self.waits(ticket, for: index, in: group) }
+    }
+
+    private mutating func waits(_ ticket: Ticket, for index: LogIndex, in group: GroupReplica) {
+        guard let party = self.requests.party(behind: ticket) else { return }
         self.requests.waits.append(
             .proposed(ticket: ticket.number, party, group.id, index: index.value, at: self.turn.now)
         )

@@ -41,7 +41,6 @@ struct Requests {
     var changes = TableChanges()
     /// What became of transactions that this node had to do with.
     var transactions = TransactionCounts()
-    var preparedEntries = PreparedEntries()
     /// Partitions that are to put on record which tokens were used.
     var tokensNoted: Set<PartitionID> = []
     /// Changes of other regions that found no leader.

@@ -4,6 +4,7 @@ import Expressions
 import Placement
 import Primitives
 import Service
+import Throttling
 
 /// Walks partitions in the order of their keys until the page is full: those of a scan, or of a
 /// query whose item collection is split.
@@ -179,10 +180,11 @@ struct ScanCoordinator {
         }
     }
 
-    /// What a page costs for which no partition had anything; nil for any other.
-    var halfUnitsOfEmptyPage: Int? {
-        guard self.failure == nil, self.bytes == 0 else { return nil }
-        return Capacity.readHalfUnits(bytes: 0, isConsistent: self.plan.isConsistent)
+    /// What a page costs for which no partition had anything; nothing for any other.
+    var bill: [Charge] {
+        guard self.failure == nil, self.bytes == 0 else { return [] }
+        let halfUnits = Capacity.readHalfUnits(bytes: 0, isConsistent: self.plan.isConsistent)
+        return [Charge(.read, halfUnits: halfUnits, to: self.view.home)]
     }
 
     var answer: Answer? {

@@ -25,41 +25,22 @@ public struct OwedChange: Sendable {
     public var regions: [RegionID]
 }
 
-/// What a host needs to follow a request: for whom other nodes are asked, and entries proposed.
-extension Node {
-    /// Those since the last call, in order; see ``NodeSettings/recordsWaits``.
-    public mutating func takeWaits() -> [WaitRecord] {
-        guard !self.requests.waits.isEmpty else { return [] }
-        defer { self.requests.waits = [] }
-        return self.requests.waits
-    }
-
-    /// The client or node for whom a call is under way; nil when it is for nobody's request.
-    public func requester(ofCall call: UInt64) -> Origin? {
-        guard let kind = self.requests.calls[call]?.kind else { return nil }
+/// For whom other nodes are asked, and entries proposed.
+extension Requests {
+    func requester(ofCall call: UInt64) -> Origin? {
+        guard let kind = self.calls[call]?.kind else { return nil }
         if case .operation(let origin, _, _) = kind { return self.requester(origin) }
         guard case .part(let coordinator, let part) = kind else { return nil }
         return self.requester(.part(coordinator: coordinator, part: part))
     }
 
-    /// The last change of an entry that is applied and on disk, if other regions are to get it.
-    public func change(in partition: PartitionID, at index: UInt64) -> OwedChange? {
-        guard let group = self.groups[partition] else { return nil }
-        let regions = group.backlogs.map(\.region)
-        guard !regions.isEmpty, group.logEnds.base.index.value < index,
-            let entry = group.entries(from: LogIndex(index), through: LogIndex(index))?.first,
-            let last = try? CommittedChange.all(in: entry.payload).last?.change
-        else { return nil }
-        return OwedChange(ordinal: last.ordinal, key: last.key, regions: regions)
-    }
-
-    func party(behind pending: Pending) -> WaitRecord.Party? {
-        switch pending {
+    func party(behind ticket: Ticket) -> WaitRecord.Party? {
+        switch self.pending[ticket.number] {
         case .answer(let origin, _, _), .refusal(let origin, _):
             self.requester(origin).map { .request($0) }
         case .work(let origin, _): self.requester(origin).map { .request($0) }
         case .replication(let batch, let answer): .changes(from: batch.sourceNode, answer)
-        case .catalog: nil
+        case .catalog, nil: nil
         }
     }
 
@@ -68,15 +49,27 @@ extension Node {
         case .client, .peer: origin
         case .asker(let node, let call): .peer(node, call: call)
         case .statement(let id, _):
-            self.requests.statements.origin(of: id).flatMap { self.requester($0) }
+            self.statements.origin(of: id).flatMap { self.requester($0) }
         }
     }
 
     private func requester(_ origin: WorkOrigin) -> Origin? {
         switch origin {
-        case .part(let id, _): self.requests.coordinators[id]?.origin.flatMap { self.requester($0) }
+        case .part(let id, _): self.coordinators[id]?.origin.flatMap { self.requester($0) }
         case .peer(let node, let call): .peer(node, call: call)
         case .feed: nil
         }
+    }
+}
+
+extension GroupReplica {
+    /// The last change of an entry that is applied and on disk, if other regions are to get it.
+    func owedChange(at index: LogIndex) -> OwedChange? {
+        let regions = self.backlogs.map(\.region)
+        guard !regions.isEmpty, self.logEnds.base.index < index,
+            let entry = self.entries(from: index, through: index)?.first,
+            let last = try? CommittedChange.all(in: entry.payload).last?.change
+        else { return nil }
+        return OwedChange(ordinal: last.ordinal, key: last.key, regions: regions)
     }
 }

@@ -148,17 +148,16 @@ struct TransactGetCoordinator {
     }
 
     /// What it took, however often it had to look.
-    var bill: [BilledItem] {
+    var bill: [Charge] {
         guard case .success = self.answer else { return [] }
         return self.parts.flatMap { part in
-            part.positions.map { position in
-                let bytes = self.sights[position]?.image.map { Item(trusted: $0).size } ?? 0
-                return BilledItem(
-                    use: .read,
-                    halfUnits: 2 * Capacity.readHalfUnits(bytes: bytes, isConsistent: true),
-                    table: part.table,
-                    partition: part.partition,
-                    key: self.keys[position]
+            part.positions.map {
+                Charge(
+                    .read,
+                    halfUnits: self.sights[$0]?.halfUnits ?? 0,
+                    to: part.table,
+                    in: part.partition,
+                    at: self.keys[$0]
                 )
             }
         }
@@ -185,9 +184,7 @@ struct TransactGetCoordinator {
         for get in self.request.gets
         where !response.consumed.contains(where: { $0.table == get.table }) {
             let own = self.request.gets.indices.filter { self.request.gets[$0].table == get.table }
-            let halfUnits = own.reduce(0) {
-                $0 + 2 * Capacity.readHalfUnits(bytes: items[$1]?.size ?? 0, isConsistent: true)
-            }
+            let halfUnits = own.reduce(0) { $0 + (self.sights[$1]?.halfUnits ?? 0) }
             guard
                 var consumed = Capacity.consumed(
                     self.request.returnConsumedCapacity,

@@ -549,7 +549,7 @@ struct TransactWriteCoordinator {
     }
 
     /// What it took: a cancellation costs too, unless by a throttle; a repetition is a read.
-    var bill: [BilledItem] {
+    var bill: [Charge] {
         switch self.answer {
         case .success: break
         case .failure(let error)
@@ -558,13 +558,13 @@ struct TransactWriteCoordinator {
         }
         return self.parts.flatMap { part in
             part.positions.map { position in
-                BilledItem(
-                    use: self.repeated == nil ? .write : .read,
+                Charge(
+                    self.repeated == nil ? .write : .read,
                     halfUnits: self.repeated?.readHalfUnits(of: position)
                         ?? (self.answers[position] ?? ActionAnswer()).halfUnits,
-                    table: part.table,
-                    partition: part.partition,
-                    key: self.keys[position]
+                    to: part.table,
+                    in: part.partition,
+                    at: self.keys[position]
                 )
             }
         }

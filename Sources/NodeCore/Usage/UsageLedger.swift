@@ -38,22 +38,16 @@ struct UsageLedger {
 
     // MARK: Counting
 
-    /// Units were charged to a table or a global index; `key` is one of its own.
-    mutating func consumed(
-        _ use: CapacityUse,
-        halfUnits: Int,
-        of table: TableID,
-        in partition: PartitionID?,
-        key: ItemKey?,
-        source: UsageSource
-    ) {
-        let (place, halfUnits) = (self.place(of: table, partition), UInt64(halfUnits))
+    @inline(__always)
+    mutating func consumed(_ charge: Charge, source: UsageSource) {
+        let (use, table, halfUnits) = (charge.use, charge.home, UInt64(charge.halfUnits))
+        let place = self.place(of: table, charge.partition)
         switch (use, source) {
         case (.read, _): self.cells[place].reads.add(halfUnits)
         case (.write, .replication): self.cells[place].replicated.add(halfUnits)
         case (.write, _): self.cells[place].writes.add(halfUnits)
         }
-        guard let key else { return }
+        guard let key = charge.key else { return }
         let (reads, writes) = use == .read ? (halfUnits, 0) : (0, halfUnits)
         self.accessedKeys.add(key, hash: key.token, of: table, reads: reads, writes: writes)
         guard !self.watched.isEmpty, let hash = self.itemHash(key, of: table) else { return }

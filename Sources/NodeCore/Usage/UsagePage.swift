@@ -1,6 +1,5 @@
 import Catalog
 import DataModel
-import Groups
 import Placement
 import Primitives
 import Replication
@@ -73,15 +72,5 @@ extension Catalog {
     /// As `atoll partitions` numbers it.
     func ordinal(of partition: PartitionID) -> Int? {
         self.map.place(of: partition).map { $0 + 1 }
-    }
-}
-
-extension Node {
-    /// What was counted since the last call, or for keys since the last that asked for them.
-    public mutating func takeUsage(withKeys: Bool) -> UsagePage {
-        for (table, source, lags) in self.turn.inboundLag.takeUntold() {
-            self.usage.applied(lags, from: source, of: table)
-        }
-        return self.usage.takePage(withKeys: withKeys, self.catalog)
     }
 }
