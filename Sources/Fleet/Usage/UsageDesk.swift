@@ -29,8 +29,6 @@ final class UsageDesk {
     /// A round begins so long before a second is over, so that each period has its own.
     nonisolated static let lead: UInt64 = 150_000_000
     private static let second: UInt64 = 1_000_000_000
-    /// After so many seconds without traffic it asks only at every fifth.
-    private static let quietSeconds: UInt64 = 10
 
     private(set) var log: UsageLog
     private(set) var totals = UsageTotals()
@@ -48,7 +46,6 @@ final class UsageDesk {
     private var listings: [String: Listing] = [:]
     private var hooks: [@FleetLoop (UsageRound) -> Void] = []
     private var roundAt: UInt64
-    private var busyAt: UInt64
 
     /// `nodes` are all by their numbers, also those that are gone.
     init(
@@ -63,7 +60,6 @@ final class UsageDesk {
         self.nodes = nodes
         self.log = UsageLog(since: TimeText.now)
         self.roundAt = loop.now
-        self.busyAt = loop.now
     }
 
     /// Has every round told from now on.
@@ -85,13 +81,13 @@ final class UsageDesk {
     }
 
     /// Goes on until the cluster ends.
+    ///
+    /// Also a quiet cluster is asked every second: a burst is a peak only within its own round.
     func run(until isOver: @escaping @FleetLoop () -> Bool) {
         FleetLoop.start {
             var keyedPeriod: UInt64 = 0
             while !isOver() {
-                let isQuiet = self.loop.now - self.busyAt > Self.quietSeconds * Self.second
-                let step = (isQuiet ? 5 : 1) * Self.second
-                let rest = step - (TimeText.now + Self.lead) % step
+                let rest = Self.second - (TimeText.now + Self.lead) % Self.second
                 await self.loop.sleep(milliseconds: rest / 1_000_000 + 2)
                 let period = (TimeText.now + Self.lead) / UsageLog.sliceLength
                 await self.round(withKeys: period != keyedPeriod, isAwaited: false)
@@ -132,7 +128,6 @@ final class UsageDesk {
         if case .success(let answer) = results.last, let json = answer.json {
             self.gatewayErrors.take(json, into: &round)
         }
-        if !round.isEmpty || !changed.isEmpty { self.busyAt = self.roundAt }
         (self.silent, self.heard) = (round.silent, round.heard)
         self.log.add(round)
         self.totals.add(round) { self.resource($0) != nil }

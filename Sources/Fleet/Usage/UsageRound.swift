@@ -67,6 +67,4 @@ struct UsageRound {
             self.backfills[subject, default: 0] &+= share.count("millionths")
         }
     }
-
-    var isEmpty: Bool { self.counts.isEmpty && self.userErrors.isEmpty && self.backfills.isEmpty }
 }

@@ -9,7 +9,7 @@ struct CostView {
     /// How many tables have each name.
     private let nameCounts: [String: Int]
 
-    /// Rounds of counting are a second apart, and five in a quiet cluster.
+    /// Rounds of counting are a second apart.
     private static let roughSeconds = 60.0
 
     init(_ bill: Bill, of name: String, _ style: TextStyle) {
