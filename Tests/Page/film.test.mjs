@@ -5,6 +5,7 @@ import { test } from "node:test";
 import "./modules.mjs";
 
 const { Film, countText, lagText, sumOf } = await import("atoll/film.js");
+const { sentence } = await import("atoll/sentence.js");
 
 const second = 1e6;
 const moment = (at, more = {}) => ({ at: at * second, lag: [38_500, null], oldest: [0, null], ...more });
@@ -100,4 +101,14 @@ test("a replay opens shortly before it breaks, not where the long way to it bega
   assert.equal(film({ kind: "simulation", messages: [], verdict: { ...verdict, path: [] } }).opening, 9 * second - 5000);
   assert.equal(film({ kind: "run", faults: [{ from: 20 * second }] }).opening, 15 * second);
   assert.equal(film({ kind: "run" }).opening, 0);
+});
+
+test("a region whose endpoint fails only some requests is up, while its nodes serve", () => {
+  const said = (outage, ...states) => sentence(film({
+    regions: [{ name: "here" }], ways: [], nodes: states.map(() => ({ region: 0 })),
+    moments: [{ at: second, outages: [outage], states }],
+  }), second);
+  assert.deepEqual(said("fails some requests", "ready"), { text: "1 region up, here fails some requests.", tone: "undecided" });
+  assert.equal(said("fails some requests", "ready", "dead", "dead").text, "0 of 1 regions up, here without a majority.");
+  assert.equal(said("answers InternalServerError", "ready").tone, "broken");
 });

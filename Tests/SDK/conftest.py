@@ -270,6 +270,11 @@ class Cluster:
         with urllib.request.urlopen(request, timeout=10) as answer:
             return json.load(answer)
 
+    def metrics(self):
+        """What Prometheus is told."""
+        with urllib.request.urlopen(f"http://127.0.0.1:{8090 + self.offset}/metrics") as answer:
+            return answer.read().decode()
+
     def cross(self, source="us-east-1", target="eu-west-1"):
         """Returns when messages went there and back between two regions, and back and there.
 

@@ -340,12 +340,22 @@ def test_prometheus_reads_the_page_and_answers_every_query_of_the_dashboard(clus
         wait_until(all_have_data, 90)
     except AssertionError as error:
         raise AssertionError(f"no data for {left}") from error
-    with urllib.request.urlopen(f"http://127.0.0.1:{8090 + cluster.offset}/metrics") as answer:
-        page = answer.read()
+    page = cluster.metrics()
     cluster.heal(fault)
-    checked = subprocess.run(["promtool", "check", "metrics"], input=page, capture_output=True)
+    checked = subprocess.run(["promtool", "check", "metrics"], input=page, capture_output=True,
+                             text=True)
     assert checked.returncode == 0, checked.stdout + checked.stderr
-    assert f'atoll_node_ready{{region="{EAST}",zone="a",node="{NODES[0]}"}} 1' in page.decode()
+    assert f'atoll_node_ready{{region="{EAST}",zone="a",node="{NODES[0]}"}} 1' in page
+
+
+@pytest.mark.parametrize("options, is_whole", [
+    (["--share", "5%"], 0), (["--operations", "PutItem"], 0), (["--share", "100%"], 1), ([], 1)])
+def test_an_endpoint_that_fails_some_requests_is_not_out(cluster, options, is_whole):
+    fault = cluster.fault("endpoint", WEST, "--shape", "errors", *options)
+    page = cluster.metrics()
+    cluster.heal(fault)
+    assert f'atoll_region_outage{{region="{WEST}"}} {is_whole}' in page
+    assert f'atoll_region_partial_outage{{region="{WEST}"}} {1 - is_whole}' in page
 
 
 def test_a_model_tells_true_units_and_nothing_is_lost_or_doubled_when_a_node_is_away(

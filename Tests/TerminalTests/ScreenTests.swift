@@ -96,6 +96,20 @@ import Views
         }
     }
 
+    @Test(
+        "count a region as up whose endpoint fails only some requests, while its nodes serve",
+        arguments: [
+            (0, "3 regions up, eu-west-1 fails some requests"),
+            (2, "2 of 3 regions up, eu-west-1 without a majority"),
+        ]
+    )
+    func partialOutage(dead: Int, sentence: String) {
+        var film = SampleFilm()
+        film.changes = [("outages", 1, "fails some requests")]
+        for node in 3..<3 + dead { film.changes.append(("states", node, "dead")) }
+        #expect(Self.screen(film).frame.text.contains(sentence))
+    }
+
     @Test("are not moved by what happens") func calm() {
         let (before, after) = (Self.screen(SampleFilm()).frame, Self.screen(SampleFilm.cut).frame)
         // From the regions' heading to the last way's name.

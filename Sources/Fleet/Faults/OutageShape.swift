@@ -106,12 +106,17 @@ public struct Outage: Equatable, Sendable {
 }
 
 extension EndpointEffect {
-    /// What keeps clients from being served; nil while they are, if late.
+    /// What keeps clients from being served, or some of them; nil while they are, if late.
     public var outage: String? {
         if self.refuses { return "refuses connections" }
         if self.isSilent { return "never answers" }
-        return self.error.map { "answers \($0)" } ?? (self.partial.isEmpty ? nil : Self.failsSome)
+        if let error = self.error ?? self.partial.first(where: \.strikesAll)?.error {
+            return "answers \(error)"
+        }
+        return self.partial.isEmpty ? nil : Self.failsSome
     }
 
-    static let failsSome = "fails some requests"
+    /// The words for an endpoint that is not well, and serves all the same.
+    public static let failsSome = "fails some requests"
+    public static let answersLate = "answers late"
 }

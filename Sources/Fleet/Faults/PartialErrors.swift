@@ -34,6 +34,11 @@ public struct PartialErrors: Hashable, Sendable {
         self.perMillion = UInt32(share)
     }
 
+    /// A share of 100%, and nothing else that narrows it.
+    var strikesAll: Bool {
+        self.perMillion == Self.whole && self.operations.isEmpty && self.table == nil
+    }
+
     /// `30% of PutItem, UpdateItem on orders`.
     var text: String {
         let share = Quantity.text(partsPerMillion: self.perMillion)

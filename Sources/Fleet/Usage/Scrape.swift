@@ -62,10 +62,17 @@ struct Scrape {
     }
 
     private func writeCluster(_ page: inout Exposition) {
-        page.begin("region_outage", .gauge, "Whether a fault breaks the region's endpoint.")
-        for region in self.status.list("regions") {
-            let isOut = region["outage"]?.string != nil
-            page.sample([("region", region["name"]?.string ?? "")], isOut ? 1 : 0)
+        let outages = self.status.list("regions").map {
+            (region: $0["name"]?.string ?? "", text: $0["outage"]?.string)
+        }
+        page.begin("region_outage", .gauge, "Whether a fault has its endpoint fail all requests.")
+        for (region, text) in outages {
+            let isOut = text != nil && text != EndpointEffect.failsSome
+            page.sample([("region", region)], isOut ? 1 : 0)
+        }
+        page.begin("region_partial_outage", .gauge, "Whether a fault has it fail only some.")
+        for (region, text) in outages {
+            page.sample([("region", region)], text == EndpointEffect.failsSome ? 1 : 0)
         }
         let faults = self.status.list("faults")
         page.begin("faults", .gauge, "Faults in force.")

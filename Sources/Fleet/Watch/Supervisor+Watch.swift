@@ -32,7 +32,8 @@ extension Supervisor {
                 },
                 outages: cast.regions.map { region in
                     let endpoint = self.plan.endpoint(of: region)
-                    return endpoint.outage ?? (endpoint.latency > 0 ? "answers late" : nil)
+                    return endpoint.outage
+                        ?? (endpoint.latency > 0 ? EndpointEffect.answersLate : nil)
                 },
                 links: self.plan.links(film, cast)
             )

@@ -1,3 +1,4 @@
+import Fleet
 import Views
 
 /// How a region is; the live page says the same of it.
@@ -18,9 +19,7 @@ enum RegionState: Equatable {
         }
         let states = film.nodes(of: region).map { moment.nodes[$0].state }
         let ready = states.filter { $0 == "ready" }.count
-        if let outage = moment.regions[region].outage {
-            self = .failing(outage)
-        } else if ready == states.count {
+        if ready == states.count {
             self = .up
         } else if states.allSatisfy({ $0 == "starting" }) {
             self = .starting
@@ -31,13 +30,17 @@ enum RegionState: Equatable {
             self =
                 isMajority ? .partly(ready, of: states.count) : .minority(ready, of: states.count)
         }
+        guard let outage = moment.regions[region].outage else { return }
+        // A lesser fault of the endpoint does not hide that the nodes serve nobody.
+        if self.isServed || !Self.failing(outage).isServed { self = .failing(outage) }
     }
 
-    /// Clients get what they ask for, if late.
+    /// Clients get what they ask for, if late or not always.
     var isServed: Bool {
         switch self {
         case .up, .partly: true
-        case .failing(let outage): outage == "answers late"
+        case .failing(let outage):
+            outage == EndpointEffect.answersLate || outage == EndpointEffect.failsSome
         case .unknown, .starting, .minority, .down: false
         }
     }
@@ -51,7 +54,8 @@ enum RegionState: Equatable {
         case .partly(let ready, let count), .minority(let ready, let count): "\(ready) of \(count)"
         case .down: "down"
         case .failing("never answers"): "silent"
-        case .failing("answers late"): "late"
+        case .failing(EndpointEffect.answersLate): "late"
+        case .failing(EndpointEffect.failsSome): "partly"
         case .failing(let outage): outage.hasPrefix("refuse") ? "refuse" : "errors"
         }
     }

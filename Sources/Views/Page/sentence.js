@@ -37,6 +37,7 @@ const upText = (up, count) => up < count ? `${up} of ${count} regions up` : `${c
 
 function phrase({ word, ready, count, tone }) {
   if (word === "no majority") return "without a majority";
+  if (word === "some errors") return "fails some requests";
   return tone === "undecided" && ready < count ? `with ${ready} of ${count} nodes` : word;
 }
 

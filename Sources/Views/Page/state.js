@@ -11,7 +11,8 @@ export const nodeTone = (state) => isKnown(state) ? nodeTones[state] ?? "broken"
 /** How an endpoint fails, by how the word for it begins. */
 const outages = [
   [/^refuse/, "refuses clients", "broken"], [/^(silent|never)/, "never answers", "broken"],
-  [/^(slow|answers late)/, "answers late", "undecided"], [/./, "answers errors", "broken"],
+  [/^(slow|answers late)/, "answers late", "undecided"], [/^fails some/, "some errors", "undecided"],
+  [/./, "answers errors", "broken"],
 ];
 
 /** How a region is: a word or two, and their tone. Clients come first, then its nodes. */
@@ -23,7 +24,8 @@ export function regionState(film, moment, region) {
   if (states.length && states.every((each) => each === "dead")) return state("down", "broken");
   if (states.length && states.every((each) => each === "frozen")) return state("hangs", "broken");
   const outage = outages.find(([word]) => word.test(moment?.outages?.[region] ?? ""));
-  if (outage) return state(outage[1], outage[2]);
+  // A lesser fault of the endpoint does not hide that the nodes serve nobody.
+  if (outage && (outage[2] === "broken" || ready * 2 > states.length)) return state(outage[1], outage[2]);
   if (!states.some(isKnown)) return state("unknown", "unknown");
   if (ready === states.length) return state("up", "held");
   if (states.every((each) => each === "starting")) return state("starting", "unknown");
