@@ -48,7 +48,7 @@ extension Bill.Line {
             "unitsPerSecond": self.average.json, "peakUnitsPerSecond": self.peak.json,
             "reads": self.reads.json, "writes": self.writes.json,
             "replicatedWrites": self.replicatedWrites.json, "storage": self.storage.json,
-            "transfer": self.transfer.json, "streams": self.streams.json, "total": self.total.json,
+            "streams": self.streams.json, "total": self.total.json,
         ]
     }
 }

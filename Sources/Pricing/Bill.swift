@@ -10,13 +10,11 @@ public struct Bill: Sendable {
         public var writes = Amount.zero
         public var replicatedWrites = Amount.zero
         public var storage = Amount.zero
-        /// Of what other regions send it, at their prices.
-        public var transfer = Amount.zero
         public var streams = Amount.zero
 
         /// What goes by the capacity mode.
         var throughput: Amount { self.reads + self.writes + self.replicatedWrites }
-        public var total: Amount { self.throughput + self.storage + self.transfer + self.streams }
+        public var total: Amount { self.throughput + self.storage + self.streams }
     }
 
     public let observation: Observation
@@ -114,13 +112,8 @@ struct Month {
         } else {
             line.storage.isUncounted = true
         }
-        let perMonth = self.rate * Self.seconds
-        line.transfer = use.traffic.received.sorted { $0.key < $1.key }.sum { source, bytes in
-            let gigabytes = bytes * perMonth * self.standsFor / Self.gigabyte
-            return self.prices.cost(of: gigabytes, .transfer, in: source)
-        }
         // Consumers ask by the clock, however much is written.
-        let calls = use.traffic.streamReads * perMonth / 1e6
+        let calls = use.traffic.streamReads * self.rate * Self.seconds / 1e6
         line.streams = self.prices.cost(of: calls, .streamReads, in: region)
         return line
     }

@@ -57,7 +57,6 @@ extension Observation {
 extension Observation.Use {
     fileprivate var json: JSONValue {
         let resource = self.resource
-        let received = self.traffic.received.sorted { $0.key < $1.key }
         return [
             "table": .string(resource.name.table), "region": .string(resource.name.region),
             "index": resource.name.index.map { .string($0) } ?? .null,
@@ -68,7 +67,6 @@ extension Observation.Use {
             "items": resource.size.map { .figure($0.items) } ?? .null,
             "units": self.traffic.units.json, "peak": self.peak.json,
             "getRecords": .figure(self.traffic.streamReads),
-            "receivedBytes": .object(received.map { .init($0.key, .figure($0.value)) }),
         ]
     }
 
@@ -86,10 +84,7 @@ extension Observation.Use {
         if let bytes = json["bytes"]?.figure, let items = json["items"]?.figure {
             resource.size = Resource.Size(bytes: bytes, items: items)
         }
-        var traffic = Traffic(units, streamReads: json["getRecords"]?.figure ?? 0)
-        for member in json["receivedBytes"]?.members ?? [] {
-            traffic.received[member.name] = member.value.figure
-        }
+        let traffic = Traffic(units, streamReads: json["getRecords"]?.figure ?? 0)
         self.init(resource, traffic, peak: peak)
     }
 }

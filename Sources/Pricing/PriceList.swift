@@ -9,11 +9,9 @@ public enum Charge: String, CaseIterable, Sendable {
     case replicatedWriteCapacity = "replicatedWriteUnitHour"
     case storage = "gigabyteMonth"
     case streamReads = "millionGetRecords"
-    /// Out of a region, to another one.
-    case transfer = "gigabyteSent"
 
     /// Whether its price is that of a table class.
-    var goesByClass: Bool { self != .streamReads && self != .transfer }
+    var goesByClass: Bool { self != .streamReads }
 
     /// What it costs as much as, since November 2024, unless a price file says otherwise.
     fileprivate var plain: Charge {

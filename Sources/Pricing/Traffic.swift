@@ -69,30 +69,19 @@ public struct Traffic: Equatable, Sendable {
     public var units: Throughput
     /// Calls of GetRecords by clients; those of triggers are free.
     public var streamReads: Double
-    /// Bytes of changes, by the region that sent them.
-    public var received: [String: Double]
 
     public static let none = Traffic(.zero)
 
-    public init(_ units: Throughput, streamReads: Double = 0, received: [String: Double] = [:]) {
+    public init(_ units: Throughput, streamReads: Double = 0) {
         self.units = units
         self.streamReads = streamReads
-        self.received = received
     }
 
     static func + (lhs: Self, rhs: Self) -> Self {
-        Traffic(
-            lhs.units + rhs.units,
-            streamReads: lhs.streamReads + rhs.streamReads,
-            received: lhs.received.merging(rhs.received, uniquingKeysWith: +)
-        )
+        Traffic(lhs.units + rhs.units, streamReads: lhs.streamReads + rhs.streamReads)
     }
 
     static func * (lhs: Self, factor: Double) -> Self {
-        Traffic(
-            lhs.units * factor,
-            streamReads: lhs.streamReads * factor,
-            received: lhs.received.mapValues { $0 * factor }
-        )
+        Traffic(lhs.units * factor, streamReads: lhs.streamReads * factor)
     }
 }

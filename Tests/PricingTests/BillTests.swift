@@ -53,18 +53,15 @@ import Testing
     }
 
     @Test func aGlobalTablePaysInEachRegionAndItsIndexesPlainly() {
-        var far = Self.use("eu-west-1", writes: 100) { $0.isGlobal = true }
-        far.traffic.received = ["us-east-1": Double(100 << 20)]
         let bill = Self.bill(
             Self.use(index: "i", writes: 200) { $0.isGlobal = true },
             Self.use(writes: 100) { $0.isGlobal = true },
-            far
+            Self.use("eu-west-1", writes: 100) { $0.isGlobal = true }
         )
         let lines = bill.tables[0].lines
         #expect(bill.tables.count == 1)
         #expect(Self.isNear(lines[0].replicatedWrites.dollars, 185.274) && lines[0].writes == .zero)
-        #expect(Self.isNear(lines[0].transfer.dollars, 2_628_000 / 1_024 * 0.02))
-        #expect(lines[0].transfer.isUnchecked && bill.total.isUnchecked)
+        #expect(lines[0].total == lines[0].replicatedWrites)
         #expect(Self.isNear(lines[1].replicatedWrites.dollars, 164.25))
         #expect(Self.isNear(lines[2].writes.dollars, 328.5) && lines[2].replicatedWrites == .zero)
     }
@@ -130,7 +127,7 @@ import Testing
         var use = Self.use(index: "i", reads: 1.5, peak: 2) {
             $0.provisioned = .init(reads: 1, writes: 2)
         }
-        use.traffic.received = ["a": 1, "b": 2e17]
+        use.traffic.streamReads = 2e17
         var observation = Self.bill(use, Self.use { $0.size = nil }, standsFor: 100).observation
         observation.gaps = ["a node ended"]
         #expect(Observation(try JSONValue(parsing: observation.json.serialized())) == observation)

@@ -17,7 +17,7 @@ import Testing
     }
 
     @Test func undatedPricesAreMarked() {
-        let marks = ["us-east-1", "us-east-2", "us-west-2", "eu-west-1"].map {
+        let marks = ["us-east-1", "eu-west-1", "us-west-1", "eu-west-2"].map {
             PriceList.builtIn.cost(of: 1, .writeCapacity, in: $0).isUnchecked
         }
         #expect(marks == [false, false, true, true])
@@ -26,9 +26,9 @@ import Testing
     @Test(arguments: [
         ("1", "has no object"), ("{}", "has no price of"),
         (#"{"millionWrites": 1}"#, "known there"),
-        (#"{"gigabyteSent": -1}"#, "has no price as"),
-        (#"{"gigabyteSent": 1e999}"#, "has no price as"),
-        (#"{"gigabyteSent": "~nan"}"#, "has no price as"), ("{", "is no JSON"),
+        (#"{"millionGetRecords": -1}"#, "has no price as"),
+        (#"{"millionGetRecords": 1e999}"#, "has no price as"),
+        (#"{"millionGetRecords": "~nan"}"#, "has no price as"), ("{", "is no JSON"),
     ])
     func isRefused(region: String, words: String) {
         let error = #expect(throws: PriceFileError.self) { try PriceList(file: self.own(region)) }

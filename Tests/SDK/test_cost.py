@@ -65,15 +65,16 @@ def test_each_replica_and_index_pays_for_what_it_took(cluster):
     assert home["reads"] == pytest.approx(READS * millions * 0.125, 1e-3)
     assert far["replicatedWrites"] == pytest.approx(2 * WRITES * millions * 0.705, 1e-3)
     assert line(bill, "orders", EU, "by-kind")["writes"] == pytest.approx(WRITES * millions * 0.705, 1e-3)
-    assert far["transfer"] == pytest.approx(WRITES * 1500 * millions * 1e6 / 2**30 * 0.02, 0.1)
-    assert home["transfer"] == 0 and home["storage"] == pytest.approx(WRITES * 1660 / 2**30 * 0.25, 0.1)
+    # What passes between regions costs nothing more.
+    assert far["total"] == pytest.approx(far["replicatedWrites"] + far["storage"])
+    assert home["storage"] == pytest.approx(WRITES * 1660 / 2**30 * 0.25, 0.1)
     assert line(bill, "archive", US)["total"] == pytest.approx(730 * (100 * 0.00016 + 50 * 0.00081))
 
 
 def test_people_are_told_how_far_to_believe_it(cluster):
     text = cluster.atoll("cost").stdout
     for words in (
-        "if all its 730 hours were like the", "each request stands for 10", "scratch (deleted)", "now: ~$41.25",
+        "if all its 730 hours were like the", "each request stands for 10", "scratch (deleted)", "now: $41.25",
         "archive: on demand is cheaper. It uses 0 % of its capacity", "Prices of 2026-", "~ has a price in it",
     ):
         assert words in text

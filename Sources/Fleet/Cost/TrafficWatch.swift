@@ -44,8 +44,7 @@ import Topology
             let used = counts.consumption
             let traffic = Traffic(
                 Throughput(reads: Double(used.reads), writes: Double(used.writes)) * 0.5,
-                streamReads: Double(counts.getRecordsCalls),
-                received: counts.receivedBytes.mapValues { Double($0) }
+                streamReads: Double(counts.getRecordsCalls)
             )
             let name = Resource.Name(subject)
             guard self.log.add(traffic, of: name, from: from, to: to) else { continue }

@@ -52,7 +52,7 @@ struct CostView {
         var table = ReportTable(
             headings: [
                 "table", "region", "class", "RCU/s", "WCU/s", "reads", "writes", "replicated",
-                "storage", "transfer", "streams", "month",
+                "storage", "streams", "month",
             ],
             conceding: [.drop("class"), .drop("RCU/s"), .drop("WCU/s"), .shorten("table", to: 12)]
         )
@@ -60,8 +60,8 @@ struct CostView {
             let resource = line.resource
             let name = resource.name.index.map { "  " + $0 } ?? resource.name.table
             let amounts = [
-                line.reads, line.writes, line.replicatedWrites, line.storage, line.transfer,
-                line.streams, line.total,
+                line.reads, line.writes, line.replicatedWrites, line.storage, line.streams,
+                line.total,
             ]
             table.row(
                 [
