@@ -3,9 +3,9 @@ public struct Bill: Sendable {
     /// What one resource costs.
     public struct Line: Sendable {
         public var resource: Resource
-        /// Units a second, with all that the requests stand for.
-        public var average: Throughput
-        public var peak: Throughput
+        /// Units a second, with all that the requests stand for; nil when nothing was observed.
+        public var average: Throughput?
+        public var peak: Throughput?
         public var reads = Amount.zero
         public var writes = Amount.zero
         public var replicatedWrites = Amount.zero
@@ -61,10 +61,12 @@ struct Month {
     /// From an observed quantity to one a second.
     private let rate: Double
     private let standsFor: Double
+    private let isBlank: Bool
 
     init(_ observation: Observation, _ prices: PriceList) {
         self.prices = prices
-        self.rate = observation.seconds > 0 ? 1 / observation.seconds : 0
+        self.rate = observation.isBlank ? 0 : 1 / observation.seconds
+        self.isBlank = observation.isBlank
         self.standsFor = observation.standsFor
     }
 
@@ -94,14 +96,15 @@ struct Month {
     func line(_ use: Observation.Use, _ plan: Plan, _ tableClass: StorageClass) -> Bill.Line {
         let resource = use.resource
         let region = resource.name.region
-        var line = Bill.Line(
-            resource: resource,
-            average: self.average(of: use),
-            peak: use.peak * self.standsFor
-        )
-        let (reads, writes) =
+        var line = Bill.Line(resource: resource)
+        var (reads, writes) =
             self.capacity(of: use, plan).map { self.provisioned($0, resource, tableClass) }
-            ?? self.onDemand(line.average, resource, tableClass)
+            ?? self.onDemand(self.average(of: use), resource, tableClass)
+        if !self.isBlank {
+            (line.average, line.peak) = (self.average(of: use), use.peak * self.standsFor)
+        } else if plan != .provisionedAsSet || resource.provisioned == nil {
+            (reads.isUncounted, writes.isUncounted) = (true, true)
+        }
         line.reads = reads
         if resource.isReplicated { line.replicatedWrites = writes } else { line.writes = writes }
         if let size = resource.size {
@@ -115,6 +118,7 @@ struct Month {
         // Consumers ask by the clock, however much is written.
         let calls = use.traffic.streamReads * self.rate * Self.seconds / 1e6
         line.streams = self.prices.cost(of: calls, .streamReads, in: region)
+        line.streams.isUncounted = self.isBlank
         return line
     }
 

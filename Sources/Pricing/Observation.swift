@@ -25,6 +25,9 @@ public struct Observation: Equatable, Sendable {
     /// What is missing in it, for people.
     public var gaps: [String] = []
 
+    /// No time was observed, so no rate is known.
+    public var isBlank: Bool { self.seconds == 0 }
+
     public init(seconds: Double, peakSeconds: Double, _ uses: [Use]) {
         self.seconds = seconds
         self.peakSeconds = peakSeconds

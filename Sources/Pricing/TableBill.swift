@@ -92,7 +92,7 @@ extension TableBill.BreakEven {
                 isExceeded = true
             }
         }
-        guard (fixed + full).isWhole, full.dollars > 0 else { return nil }
+        guard (fixed + used + full).isWhole, full.dollars > 0 else { return nil }
         self.init(
             plan: plan,
             utilisation: used.dollars / full.dollars,

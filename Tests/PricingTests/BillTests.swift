@@ -123,6 +123,16 @@ import Testing
         #expect(!Self.bill(Self.use { $0.size = nil }).total.isWhole)
     }
 
+    @Test func ofNoTimeOnlyWhatIsProvisionedIsKnown() {
+        let set = Self.use("us-east-2") { $0.provisioned = Throughput(reads: 100, writes: 100) }
+        let bill = Bill(Observation(seconds: 0, peakSeconds: 0, [Self.use(), set]), .builtIn)
+        let (onDemand, provisioned) = (bill.tables[0].lines[0], bill.tables[1].lines[0])
+        #expect(!onDemand.reads.isWhole && !onDemand.writes.isWhole && onDemand.average == nil)
+        #expect(provisioned.writes.isWhole && Self.isNear(bill.total.dollars, 56.94))
+        #expect(bill.json["total"]?["dollars"] == .null)
+        #expect(bill.tables.allSatisfy { $0.breakEvens.isEmpty })
+    }
+
     @Test func anObservationIsKeptAsItIs() throws {
         var use = Self.use(index: "i", reads: 1.5, peak: 2) {
             $0.provisioned = .init(reads: 1, writes: 2)

@@ -1,6 +1,7 @@
 """`atoll cost` on real traffic; its arithmetic is in Tests/PricingTests."""
 import contextlib
 import json
+import pathlib
 
 import pytest
 from conftest import Cluster, regions_text, typed, wait_until
@@ -107,3 +108,14 @@ def test_a_run_keeps_its_traffic_and_a_region_without_prices_is_not_free(cluster
     assert all(min(used) > 0 for used in units(bill).values()) and len(units(bill)) == 1
     assert "lack prices of moon-north-1" in cluster.atoll("cost", "short-1").stdout
     assert "There are short" in cluster.atoll("cost", "other", check=False).stderr
+
+
+def test_after_a_change_of_scale_nothing_is_known_until_a_request_comes(cluster):
+    """The last of the file: what the others look at is gone then."""
+    pathlib.Path(cluster.topology).write_text(regions_text(US, EU, capacity="x0.5"))
+    cluster.atoll("apply")
+    text = cluster.atoll("cost").stdout
+    assert "unknown" in text and "'capacity' was changed" in text and "$" not in text
+    assert cluster.json("cost")["total"]["dollars"] is None
+    cluster.get("orders", US, "o0")
+    wait_until(lambda: units(cluster.json("cost"))["orders", US, None] == (1, 0))

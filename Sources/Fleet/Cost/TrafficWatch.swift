@@ -81,8 +81,10 @@ import Topology
         let wanted = max(0, self.now - (last ?? .infinity))
         await self.usage.collect(withKeys: false)
         let since = max(wanted, self.scale.since)
-        let all = since..<max(since, self.roundAt)
-        let time = request.value("idle") != nil ? all : self.log.busyTime(since: since) ?? all
+        // A moment without requests says nothing of a month.
+        let countsIdle = request.value("idle") != nil && self.roundAt - since >= 1
+        let busy = self.log.busyTime(since: since) ?? since..<since
+        let time = countsIdle ? since..<self.roundAt : busy
         let sizes = Self.sizes(await partitions())
         let resources = self.resources(in: regions, within: time, sizes: sizes)
         var observation = self.log.observation(of: resources, within: time)

@@ -23,6 +23,10 @@ struct CostView {
         guard !self.bill.tables.isEmpty else {
             return "\(self.name) has no tables to pay for\n" + self.gaps
         }
+        guard !self.bill.observation.isBlank else {
+            return "\(self.name): what a month costs is unknown, as no request was observed\n"
+                + self.gaps + "  Send some, or price a cluster's idle time: atoll cost --since 1m\n"
+        }
         let verdicts = self.bill.tables.map(self.verdict).joined()
         return [self.headline, self.lines, self.alternatives, verdicts, self.notes]
             .filter { !$0.isEmpty }.joined(separator: "\n")
@@ -67,7 +71,8 @@ struct CostView {
                 [
                     .plain(name + (resource.isDeleted ? " (deleted)" : "")),
                     .plain(resource.name.region), .plain(resource.tableClass.text),
-                    .number(line.average.reads.figure), .number(line.average.writes.figure),
+                    .number(line.average?.reads.figure ?? "?"),
+                    .number(line.average?.writes.figure ?? "?"),
                 ] + amounts.map { .number($0 == .zero ? "–" : $0.text) }
             )
         }
