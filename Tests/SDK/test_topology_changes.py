@@ -178,6 +178,7 @@ def test_regions_come_and_go_with_their_replicas_while_clients_write(filled):
     assert EU in error_of(filled.client(EU, retries=0).list_tables)[1]
     assert [region["name"] for region in filled.json("status")["regions"]] == [US, AP]
     assert filled.heal()["left"] == []
+    assert AP in filled.metrics() and EU not in filled.metrics()
 
 
 def test_links_clocks_and_defaults_change_without_a_restart(filled):

@@ -18,8 +18,13 @@ struct Scrape {
 
     private typealias Subjects = [(subject: UsageSubject, counts: UsageCounts)]
 
+    /// Of those that were removed nothing is told.
+    private var regions: [String] { self.status.list("regions").compactMap { $0["name"]?.string } }
+
     var text: String {
-        let subjects = Set(self.resources.map(\.subject)).union(self.totals.counts.keys).sorted()
+        let regions = self.regions
+        let subjects = Set(self.resources.map(\.subject)).union(self.totals.counts.keys)
+            .filter { regions.contains($0.region) }.sorted()
             .map { (subject: $0, counts: self.totals.counts[$0] ?? UsageCounts()) }
         var page = Exposition()
         self.writeNodes(&page)
@@ -148,7 +153,7 @@ struct Scrape {
         page.begin("request_duration_seconds", .histogram, "Of requests that succeeded, in a node.")
         for (labels, counts) in rows { page.histogram(labels, counts.latencies) }
         page.begin("user_errors_total", .counter, "Requests that were refused for what they asked.")
-        for region in self.status.list("regions").compactMap({ $0["name"]?.string }) {
+        for region in self.regions {
             page.sample([("region", region)], count: self.totals.userErrors[region] ?? 0)
         }
         page.begin("expired_items_total", .counter, "Items that their time to live has deleted.")
@@ -162,8 +167,9 @@ struct Scrape {
         {
             _ in (Durations(), 0)
         }
+        let regions = self.regions
         for (subject, counts) in subjects {
-            for (source, lags) in counts.lags {
+            for (source, lags) in counts.lags where regions.contains(source) {
                 let route = LagReport.Route(
                     table: subject.table,
                     source: source,

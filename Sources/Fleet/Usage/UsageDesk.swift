@@ -123,7 +123,10 @@ final class UsageDesk {
         // Nothing is awaited from here on: a round that has overtaken this one is passed on whole.
         var round = UsageRound(at: at, span: self.loop.now - self.roundAt)
         self.roundAt = self.loop.now
-        round.changed = changed
+        let regions = Set(nodes.filter { !$0.isGone }.map(\.region))
+        let removed = self.listings.keys.filter { !regions.contains($0) }
+        for region in removed { self.listings[region] = nil }
+        round.changed = changed.union(removed)
         for node in nodes { self.take(answers[node.index], of: node, into: &round) }
         if case .success(let answer) = results.last, let json = answer.json {
             self.gatewayErrors.take(json, into: &round)
