@@ -89,7 +89,7 @@ import Topology
         let resources = self.resources(in: regions, within: time, sizes: sizes)
         var observation = self.log.observation(of: resources, within: time)
         observation.uses.removeAll { $0.resource.isDeleted && $0.traffic == .none }
-        observation.standsFor = 1e6 / Double(self.scale.value.millionths)
+        observation.standsFor = 2 * self.scale.value.unitsPerHalfUnit
         observation.gaps = self.gaps(since: time.lowerBound, regions)
         if since > wanted { observation.gaps.append("what came before 'capacity' was changed") }
         return observation.json

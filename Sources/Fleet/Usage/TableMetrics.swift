@@ -226,7 +226,7 @@ extension CapacityUse {
 
 extension CapacityScale {
     /// What CloudWatch counts for half a unit: in a model a request stands for many.
-    var unitsPerHalfUnit: Double { 500_000 / Double(self.millionths) }
+    var unitsPerHalfUnit: Double { Double(self.microunitsPerHalfUnit) / 1e6 }
 }
 
 extension Tally {
