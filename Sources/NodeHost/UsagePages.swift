@@ -84,6 +84,7 @@ extension JSONWriter {
         self.member("table", list.table)
         if let index = list.index { self.member("index", index) }
         self.member("rule", list.rule.rawValue)
+        if let name = list.insightRule { self.member("insightRule", name) }
         self.member("total", list.ranking.total)
         self.member("keyCount", list.ranking.keyCount)
         self.member("othersMax", list.ranking.othersMax)

@@ -245,6 +245,7 @@ def test_contributor_insights_name_the_hottest_of_many_keys(cluster):
     name = unique("watched")
     client = cluster.create_table(name, sort=True)
     watch = cluster.client(EAST, service="cloudwatch")
+    client.put_item(TableName=name, Item=key("before", "s") | {"v": {"S": "x" * 50_000}})
     client.update_contributor_insights(TableName=name, ContributorInsightsAction="ENABLE")
     rules = wait_until(lambda: client.describe_contributor_insights(
         TableName=name).get("ContributorInsightsRuleList"))
@@ -277,6 +278,9 @@ def test_contributor_insights_name_the_hottest_of_many_keys(cluster):
     assert hottest("SKC") == [(["hot|100%", "x+y"], 15), (["hot|100%", "z"], 6)]
     assert [point["MaxContributorValue"] for point in report("PKC")["MetricDatapoints"]] == [21]
     assert hottest("PKT") == []
+    # What came before the rules is in none of their reports, and not lost.
+    keys = capacity(cluster, name)["tables"][0]["hottestKeys"]
+    assert [found["weight"] for found in keys[:2]] == [3 * 49, 3 * 7]
     assert error_of(watch.get_insight_rule_report, RuleName="none", **lately())[0] == (
         "ResourceNotFoundException")
 

@@ -88,7 +88,11 @@ struct InsightRules {
         -> [(second: UInt64, keys: HotKeys)]
     {
         let start = UInt64(from) - UInt64(from) % (period < 60 ? 10 : 60)
-        let ranking = UsageRound.Ranking(subject: rule.resource.subject, rule: rule.kind)
+        let ranking = UsageRound.Ranking(
+            subject: rule.resource.subject,
+            rule: rule.kind,
+            insightRule: rule.name
+        )
         var points: [(second: UInt64, keys: HotKeys)] = []
         for slice in self.usage.log.slices(from: start * 1_000_000_000, to: UInt64(to * 1e9)) {
             guard let keys = slice.keys[ranking] else { continue }

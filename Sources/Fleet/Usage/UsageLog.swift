@@ -135,12 +135,19 @@ struct UsageLog {
     }
 
     /// All of the last so many nanoseconds and a little more, as one slice that says since when.
+    ///
+    /// Its keys are together, whichever rules of Contributor Insights they were counted under.
     func summary(last span: UInt64, now: UInt64) -> Slice {
         let from = now - min(now, span)
         let length = span > 15 * Self.minute ? Self.minute : Self.sliceLength
         var summary = Slice(start: max(from - from % length, self.since))
         for slice in self.slices(from: from - from % length, to: .max) {
             summary.merge(slice, keysMax: Self.keysMax.recent)
+        }
+        for (ranking, keys) in summary.keys where ranking.insightRule != nil {
+            let plain = UsageRound.Ranking(subject: ranking.subject, rule: ranking.rule)
+            summary.keys[ranking] = nil
+            summary.keys[plain, default: HotKeys()].merge(keys)
         }
         for (subject, peak) in self.runningRates {
             var entry = Entry()

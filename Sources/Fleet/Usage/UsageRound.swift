@@ -5,6 +5,8 @@ struct UsageRound {
     struct Ranking: Hashable {
         var subject: UsageSubject
         var rule: HotKeys.Rule
+        /// The rule of Contributor Insights that was in force while they were counted.
+        var insightRule: String?
     }
 
     /// On the wall clock, in nanoseconds.
@@ -52,7 +54,8 @@ struct UsageRound {
             guard let subject = UsageSubject(list, in: region),
                 let rule = list["rule"]?.string.flatMap(HotKeys.Rule.init)
             else { continue }
-            let ranking = Ranking(subject: subject, rule: rule)
+            let name = list["insightRule"]?.string
+            let ranking = Ranking(subject: subject, rule: rule, insightRule: name)
             self.keys[ranking, default: HotKeys()].merge(HotKeys(list, rule))
         }
     }

@@ -18,7 +18,7 @@ struct UsageLedger {
         case index(sortKeyCount: Int)
     }
 
-    /// So many cells mean that nobody asks: they are dropped, and the next page says so.
+    /// So many cells and rankings mean that nobody asks: they go, and the next page says so.
     private static let cellsMax = 32_768
 
     private var cells: [UsageCell] = []
@@ -34,6 +34,10 @@ struct UsageLedger {
     private var throttledItems = FrequentKeys(writeWeight: 1)
     /// Tables and indexes with Contributor Insights: of these items are counted too.
     private var watched: [TableID: ItemShape] = [:]
+    /// The names of their rules.
+    private var rules: [TableID: [String]] = [:]
+    /// Counts of keys that a change of the rules has ended.
+    private var ended: [KeyRanking] = []
     private var catalogVersion: UInt64 = 0
 
     // MARK: Counting
@@ -147,8 +151,9 @@ struct UsageLedger {
             self.cells[place].place = self.cells[place].partition.flatMap(catalog.ordinal)
         }
         self.namedCount = self.cells.count
-        if self.cells.count > Self.cellsMax {
+        if self.cells.count + self.ended.count > Self.cellsMax {
             _ = self.takeCells()
+            self.ended = []
             self.hasDropped = true
         }
         if catalog.version != self.catalogVersion { self.followInsights(catalog) }
@@ -164,12 +169,19 @@ struct UsageLedger {
             candidates.formUnion(catalog.tables[place].options.globals.map(\.id))
         }
         self.watched = [:]
+        var rules: [TableID: [String]] = [:]
         for id in candidates.sorted() {
             guard let (table, index) = catalog.owner(of: id), !table.insightRules(of: id).isEmpty
             else { continue }
             let count = index?.definition.keys.sort.count
             self.watched[id] = count.map { ItemShape.index(sortKeyCount: $0) } ?? .table
+            rules[id] = table.insightRules(of: id)
         }
+        guard rules != self.rules else { return }
+        // Keys are counted all the time, and a new rule is not to have those from before it.
+        let rankings = self.takeRankings(catalog)
+        self.ended += rankings
+        self.rules = rules
     }
 
     // MARK: Pages
@@ -178,10 +190,16 @@ struct UsageLedger {
     mutating func takePage(withKeys: Bool, _ catalog: Catalog) -> UsagePage {
         self.follow(catalog)
         var page = UsagePage(cells: self.takeCells(), hasGap: self.hasDropped)
-        self.hasDropped = false
-        guard withKeys else { return page }
-        let length = { [watched = self.watched] (table: TableID) in
-            watched[table] != nil ? KeyRanking.lengthWithInsights : KeyRanking.length
+        page.rankings = self.ended
+        (self.hasDropped, self.ended) = (false, [])
+        if withKeys { page.rankings += self.takeRankings(catalog) }
+        return page
+    }
+
+    private mutating func takeRankings(_ catalog: Catalog) -> [KeyRanking] {
+        let rules = self.rules
+        let length = { (table: TableID) in
+            rules[table] != nil ? KeyRanking.lengthWithInsights : KeyRanking.length
         }
         let rankings: [(KeyRanking.Rule, [FrequentKeys.Ranking])] = [
             (.accessedKeys, self.accessedKeys.takeRankings(length: length)),
@@ -189,10 +207,9 @@ struct UsageLedger {
             (.throttledKeys, self.throttledKeys.takeRankings(length: length)),
             (.throttledItems, self.throttledItems.takeRankings(length: length)),
         ]
-        page.rankings = rankings.flatMap { rule, rankings in
-            rankings.compactMap { KeyRanking($0, rule, catalog) }
+        return rankings.flatMap { rule, rankings in
+            rankings.compactMap { KeyRanking($0, rule, among: rules[$0.table] ?? [], catalog) }
         }
-        return page
     }
 
     private mutating func takeCells() -> [UsageCell] {

@@ -39,16 +39,20 @@ public struct KeyRanking: Sendable {
     public let table: String
     public let index: String?
     public let rule: Rule
+    /// The name that Contributor Insights had for it while these were counted, if they were on.
+    public let insightRule: String?
     public let keys: [Key]
     public let ranking: FrequentKeys.Ranking
 
-    init?(_ ranking: FrequentKeys.Ranking, _ rule: Rule, _ catalog: Catalog) {
+    init?(_ ranking: FrequentKeys.Ranking, _ rule: Rule, among names: [String], _ catalog: Catalog)
+    {
         guard let (table, index) = catalog.owner(of: ranking.table) else { return nil }
         let notation = KeyNotation(table.schema, index: index?.definition)
         let isOfItems = rule == .accessedItems || rule == .throttledItems
         self.table = table.name
         self.index = index?.name
         self.rule = rule
+        self.insightRule = names.first { $0.split(separator: "-")[1] == rule.rawValue }
         self.ranking = ranking
         self.keys = ranking.counters.map { counter in
             let key = counter.key
