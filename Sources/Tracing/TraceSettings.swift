@@ -1,3 +1,5 @@
+import HTTP
+
 /// Where spans go, and of how many requests.
 public struct TraceSettings: Equatable, Sendable {
     /// Of a collector on this machine that takes OTLP over HTTP.
@@ -8,16 +10,9 @@ public struct TraceSettings: Equatable, Sendable {
 
     /// Reads `http://localhost:4318`, with or without a path; nil for another machine's address.
     public init?(address: String) {
-        let starts = ["http://localhost:", "http://127.0.0.1:"]
-        guard let start = starts.first(where: { address.hasPrefix($0) }),
-            address.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
-        else { return nil }
-        let rest = address.dropFirst(start.count)
-        let digits = rest.prefix { $0 != "/" }
-        guard let port = UInt16(digits), port > 0 else { return nil }
-        self.port = port
-        let path = rest.dropFirst(digits.count)
-        if path.count > 1 { self.path = String(path) }
+        guard let address = LocalAddress(address), address.namesPort else { return nil }
+        self.port = address.port
+        if address.path != "/" { self.path = address.path }
     }
 
     public var address: String { "http://127.0.0.1:\(self.port)\(self.path)" }

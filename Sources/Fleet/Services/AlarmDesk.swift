@@ -63,8 +63,8 @@ import Protocols
     }
 
     /// Where other machines may put alarms, those must not choose what is called on this one.
-    private func address(of action: String) -> AlarmAddress? {
-        (self.context.isOpenToOthers ? nil : AlarmAddress(action))
+    private func address(of action: String) -> LocalAddress? {
+        (self.context.isOpenToOthers ? nil : LocalAddress(action))
             ?? self.routes.address(of: action)
     }
 

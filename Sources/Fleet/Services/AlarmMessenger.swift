@@ -4,7 +4,7 @@ import HTTP
 /// Posts the messages of alarms' actions: each once, and to one address in their order.
 @FleetLoop final class AlarmMessenger {
     private struct Letter {
-        var address: AlarmAddress
+        var address: LocalAddress
         var message: JSONValue
         var done: (_ failure: String?) -> Void
     }
@@ -16,14 +16,14 @@ import HTTP
 
     private let loop: EventLoop
     private var waiting: [Letter] = []
-    private var underWay: [AlarmAddress] = []
+    private var underWay: [LocalAddress] = []
 
     init(_ loop: EventLoop) { self.loop = loop }
 
     /// `done` hears why the message was not taken; nil when it was.
     func post(
         _ message: JSONValue,
-        to address: AlarmAddress,
+        to address: LocalAddress,
         done: @escaping (_ failure: String?) -> Void
     ) {
         guard self.waiting.count < Self.waitingMax else {

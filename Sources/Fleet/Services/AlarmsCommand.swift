@@ -45,7 +45,7 @@ struct AlarmsCommand {
         for action in unrouted.prefix(5).map(CellText.line) {
             text +=
                 style.yellow("messages for \(action) go to nobody") + "\n  atoll alarms route "
-                + "\(StartCommand.quoted(action)) \(AlarmAddress.form)\(choice)\n"
+                + "\(StartCommand.quoted(action)) \(LocalAddress.form)\(choice)\n"
         }
         return text
     }
