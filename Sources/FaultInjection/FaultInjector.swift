@@ -117,7 +117,7 @@ public struct FaultInjector: Sendable {
     }
 
     func arn(_ resource: String) -> String {
-        "arn:aws:fis:\(self.region):\(Account.id):\(resource)"
+        "arn:aws:fis:\(self.region):\(OwnAccount.id):\(resource)"
     }
 
     private static let letters = Array("123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz")

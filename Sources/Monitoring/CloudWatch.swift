@@ -23,21 +23,7 @@ public struct CloudWatch: Sendable {
         unit: String = "None",
         at time: WallTime
     ) {
-        self.store.record(tally, of: metric, unit: unit, at: time.second)
-    }
-
-    /// The periods that have data, the oldest first; they are counted from `from`.
-    public func statistics(
-        of metric: Metric,
-        _ statistic: Statistic,
-        period: Int,
-        from: WallTime,
-        to: WallTime
-    ) -> [Datapoint] {
-        precondition(period > 0, "a period is a second at least")
-        let stat = MetricStat(metric: metric, statistic: statistic, period: period)
-        let from = period % 60 == 0 ? from.second.floored(to: 60) : from.second
-        return stat.datapoints(self.store.tallies(of: stat, from: from, to: to.second))
+        self.store.record(tally, of: metric, unit: unit, at: time.epochSecond)
     }
 
     // MARK: Alarms
@@ -64,11 +50,11 @@ public struct CloudWatch: Sendable {
     ///
     /// A period counts as over `lag` seconds after its end, when its last samples have come in.
     public mutating func advance(to time: WallTime, lag: Int = 0) -> [AlarmChange] {
-        if time.second >= self.sweptAt + 3_600 {
-            self.sweptAt = time.second
-            self.store.forget(silentSince: time.second - MonitoringLimits.retention)
+        if time.epochSecond >= self.sweptAt + 3_600 {
+            self.sweptAt = time.epochSecond
+            self.store.forget(silentSince: time.epochSecond - MonitoringLimits.retention)
         }
-        self.board.evaluate(self.store, until: time.second - lag, at: time)
+        self.board.evaluate(self.store, until: time.epochSecond - lag, at: time)
         return self.takeChanges()
     }
 

@@ -69,7 +69,7 @@ public struct NodeSettings: Sendable {
         replicationFactor: Int,
         partitionsPerTable: Int,
         stampsAreHybrid: Bool,
-        account: String = "000000000000",
+        account: String = OwnAccount.id,
         seed: UInt64
     ) {
         self.id = id

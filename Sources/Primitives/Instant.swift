@@ -43,5 +43,8 @@ public struct WallTime: Hashable, Comparable, Sendable {
         self.nanoseconds = overflows ? .max : nanoseconds
     }
 
+    /// Whole seconds since 1970.
+    public var epochSecond: Int { Int(self.nanoseconds / 1_000_000_000) }
+
     public static func < (lhs: Self, rhs: Self) -> Bool { lhs.nanoseconds < rhs.nanoseconds }
 }

@@ -37,7 +37,7 @@ public enum Timestamp {
     ///
     /// Years are counted from March, so that the leap day is the last one, in eras of 400 years
     /// (Howard Hinnant, "chrono-Compatible Low-Level Date Algorithms").
-    private static func date(day: UInt64) -> (year: UInt64, month: UInt64, day: UInt64) {
+    public static func date(day: UInt64) -> (year: UInt64, month: UInt64, day: UInt64) {
         let shifted = day + 719_468
         let era = shifted / 146_097
         let dayOfEra = shifted % 146_097

@@ -58,7 +58,9 @@ public enum CivilTime {
     private static func isDigit(_ byte: UInt8) -> Bool { (0x30...0x39).contains(byte) }
 
     /// Days since 1970-01-01, with years counted from March as ``Timestamp`` does.
-    private static func days(_ year: Int, _ month: Int, _ day: Int) -> Int {
+    ///
+    /// Month 13 is the next year's first.
+    public static func days(_ year: Int, _ month: Int, _ day: Int) -> Int {
         let year = month <= 2 ? year - 1 : year
         let dayOfYear = (153 * ((month + 9) % 12) + 2) / 5 + day - 1
         return year * 365 + year / 4 - year / 100 + year / 400 + dayOfYear - 719_468

@@ -74,8 +74,3 @@ public struct ServiceCall: Equatable, Sendable {
         self.query.filter { $0.name == name }.map(\.value)
     }
 }
-
-/// The one account that there is.
-public enum Account {
-    public static let id = "000000000000"
-}

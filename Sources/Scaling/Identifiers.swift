@@ -13,16 +13,11 @@ struct Identifiers: Sendable {
     }
 
     mutating func uuid() -> String {
-        [8, 4, 4, 4, 12].map { digits in
-            String(String(self.random.next() | 1 << 63, radix: 16).suffix(digits))
-        }.joined(separator: "-")
+        ResourceID(high: self.random.next(), low: self.random.next()).text
     }
 }
 
 extension WallTime {
-    /// Whole seconds since 1970.
-    var epochSecond: Int { Int(self.nanoseconds / 1_000_000_000) }
-
     /// Of what was saved as seconds with a fraction.
     init(saved seconds: Double?) {
         self.init(

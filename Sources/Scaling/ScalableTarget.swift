@@ -40,12 +40,12 @@ struct ScalableTarget: Sendable {
     var hasNewBounds = false
 
     static let role =
-        "arn:aws:iam::\(Account.id):role/aws-service-role/dynamodb.application-autoscaling."
+        "arn:aws:iam::\(OwnAccount.id):role/aws-service-role/dynamodb.application-autoscaling."
         + "amazonaws.com/AWSServiceRoleForApplicationAutoScaling_DynamoDBTable"
 
     /// What the ARNs of all targets of a region begin with.
     static func arnPrefix(in region: String) -> String {
-        "arn:aws:application-autoscaling:\(region):\(Account.id):scalable-target/0d26"
+        "arn:aws:application-autoscaling:\(region):\(OwnAccount.id):scalable-target/0d26"
     }
 
     func arn(in region: String) -> String {
@@ -54,7 +54,7 @@ struct ScalableTarget: Sendable {
 
     /// Of a `scalingPolicy` or a `scheduledAction`, up to the label of its name.
     func arn(of kind: String, in region: String) -> String {
-        "arn:aws:autoscaling:\(region):\(Account.id):\(kind):\(self.id):resource/dynamodb/"
+        "arn:aws:autoscaling:\(region):\(OwnAccount.id):\(kind):\(self.id):resource/dynamodb/"
             + self.key.resource
     }
 

@@ -10,15 +10,19 @@ import Testing
     private func values(_ bench: Bench, _ period: Int, _ span: Range<Int>, of metric: Metric? = nil)
         -> [Double]
     {
-        let (from, to) = (Bench.time(span.lowerBound), Bench.time(span.upperBound))
-        return bench.watch.statistics(
-            of: metric ?? self.metric,
-            .sum,
-            period: period,
-            from: from,
-            to: to
-        )
-        .map(\.value)
+        let metric = metric ?? self.metric
+        let stat: JSONValue = [
+            "Metric": ["Namespace": .string(metric.namespace), "MetricName": .string(metric.name)],
+            "Period": .integer(period), "Stat": "Sum",
+        ]
+        let input: JSONValue = [
+            "StartTime": .integer(Bench.midnight + span.lowerBound),
+            "EndTime": .integer(Bench.midnight + span.upperBound),
+            "MetricDataQueries": [["Id": "m", "MetricStat": stat]],
+        ]
+        var bench = bench
+        let result = (try? bench.call("GetMetricData", input))?["MetricDataResults"]?.array?.first
+        return result?["Values"]?.array?.compactMap(\.real) ?? [.nan]
     }
 
     @Test func percentilesAreExactForFewValuesAndCloseForMany() throws {

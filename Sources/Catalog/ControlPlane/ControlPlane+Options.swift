@@ -105,7 +105,7 @@ extension ControlPlane {
     }
 
     private func taggedTable(_ resource: ResourceName) throws(ServiceError) -> TableRecord {
-        guard resource.account == TableDescription.ownAccountID else {
+        guard resource.account == OwnAccount.id else {
             throw ServiceError(.accessDenied, "Access is denied")
         }
         guard self.isLocal(resource) else {
@@ -126,7 +126,7 @@ extension ControlPlane {
     }
 
     private func guardedTable(_ resource: ResourceName) throws(ServiceError) -> TableRecord {
-        guard resource.account == TableDescription.ownAccountID else {
+        guard resource.account == OwnAccount.id else {
             throw .validation(
                 "This action is only supported by accounts that match the resource owner’s "
                     + "account."
@@ -297,7 +297,7 @@ extension TableRecord {
     }
 
     public func arn(in region: String) -> String {
-        "arn:aws:dynamodb:\(region):\(TableDescription.ownAccountID):table/\(self.name)"
+        "arn:aws:dynamodb:\(region):\(OwnAccount.id):table/\(self.name)"
     }
 }
 

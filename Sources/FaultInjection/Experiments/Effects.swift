@@ -1,6 +1,5 @@
 public import HTTP
 public import Primitives
-import Protocols
 
 /// A tag of a table.
 public struct Tag: Equatable, Sendable {
@@ -31,7 +30,7 @@ public struct Inventory: Sendable {
     }
 
     public static func arn(of table: String, in region: String) -> String {
-        "arn:aws:dynamodb:\(region):\(Account.id):table/\(table)"
+        "arn:aws:dynamodb:\(region):\(OwnAccount.id):table/\(table)"
     }
 }
 

@@ -257,7 +257,7 @@ struct Experiment: Sendable {
         ]
         state["error"] = self.state.error.map { code, location in
             [
-                "accountId": .string(Account.id), "code": .string(code),
+                "accountId": .string(OwnAccount.id), "code": .string(code),
                 "location": .string(location),
             ]
         }

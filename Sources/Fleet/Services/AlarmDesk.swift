@@ -15,7 +15,7 @@ import Protocols
     private let messenger: AlarmMessenger
     private var routes: AlarmRoutes
     private var posted = 0
-    private var events = (second: UInt64(0), count: 0)
+    private var events = (second: 0, count: 0)
 
     init(_ context: ServiceContext, _ monitoring: MonitoringHost) {
         self.context = context
@@ -69,7 +69,7 @@ import Protocols
     }
 
     private func tell(_ text: String) {
-        let second = self.context.now.nanoseconds / 1_000_000_000
+        let second = self.context.now.epochSecond
         self.events = (second, second == self.events.second ? self.events.count + 1 : 0)
         guard self.events.count <= Self.eventsASecond else { return }
         let isLast = self.events.count == Self.eventsASecond

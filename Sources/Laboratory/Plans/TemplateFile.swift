@@ -29,7 +29,7 @@ public struct TemplateFile: Equatable, Sendable {
         guard request["actions"] != nil else { return nil }
         // The scenarios of AWS's console leave it empty, and nothing here assumes it.
         if request["roleArn"]?.string ?? "" == "" {
-            request["roleArn"] = .string("arn:aws:iam::\(Account.id):role/atoll")
+            request["roleArn"] = .string("arn:aws:iam::\(OwnAccount.id):role/atoll")
         }
         do throws(ServiceFailure) {
             let minute = try Spans.minute(request["tags"]?[Spans.minuteTag]?.string)

@@ -1,3 +1,4 @@
+import Primitives
 import Topology
 
 /// Works out a CloudFormation template's functions, as far as the template itself tells.
@@ -32,7 +33,7 @@ struct TemplateFunctions {
     init(_ template: YAMLNode, home: String, stack: String, given: [String: String]) {
         self.given = given
         self.known = [
-            "AWS::Region": home, "AWS::AccountId": "000000000000", "AWS::Partition": "aws",
+            "AWS::Region": home, "AWS::AccountId": OwnAccount.id, "AWS::Partition": "aws",
             "AWS::URLSuffix": "amazonaws.com", "AWS::StackName": stack,
         ]
         self.parameters = template["Parameters"]?.entries ?? []

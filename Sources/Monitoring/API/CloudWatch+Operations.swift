@@ -56,14 +56,14 @@ extension CloudWatch {
         }
         let input = Input(json)
         switch operation {
-        case .listMetrics: return try self.store.list(input, now: now.second)
+        case .listMetrics: return try self.store.list(input, now: now.epochSecond)
         case .getMetricData: return try self.store.data(input)
         case .getMetricStatistics: return try self.store.statistics(input)
         case .describeAlarms: return try self.board.describe(input)
         case .describeAlarmsForMetric: return try self.board.describeForMetric(input)
         case .describeAlarmHistory: return try self.board.history.describe(input)
         case .listTagsForResource: return ["Tags": .tags(try self.board.tagged(input).tags)]
-        case .putMetricData: try self.store.put(input, now: now.second)
+        case .putMetricData: try self.store.put(input, now: now.epochSecond)
         case .putMetricAlarm: try self.board.putMetricAlarm(input, at: now)
         case .putCompositeAlarm: try self.board.putCompositeAlarm(input, at: now)
         case .deleteAlarms: try self.board.deleteAlarms(input, at: now)

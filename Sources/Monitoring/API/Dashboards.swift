@@ -10,7 +10,7 @@ public struct Dashboards: Sendable {
         var modifiedAt: WallTime
     }
 
-    private static let arnPrefix = "arn:aws:cloudwatch::\(Account.id):dashboard/"
+    private static let arnPrefix = "arn:aws:cloudwatch::\(OwnAccount.id):dashboard/"
 
     private var all: [String: Dashboard] = [:]
     /// Rises whenever ``definitions`` change.

@@ -12,7 +12,7 @@ extension Alarm {
         var message: JSONValue = [
             "AlarmName": .string(change.name),
             "AlarmDescription": definition.description.map { .string($0) } ?? .null,
-            "AWSAccountId": .string(Account.id), "NewStateValue": .string(change.to.rawValue),
+            "AWSAccountId": .string(OwnAccount.id), "NewStateValue": .string(change.to.rawValue),
             "NewStateReason": .string(change.reason),
             "StateChangeTime": .string(Evaluation.date(seconds)), "Region": .string(region),
             "AlarmArn": .string(self.arn), "OldStateValue": .string(change.from.rawValue),

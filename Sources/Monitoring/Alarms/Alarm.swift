@@ -35,8 +35,3 @@ public struct AlarmChange: Equatable, Sendable {
     /// Those of the new state; none while actions are disabled.
     public var actions: [String]
 }
-
-extension WallTime {
-    /// Whole seconds since 1970.
-    var second: Int { Int(self.nanoseconds / 1_000_000_000) }
-}

@@ -16,7 +16,9 @@ struct AlarmBoard: Sendable {
     /// Counts changes of definitions and tags.
     private(set) var revision = 0
 
-    init(region: String) { self.arnPrefix = "arn:aws:cloudwatch:\(region):\(Account.id):alarm:" }
+    init(region: String) {
+        self.arnPrefix = "arn:aws:cloudwatch:\(region):\(OwnAccount.id):alarm:"
+    }
 
     subscript(name: String) -> Alarm? { self.alarms[name] }
 
@@ -52,7 +54,7 @@ struct AlarmBoard: Sendable {
         var alarm =
             known ?? Alarm(definition: definition, arn: arn, since: time, configuredAt: time)
         (alarm.definition, alarm.configuredAt) = (definition, time)
-        alarm.dueAt = time.second.floored(to: definition.interval) + definition.interval
+        alarm.dueAt = time.epochSecond.floored(to: definition.interval) + definition.interval
         if known == nil {
             alarm.tags = tags
             self.names.insert(name, at: self.names.firstIndex { $0 > name } ?? self.names.count)
@@ -138,7 +140,7 @@ struct AlarmBoard: Sendable {
     ) {
         guard let alarm = self.alarms[name] else { return }
         let (until, step) = (
-            time.second + MonitoringLimits.forcedStateSeconds, alarm.definition.interval
+            time.epochSecond + MonitoringLimits.forcedStateSeconds, alarm.definition.interval
         )
         let isComposite = alarm.definition.rule != nil
         self.alarms[name]?.dueAt = isComposite ? .max : (until + step - 1).floored(to: step)

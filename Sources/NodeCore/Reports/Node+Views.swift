@@ -59,7 +59,7 @@ extension Node {
             arn: summary.arn,
             partition: "aws",
             region: region,
-            account: TableDescription.ownAccountID,
+            account: OwnAccount.id,
             table: table,
             rest: "stream/\(summary.label)"
         )

@@ -1,5 +1,5 @@
 public import Primitives
-public import Service
+import Service
 
 /// What became of a trigger's changes in one partition; counts go on under the next leader.
 public struct TriggerAccount: Equatable, Sendable {

@@ -1,5 +1,5 @@
 public import Primitives
-public import Service
+import Service
 
 /// The latest calls of this node's triggers, for people who follow them.
 public struct TriggerJournal: Sendable {

@@ -50,7 +50,7 @@ struct TrackingPolicy: Sendable {
 
     /// The load of a table that is gone asks nothing of the next of its name.
     mutating func forgetLoad(before time: WallTime) {
-        self.heardMinute = Int(time.nanoseconds / 1_000_000_000)
+        self.heardMinute = time.epochSecond
     }
 
     /// What the alarms ask of a capacity that they have not asked before.

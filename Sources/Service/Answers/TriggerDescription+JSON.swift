@@ -10,7 +10,7 @@ extension JSONWriter {
         self.member("UUID", description.id.text)
         self.member(
             "EventSourceMappingArn",
-            "arn:aws:lambda:\(region):\(TableDescription.ownAccountID):event-source-mapping:"
+            "arn:aws:lambda:\(region):\(OwnAccount.id):event-source-mapping:"
                 + description.id.text
         )
         self.member("EventSourceArn", description.stream.arn)
@@ -58,7 +58,7 @@ extension String {
     /// The ARN of a function of this name; an address stays what it is.
     func functionARN(in region: String) -> String {
         guard !self.contains("://"), !self.hasPrefix("arn:") else { return self }
-        return "arn:aws:lambda:\(region):\(TableDescription.ownAccountID):function:\(self)"
+        return "arn:aws:lambda:\(region):\(OwnAccount.id):function:\(self)"
     }
 }
 

@@ -104,7 +104,7 @@ public struct StreamSummary: Equatable, Sendable {
     public var label: String { Timestamp.label(self.enabledAt) }
 
     public var arn: String {
-        "arn:aws:dynamodb:\(self.region):\(TableDescription.ownAccountID):table/\(self.table)"
+        "arn:aws:dynamodb:\(self.region):\(OwnAccount.id):table/\(self.table)"
             + "/stream/\(self.label)"
     }
 }

@@ -49,7 +49,7 @@ public struct TableDescription: Equatable, Sendable {
     /// The region that answers.
     public var region: String
     /// Twelve digits.
-    public var accountID = ownAccountID
+    public var accountID = OwnAccount.id
     /// `TableId`.
     public var id = ResourceID(high: 0, low: 0)
     public var status: TableStatus
@@ -81,9 +81,6 @@ public struct TableDescription: Equatable, Sendable {
     public var isWarming = false
     public var encryption: Encryption?
     public var policyRevision: UInt64?
-
-    /// The account that owns everything here.
-    public static let ownAccountID = "000000000000"
 
     public init(
         table: String,

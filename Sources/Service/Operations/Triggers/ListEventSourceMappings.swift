@@ -1,4 +1,5 @@
 import HTTP
+public import Primitives
 
 extension ServiceOperation {
     public static let listEventSourceMappings = ServiceOperation(
