@@ -140,7 +140,6 @@ public struct FaultInjector: Sendable {
             "id": .string(id), "arn": .string(self.arn("\(kind)/\(id)")),
             "creationTime": .seconds(now),
         ]
-        let json = JSONValue.object((own.members ?? []) + (members.members ?? []))
-        return Record(token: token, number: self.recordCount, json)
+        return Record(token: token, number: self.recordCount, own.adding(members))
     }
 }

@@ -46,6 +46,11 @@ public enum JSONValue: Equatable, Sendable {
         }
     }
 
+    /// This object, and behind its members those of another that it lacks.
+    public func adding(_ other: JSONValue) -> JSONValue {
+        .object((self.members ?? []) + (other.members ?? []).filter { self[$0.name] == nil })
+    }
+
     public var string: String? {
         if case .string(let value) = self { value } else { nil }
     }

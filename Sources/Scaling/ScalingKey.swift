@@ -55,10 +55,3 @@ public struct ScalingKey: Hashable, Sendable {
         ]
     }
 }
-
-extension JSONValue {
-    /// This object with the members of another.
-    public func adding(_ other: JSONValue) -> JSONValue {
-        .object((self.members ?? []) + (other.members ?? []))
-    }
-}

@@ -98,7 +98,7 @@ extension AlarmDefinition {
             json["Dimensions"] = []
             json["Metrics"] = .array(queries.map(\.json))
         case .stat(let stat):
-            for member in stat.metric.json.members ?? [] { json[member.name] = member.value }
+            json = json.adding(stat.metric.json)
             let key = stat.statistic.isPercentile ? "ExtendedStatistic" : "Statistic"
             json[key] = .string(stat.statistic.name)
             json["Period"] = .integer(stat.period)
