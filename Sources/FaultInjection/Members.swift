@@ -2,10 +2,6 @@ import HTTP
 import Protocols
 
 extension ServiceFailure {
-    static func invalid(_ message: String) -> ServiceFailure {
-        ServiceFailure("ValidationException", message)
-    }
-
     static func notFound(_ message: String) -> ServiceFailure {
         ServiceFailure("ResourceNotFoundException", message, status: 404)
     }
@@ -24,7 +20,7 @@ extension ServiceFailure {
 /// The members of an object in a request, each checked for its type and its length.
 ///
 /// Patterns are not checked: public templates have placeholders with blanks in them.
-struct Members {
+struct Members: ServiceInput {
     let json: JSONValue
 
     init(_ json: JSONValue?, _ name: String) throws(ServiceFailure) {
@@ -32,8 +28,13 @@ struct Members {
         self.json = json
     }
 
-    /// A null is as good as no member.
-    subscript(name: String) -> JSONValue? { self.json[name].flatMap { $0 == .null ? nil : $0 } }
+    func refusal(of name: String, _ flaw: InputFlaw) -> ServiceFailure {
+        switch flaw {
+        case .absent: .invalid("Missing required parameter: \(name)")
+        case .isNot(let kind): .invalid("\(name) must be \(kind).")
+        case .length: .invalid("Maximum length exceeded: \(name)")
+        }
+    }
 
     static func bounded(_ text: String, _ name: String, max: Int) throws(ServiceFailure) -> String {
         guard text.unicodeScalars.count <= max else {
@@ -43,16 +44,11 @@ struct Members {
     }
 
     func text(_ name: String, max: Int) throws(ServiceFailure) -> String? {
-        guard let value = self[name] else { return nil }
-        guard let text = value.string else { throw .invalid("\(name) must be a string.") }
-        return try Self.bounded(text, name, max: max)
+        try self.text(name, 0...max)
     }
 
     func required(_ name: String, max: Int) throws(ServiceFailure) -> String {
-        guard let text = try self.text(name, max: max), !text.isEmpty else {
-            throw .invalid("Missing required parameter: \(name)")
-        }
-        return text
+        try self.need(name, try self.text(name, max: max).flatMap { $0.isEmpty ? nil : $0 })
     }
 
     /// One of some words; the first where it is absent.
@@ -65,8 +61,7 @@ struct Members {
     }
 
     func list(_ name: String) throws(ServiceFailure) -> [JSONValue] {
-        guard let list = (self[name] ?? []).array else { throw .invalid("\(name) must be a list.") }
-        return list
+        try self.value(name, as: "a list") { $0.array } ?? []
     }
 
     func texts(_ name: String) throws(ServiceFailure) -> [String] {

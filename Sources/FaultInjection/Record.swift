@@ -38,8 +38,8 @@ struct Record: Equatable, Sendable {
     }
 
     /// Its line in a list, which has the newest first.
-    func item(_ members: [String]) -> Page.Item {
-        (Page.key(.max - self.number), self.json.keeping(members))
+    func item(_ members: [String]) -> (key: Int, json: JSONValue) {
+        (-self.number, self.json.keeping(members))
     }
 
     /// Ends an experiment that was under way when its cluster stopped: no fault outlives that.

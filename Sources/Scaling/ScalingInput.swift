@@ -2,21 +2,18 @@ import HTTP
 import Protocols
 
 /// The members of a request, held to the types and lengths of the service's model.
-struct ScalingInput {
+struct ScalingInput: ServiceInput {
     let json: JSONValue
 
     init(_ json: JSONValue) { self.json = json }
 
-    /// Nil when it is absent or null.
-    func value<Value>(
-        _ name: String,
-        _ read: (JSONValue) -> Value?
-    ) throws(ServiceFailure) -> Value? {
-        guard let member = self.json[name], member != .null else { return nil }
-        guard let value = read(member) else {
-            throw ServiceFailure("SerializationException", "The value of \(name) has another type")
+    func refusal(of name: String, _ flaw: InputFlaw) -> ServiceFailure {
+        switch flaw {
+        case .absent: .absent(name)
+        case .isNot:
+            ServiceFailure("SerializationException", "The value of \(name) has another type")
+        case .length(let text, let rule): .constraint(text, name, rule)
         }
-        return value
     }
 
     func bool(_ name: String) throws(ServiceFailure) -> Bool? { try self.value(name) { $0.bool } }
@@ -35,19 +32,11 @@ struct ScalingInput {
     }
 
     func text(_ name: String, max: Int = 1_600) throws(ServiceFailure) -> String? {
-        guard let text = try self.value(name, { $0.string }) else { return nil }
-        guard !text.isEmpty else {
-            throw .constraint(text, name, "have length greater than or equal to 1")
-        }
-        guard text.unicodeScalars.count <= max else {
-            throw .constraint(text, name, "have length less than or equal to \(max)")
-        }
-        return text
+        try self.text(name, 1...max)
     }
 
     func required(_ name: String, max: Int = 1_600) throws(ServiceFailure) -> String {
-        guard let text = try self.text(name, max: max) else { throw .absent(name) }
-        return text
+        try self.need(name, try self.text(name, max: max))
     }
 
     func texts(_ name: String, max: Int = 50) throws(ServiceFailure) -> [String] {
@@ -112,10 +101,6 @@ struct Bounds: Equatable, Sendable {
 }
 
 extension ServiceFailure {
-    static func invalid(_ message: String) -> ServiceFailure {
-        ServiceFailure("ValidationException", message)
-    }
-
     static func notFound(_ message: String) -> ServiceFailure {
         ServiceFailure("ObjectNotFoundException", message)
     }
@@ -125,12 +110,4 @@ extension ServiceFailure {
     )
 
     static func absent(_ name: String) -> ServiceFailure { .constraint(nil, name, "not be null") }
-
-    static func constraint(_ value: String?, _ name: String, _ rule: String) -> ServiceFailure {
-        .invalid(
-            "1 validation error detected: Value \(value.map { "'\($0)'" } ?? "null") at "
-                + "'\(name.prefix(1).lowercased())\(name.dropFirst())' failed to satisfy "
-                + "constraint: Member must \(rule)"
-        )
-    }
 }

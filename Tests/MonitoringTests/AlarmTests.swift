@@ -231,4 +231,27 @@ import Testing
         #expect(try first("TimestampAscending") == Double(Bench.midnight + 1_000))
         #expect(try first("TimestampDescending") == Double(Bench.midnight + 10_001))
     }
+
+    static let lists: [(String, JSONValue, String, String)] = [
+        ("DescribeAlarms", [:], "MetricAlarms", "ab c"),
+        ("DescribeAlarmHistory", [:], "AlarmHistoryItems", "ba c"),
+        ("DescribeAlarmHistory", ["ScanBy": "TimestampAscending"], "AlarmHistoryItems", "ca b"),
+    ]
+
+    @Test(arguments: lists)
+    func listsComeInPages(operation: String, more: JSONValue, list: String, names: String) throws {
+        var bench = Bench()
+        for name in ["c", "a", "b"] {
+            try bench.call("PutMetricAlarm", Bench.alarm(["AlarmName": .string(name)]))
+        }
+        var input = more.adding(["MaxRecords": 2])
+        var pages: [String] = []
+        repeat {
+            let output = try bench.call(operation, input)
+            pages.append((output[list]?.array ?? []).compactMap { $0["AlarmName"]?.string }.joined())
+            input["NextToken"] = output["NextToken"]
+        } while input["NextToken"] != nil
+        #expect(pages.joined(separator: " ") == names)
+        #expect(bench.refusal(operation, ["NextToken": "x"]).hasPrefix("InvalidNextToken"))
+    }
 }

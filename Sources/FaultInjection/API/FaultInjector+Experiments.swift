@@ -98,7 +98,7 @@ extension FaultInjector {
         let wanted = call.value("targetName")
         let items = (record.resolved ?? []).enumerated()
             .filter { wanted == nil || $0.element["targetName"]?.string == wanted }
-            .map { (key: Page.key($0.offset), json: $0.element) }
+            .map { (key: $0.offset, json: $0.element) }
         return try Page.of(items, as: "resolvedTargets", call)
     }
 

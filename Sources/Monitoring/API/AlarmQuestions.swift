@@ -4,9 +4,6 @@ import Protocols
 
 /// The operations that read alarms.
 extension AlarmBoard {
-    /// Before the name at which the next page begins.
-    private static let tokenMark = "from:"
-
     /// `DescribeAlarms`.
     func describe(_ input: Input) throws(ServiceFailure) -> JSONValue {
         var names = Set(try input.texts("AlarmNames", most: 100))
@@ -24,13 +21,9 @@ extension AlarmBoard {
         if isOfKin { types = ["MetricAlarm", "CompositeAlarm"] }
         let state = try input.choice("StateValue", AlarmState.self)
         let action = try input.text("ActionPrefix", 1...1_024)
-        let token = try input.text("NextToken", 0...1_024) ?? Self.tokenMark
-        guard token.hasPrefix(Self.tokenMark) else { throw .invalidToken }
-        let first = String(token.dropFirst(Self.tokenMark.count))
         let found = self.all.filter { alarm in
             let name = alarm.definition.name
-            guard name >= first, name.hasPrefix(prefix ?? ""),
-                types.contains(alarm.definition.type),
+            guard name.hasPrefix(prefix ?? ""), types.contains(alarm.definition.type),
                 names.contains(name) || names.isEmpty && !isOfKin,
                 state == nil || state == alarm.state
             else { return false }
@@ -40,13 +33,13 @@ extension AlarmBoard {
             }
         }
         let most = try input.count("MaxRecords", most: 100) ?? max(50, names.count)
-        let page = found.prefix(most)
+        let page = try input.page(of: found, size: most) { $0.definition.name }
+        let alarms = page.entries
         var output: JSONValue = [
-            "MetricAlarms": .array(page.filter { $0.definition.rule == nil }.map(\.json)),
-            "CompositeAlarms": .array(page.filter { $0.definition.rule != nil }.map(\.json)),
+            "MetricAlarms": .array(alarms.filter { $0.definition.rule == nil }.map(\.json)),
+            "CompositeAlarms": .array(alarms.filter { $0.definition.rule != nil }.map(\.json)),
         ]
-        output["NextToken"] = found.dropFirst(most).first
-            .map { .string(Self.tokenMark + $0.definition.name) }
+        output["NextToken"] = page.token.map { .string($0) }
         return output
     }
 
@@ -71,18 +64,17 @@ extension AlarmHistory {
         let kind = try input.choice("HistoryItemType", Kind.self)
         let (from, to) = (try input.time("StartDate") ?? 0, try input.time("EndDate") ?? .infinity)
         let isAscending = try input.isAscending()
-        let first = try input.place() ?? (isAscending ? 0 : .max)
         var found = self.items.filter { item in
             let seconds = Double(item.at.nanoseconds / 1_000_000) / 1_000
             guard seconds >= from, seconds <= to, types.contains(item.alarmType) else {
                 return false
             }
             return (name == nil || name == item.alarm) && (kind == nil || kind == item.kind)
-                && (isAscending ? item.number >= first : item.number <= first)
         }
         if !isAscending { found.reverse() }
         let most = try input.count("MaxRecords", most: 100) ?? 100
-        let items = found.prefix(most).map { item -> JSONValue in
+        let page = try input.page(of: found, size: most) { isAscending ? $0.number : -$0.number }
+        let items = page.entries.map { item -> JSONValue in
             [
                 "AlarmName": .string(item.alarm), "AlarmType": .string(item.alarmType),
                 "Timestamp": .seconds(item.at), "HistoryItemType": .string(item.kind.rawValue),
@@ -90,7 +82,7 @@ extension AlarmHistory {
             ]
         }
         var output: JSONValue = ["AlarmHistoryItems": .array(items)]
-        output["NextToken"] = found.dropFirst(most).first.map { .string("\($0.number)") }
+        output["NextToken"] = page.token.map { .string($0) }
         return output
     }
 }

@@ -4,10 +4,10 @@ import Protocols
 /// A structure in an operation's input, read member by member.
 ///
 /// Numbers, truth values and times may be texts: the query protocol has nothing else.
-struct Input {
+struct Input: ServiceInput {
     static let integerMax = Int(Int32.max)
 
-    private let json: JSONValue
+    let json: JSONValue
     /// What its members' names follow in messages: `MetricData.member.1.`.
     let path: String
 
@@ -16,19 +16,15 @@ struct Input {
         self.path = path
     }
 
-    private func member(_ name: String) -> JSONValue? {
-        self.json[name].flatMap { $0 == .null ? nil : $0 }
-    }
+    func has(_ name: String) -> Bool { self[name] != nil }
 
-    func has(_ name: String) -> Bool { self.member(name) != nil }
-
-    /// What must be there.
-    func need<Value>(_ name: String, _ value: Value?) throws(ServiceFailure) -> Value {
-        guard let value else {
-            let message = "The parameter \(self.path)\(name) is required."
-            throw ServiceFailure("MissingParameter", message)
+    func refusal(of name: String, _ flaw: InputFlaw) -> ServiceFailure {
+        switch flaw {
+        case .absent:
+            ServiceFailure("MissingParameter", "The parameter \(self.path)\(name) is required.")
+        case .isNot(let kind): self.wrong(name, "must be " + kind)
+        case .length(let text, let rule): self.violation(name, text, rule)
         }
-        return value
     }
 
     func wrong(_ name: String, _ complaint: String) -> ServiceFailure {
@@ -36,27 +32,10 @@ struct Input {
     }
 
     private func violation(_ name: String, _ value: String, _ rule: String) -> ServiceFailure {
-        let place = (self.path + name).split(separator: ".")
-            .map { $0.prefix(1).lowercased() + $0.dropFirst() }.joined(separator: ".")
-        return .validation(
-            "1 validation error detected: Value '\(value.prefix(300))' at '\(place)' failed to "
-                + "satisfy constraint: Member must \(rule)"
-        )
+        .constraint(String(value.prefix(300)), self.path + name, rule, code: "ValidationError")
     }
 
-    func text(_ name: String, _ length: ClosedRange<Int> = 1...255) throws(ServiceFailure)
-        -> String?
-    {
-        guard let member = self.member(name) else { return nil }
-        guard let text = member.string else { throw self.wrong(name, "must be a string") }
-        let count = text.unicodeScalars.count
-        guard !length.contains(count) else { return text }
-        let bound =
-            count < length.lowerBound
-            ? "greater than or equal to \(length.lowerBound)"
-            : "less than or equal to \(length.upperBound)"
-        throw self.violation(name, text, "have length " + bound)
-    }
+    func text(_ name: String) throws(ServiceFailure) -> String? { try self.text(name, 1...255) }
 
     func neededText(_ name: String, _ length: ClosedRange<Int> = 1...255) throws(ServiceFailure)
         -> String
@@ -80,7 +59,7 @@ struct Input {
     }
 
     func number(_ name: String) throws(ServiceFailure) -> Double? {
-        guard let member = self.member(name) else { return nil }
+        guard let member = self[name] else { return nil }
         let text = member.numberText ?? member.string ?? ""
         // The service's own bound, 2^360, under which no sum overflows.
         guard let value = Double(text), abs(value) <= 0x1p360 else {
@@ -109,16 +88,12 @@ struct Input {
     }
 
     func flag(_ name: String) throws(ServiceFailure) -> Bool? {
-        guard let member = self.member(name) else { return nil }
-        guard let value = member.bool ?? member.string.flatMap({ Bool($0) }) else {
-            throw self.wrong(name, "must be true or false")
-        }
-        return value
+        try self.value(name, as: "true or false") { $0.bool ?? $0.string.flatMap { Bool($0) } }
     }
 
     /// Seconds since 1970; what is earlier or absurdly late counts as the bound.
     func time(_ name: String) throws(ServiceFailure) -> Double? {
-        guard let member = self.member(name) else { return nil }
+        guard let member = self[name] else { return nil }
         let written = member.string.flatMap { CivilTime.seconds(iso: $0) ?? Double($0) }
         guard let seconds = member.real ?? written, !seconds.isNaN else {
             throw self.wrong(name, "must be a time in ISO 8601")
@@ -127,9 +102,9 @@ struct Input {
     }
 
     func structure(_ name: String) throws(ServiceFailure) -> Input? {
-        guard let member = self.member(name) else { return nil }
-        guard member.members != nil else { throw self.wrong(name, "must be a structure") }
-        return Input(member, path: self.path + name + ".")
+        try self.value(name, as: "a structure") {
+            $0.members == nil ? nil : Input($0, path: self.path + name + ".")
+        }
     }
 
     /// The elements of a list, each read as a member by its name; none where there is no list.
@@ -139,7 +114,7 @@ struct Input {
         _ read: (Input, String) throws(ServiceFailure) -> Element?
     ) throws(ServiceFailure) -> [Element] {
         // The query protocol writes an empty list as an empty text.
-        guard let member = self.member(name), member != "" else { return [] }
+        guard let member = self[name], member != "" else { return [] }
         guard let elements = member.array else { throw self.wrong(name, "must be a list") }
         guard elements.count <= most else {
             throw .invalidValue(

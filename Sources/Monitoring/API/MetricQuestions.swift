@@ -21,10 +21,10 @@ extension MetricStore {
                     metric.dimensions.contains { $0.name == name && value ?? $0.value == $0.value }
                 }
         }
-        let skipped = try input.place() ?? 0
-        let page = found.dropFirst(skipped).prefix(Self.metricsAPage)
-        var output: JSONValue = ["Metrics": .array(page.map(\.json))]
-        if page.endIndex < found.count { output["NextToken"] = .string("\(page.endIndex)") }
+        let numbered = Array(found.enumerated())
+        let page = try input.page(of: numbered, size: Self.metricsAPage) { $0.offset }
+        var output: JSONValue = ["Metrics": .array(page.entries.map(\.element.json))]
+        output["NextToken"] = page.token.map { .string($0) }
         return output
     }
 
@@ -152,6 +152,19 @@ extension MetricStore {
 }
 
 extension Input {
+    /// The part of a list that `NextToken` asks for.
+    func page<Entry>(
+        of all: [Entry],
+        size: Int,
+        key: (Entry) -> some Comparable & LosslessStringConvertible
+    ) throws(ServiceFailure) -> ServicePage<Entry> {
+        let token = try self.text("NextToken", 0...1_024)
+        guard let page = ServicePage(of: all, after: token, size: size, key: key) else {
+            throw .invalidToken
+        }
+        return page
+    }
+
     /// What `NextToken` says, where it is a number.
     func place() throws(ServiceFailure) -> Int? {
         guard let token = try self.text("NextToken", 0...1_024) else { return nil }

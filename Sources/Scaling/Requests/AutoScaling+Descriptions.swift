@@ -58,9 +58,7 @@ extension AutoScaling {
         }
     }
 
-    private static let tokenPrefix = "after:"
-
-    /// A token names the rank of the last entry, so what comes and goes meanwhile moves no other.
+    /// The entries are in the order of their ranks.
     private static func page<Entry>(
         _ member: String,
         _ entries: [Entry],
@@ -69,23 +67,13 @@ extension AutoScaling {
         rank: (Entry) -> Int,
         json: (Entry) -> JSONValue
     ) throws(ServiceFailure) -> JSONValue {
-        var rest = entries[...]
-        if let token = try input.value("NextToken", { $0.string }), !token.isEmpty {
-            guard token.hasPrefix(Self.tokenPrefix),
-                let last = Int(token.dropFirst(Self.tokenPrefix.count))
-            else {
-                throw ServiceFailure(
-                    "InvalidNextTokenException",
-                    "The NextToken value is not valid"
-                )
-            }
-            rest = rest.drop { rank($0) <= last }
+        let token = try input.value("NextToken", { $0.string }).flatMap { $0.isEmpty ? nil : $0 }
+        let size = min(max(try input.integer("MaxResults") ?? sizeMax, 1), sizeMax)
+        guard let page = ServicePage(of: entries, after: token, size: size, key: rank) else {
+            throw ServiceFailure("InvalidNextTokenException", "The NextToken value is not valid")
         }
-        let page = rest.prefix(min(max(try input.integer("MaxResults") ?? sizeMax, 1), sizeMax))
-        var output: JSONValue = [member: .array(page.map(json))]
-        if page.count < rest.count, let last = page.last {
-            output["NextToken"] = .string(Self.tokenPrefix + String(rank(last)))
-        }
+        var output: JSONValue = [member: .array(page.entries.map(json))]
+        output["NextToken"] = page.token.map { .string($0) }
         return output
     }
 }
