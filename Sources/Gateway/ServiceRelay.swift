@@ -73,7 +73,7 @@ final class ServiceRelay {
             ("service", service), ("region", region),
             ("method", text(bytes[request.head].prefix { $0 != 0x20 })),
             ("path", text(bytes[request.path])), ("query", text(bytes[request.query])),
-            ("target", text(bytes[request.operation])), ("type", text(bytes[request.contentType])),
+            ("target", text(bytes[request.operation])),
         ]
         let query = parts.map { $0 + "=" + PercentCoding.encoded($1) }.joined(separator: "&")
         let question = HTTPRequestBuilder.control("POST", "/v1/service?" + query, host: "127.0.0.1")

@@ -29,7 +29,6 @@ public struct ServiceCall: Equatable, Sendable {
     public var query: [Parameter]
     /// `X-Amz-Target`.
     public var target: String
-    public var contentType: String
     /// Inflated, if it was sent compressed.
     public var body: [UInt8]
 
@@ -39,7 +38,6 @@ public struct ServiceCall: Equatable, Sendable {
         path: String = "/",
         query: [Parameter] = [],
         target: String = "",
-        contentType: String = "",
         body: [UInt8] = []
     ) {
         self.region = region
@@ -47,7 +45,6 @@ public struct ServiceCall: Equatable, Sendable {
         self.path = path
         self.query = query
         self.target = target
-        self.contentType = contentType
         self.body = body
     }
 

@@ -18,7 +18,6 @@ import Protocols
 /// What hosts have of the cluster.
 @FleetLoop struct ServiceContext {
     let loop: EventLoop
-    let http: HTTPClient
     let shelf: ServiceShelf
     /// The names of the regions that are there now.
     let regions: () -> [String]
@@ -68,7 +67,6 @@ import Protocols
             path: part("path"),
             query: ServiceCall.Parameter.list(ArraySlice(part("query").utf8)),
             target: part("target"),
-            contentType: part("type"),
             body: request.body
         )
         let service = part("service")

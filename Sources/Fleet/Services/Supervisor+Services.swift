@@ -12,7 +12,6 @@ extension Supervisor {
         )
         let context = ServiceContext(
             loop: self.loop,
-            http: self.http,
             shelf: shelf,
             regions: { [unowned self] in self.regionNames },
             note: { [unowned self] in self.note($0) },

@@ -184,7 +184,7 @@ import Topology
     ) async throws(ClusterError) -> JSONValue {
         let parts = [
             ("service", service), ("region", region), ("method", method), ("path", path),
-            ("target", target), ("type", "application/x-amz-json-1.0"),
+            ("target", target),
         ]
         let query = parts.map { "\($0)=\(PercentCoding.encoded($1))" }.joined(separator: "&")
         return try await self.ask("POST", "/v1/service?" + query, body, patience: 30_000)
