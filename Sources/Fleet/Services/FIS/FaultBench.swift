@@ -41,18 +41,20 @@ import Topology
         for table in status.list("tables")
         where table.list("replicas").count > 1 && table["status"]?.string != "DELETING" {
             let name = table["name"]?.string ?? ""
-            guard let tags = await self.tags(of: name, in: region, at: port) else { return nil }
+            guard let tags = await self.tags(of: name, in: region) else { return nil }
             tables.append((name, tags))
         }
         return tables
     }
 
-    private func tags(of table: String, in region: String, at port: UInt16) async -> [Tag]? {
+    /// Nil when no node tells; a table that comes or goes just now has none.
+    private func tags(of table: String, in region: String) async -> [Tag]? {
+        let questions = RegionQuestions(fleet: self.fleet)
         var question: JSONValue = ["ResourceArn": .string(Inventory.arn(of: table, in: region))]
         var tags: [Tag] = []
         repeat {
-            let result = await self.fleet.http.dynamoDB("ListTagsOfResource", question, port: port)
-            guard let answer = try? result.get(), answer.status == 200, let page = answer.json
+            guard let page = await questions.ask("ListTagsOfResource", question, in: region),
+                page["__type"]?.string?.hasSuffix("ResourceNotFoundException") != false
             else { return nil }
             tags += page.list("Tags").map {
                 Tag($0["Key"]?.string ?? "", $0["Value"]?.string ?? "")
