@@ -61,7 +61,7 @@ extension Supervisor {
             "POST": [
                 "/v1/faults", "/v1/heal", "/v1/streams/roll", "/v1/upgrade", "/v1/sample",
                 "/v1/plan", "/v1/change", "/v1/shutdown", "/v1/alarms/route",
-                "/v1/partitions/split", "/v1/partitions/merge",
+                "/v1/partitions/split", "/v1/partitions/merge", "/v1/usage/collect",
             ],
             "PUT": ["/v1/sample", "/v1/experiment"],
             "DELETE": ["/v1/faults/ID", "/v1/faults"],
@@ -134,6 +134,9 @@ extension Supervisor {
         case (.post, "/v1/change"): return await self.desk.answer(body, isTrial: false)
         case (.post, "/v1/streams/roll"): return await self.rollShards(body)
         case (.post, "/v1/alarms/route"): return self.services.alarms.route(body)
+        case (.post, "/v1/usage/collect"):
+            await self.usage.collect(withKeys: false)
+            return ControlAnswer(200, ["ok": true])
         case (.post, "/v1/upgrade"): return await Upgrade(fleet: self).answer(body, for: request)
         case (.post, "/v1/partitions/split"), (.post, "/v1/partitions/merge"):
             let isMerge = request.path.hasSuffix("merge")

@@ -215,10 +215,10 @@ import Topology
         await self.page("/v1/film?last=\(seconds)")
     }
 
-    /// What its tables are used for counts from now on: to ask for it ends a round of counting.
+    /// What its tables are used for counts from now on.
     func beginTraffic() async {
         self.trafficSince = self.loop.now
-        _ = await self.traffic()
+        _ = try? await self.ask("POST", "/v1/usage/collect", [:], patience: 10_000)
     }
 
     /// What its tables were used for, likewise.
