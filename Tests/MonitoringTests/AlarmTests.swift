@@ -248,7 +248,8 @@ import Testing
         var pages: [String] = []
         repeat {
             let output = try bench.call(operation, input)
-            pages.append((output[list]?.array ?? []).compactMap { $0["AlarmName"]?.string }.joined())
+            let entries = output[list]?.array ?? []
+            pages.append(entries.compactMap { $0["AlarmName"]?.string }.joined())
             input["NextToken"] = output["NextToken"]
         } while input["NextToken"] != nil
         #expect(pages.joined(separator: " ") == names)
