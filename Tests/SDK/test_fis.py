@@ -210,6 +210,15 @@ def test_a_share_of_calls_fails_until_an_alarm_halts_it(cluster):
     assert "no operation GetItems" in misspelt.until("failed")["state"]["reason"]
 
 
+def test_a_description_is_told_as_one_plain_line(cluster):
+    waits = template({"wait": {"actionId": "aws:fis:wait", "parameters": {"duration": "PT1H"}}})
+    experiment = Experiment(cluster, dict(waits, description="one\ntwo\a"))
+    experiment.until("running")
+    events = json.dumps(cluster.json("status", check=False)["events"])
+    experiment.stop()
+    assert f'{experiment.id}: running: one two"' in events
+
+
 def test_boto3_reads_every_answer(cluster):
     fis = cluster.client(AWAY, service="fis")
     experiment = Experiment(cluster, pause_of("free", "PT1M", AWAY), AWAY, tags={"atoll:minute": "100ms"})

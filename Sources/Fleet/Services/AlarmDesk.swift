@@ -73,7 +73,7 @@ import Protocols
         self.events = (second, second == self.events.second ? self.events.count + 1 : 0)
         guard self.events.count <= Self.eventsASecond else { return }
         let isLast = self.events.count == Self.eventsASecond
-        self.context.note(isLast ? "more alarms have changed: atoll alarms" : CellText.line(text))
+        self.context.note(isLast ? "more alarms have changed: atoll alarms" : text)
     }
 
     // MARK: The control API

@@ -21,7 +21,7 @@ import Protocols
     let shelf: ServiceShelf
     /// The names of the regions that are there now.
     let regions: () -> [String]
-    /// Tells one of the cluster's events.
+    /// Tells one of the cluster's events, as one plain line: clients choose some of its words.
     let note: (String) -> Void
     /// Whether clients may come from other machines.
     var isOpenToOthers = false

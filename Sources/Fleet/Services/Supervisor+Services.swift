@@ -14,7 +14,7 @@ extension Supervisor {
             loop: self.loop,
             shelf: shelf,
             regions: { [unowned self] in self.regionNames },
-            note: { [unowned self] in self.note($0) },
+            note: { [unowned self] in self.note(CellText.line($0)) },
             isOpenToOthers: !self.options.address.isLoopback
         )
         let desk = ServiceDesk(context)
