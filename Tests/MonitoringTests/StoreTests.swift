@@ -39,6 +39,13 @@ import Testing
         }
     }
 
+    @Test func aPercentileIsReadOnlyIfItsNameCanBeReadAgain() {
+        for name in ["p0", "p0.0001", "p99.9999999999", "p100"] {
+            #expect(Statistic(name)?.name == name)
+        }
+        #expect(Statistic("p0.00001") == nil)
+    }
+
     @Test func noPercentileIsMadeUp() {
         var tally = Tally(count: 3, sum: 6, minimum: 1, maximum: 3)
         #expect(tally.value(of: .percentile(50)) == nil)

@@ -48,7 +48,9 @@ public enum Statistic: Hashable, Sendable {
         }
         let digits = name.dropFirst()
         guard name.first == "p" || name.first == "P", digits.count <= 14,
-            digits.allSatisfy({ $0.isNumber || $0 == "." }), let rank = Double(digits), rank <= 100
+            digits.allSatisfy({ $0.isNumber || $0 == "." }), let rank = Double(digits), rank <= 100,
+            // Its name would have an exponent, and an alarm that was kept could not be read again.
+            rank == 0 || rank >= 0.000_1
         else { return nil }
         self = .percentile(rank)
     }
