@@ -396,7 +396,7 @@ public enum CatalogCommand: Equatable, Sendable {
         case 3:
             let id = TableID(try reader.varint())
             let version = try reader.varint()
-            let time = WallTime(nanoseconds: try reader.u64())
+            let time = try reader.time()
             self = .deleteTable(id, version: version, at: time)
         case 4: self = .changeTable(try TableRecord(decoding: &reader))
         case 5: self = .registerNode(try reader.replica(), boot: try reader.varint())

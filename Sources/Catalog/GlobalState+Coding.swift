@@ -13,7 +13,7 @@ extension GlobalTableID {
         self.init(
             region: RegionID(try reader.u8()),
             table: TableID(try reader.varint()),
-            createdAt: WallTime(nanoseconds: try reader.u64())
+            createdAt: try reader.time()
         )
     }
 }
@@ -65,9 +65,7 @@ extension GlobalState.Replica {
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
         let region = RegionID(try reader.u8())
-        guard let status = ReplicaStatus(rawValue: try reader.u8()) else {
-            throw DecodingError(offset: reader.offset)
-        }
+        let status: ReplicaStatus = try reader.choice()
         self.init(
             region: region,
             status: status,

@@ -23,9 +23,7 @@ extension IndexRecord {
         let id = TableID(try reader.varint())
         self.init(definition: try IndexDefinition(from: &reader))
         self.id = id
-        guard let status = IndexStatus(rawValue: try reader.u8()) else {
-            throw DecodingError(offset: reader.offset)
-        }
+        let status: IndexStatus = try reader.choice()
         self.status = status
         self.isAdded = try reader.bool()
         self.throughput = try ProvisionedThroughput(decoding: &reader)

@@ -43,23 +43,21 @@ extension TableOptions {
         self.throughputDates = try ThroughputDates(decoding: &reader)
         var classChanges: [WallTime] = []
         for _ in 0..<(try reader.count()) {
-            classChanges.append(WallTime(nanoseconds: try reader.u64()))
+            classChanges.append(try reader.time())
         }
         self.restore(classChanges: classChanges)
-        self.timeToLiveChangedAt = try reader.bool() ? WallTime(nanoseconds: try reader.u64()) : nil
+        self.timeToLiveChangedAt = try reader.bool() ? try reader.time() : nil
         self.tags = try reader.tags()
         self.isStreamOpening = try reader.bool()
         self.streamTags = try reader.tags()
         var formerStreams: [FormerStream] = []
         for _ in 0..<(try reader.count()) {
-            guard let view = StreamView(rawValue: try reader.u8()) else {
-                throw DecodingError(offset: reader.offset)
-            }
-            let enabledAt = WallTime(nanoseconds: try reader.u64())
+            let view: StreamView = try reader.choice()
+            let enabledAt = try reader.time()
             formerStreams.append(
                 FormerStream(
                     StreamDescription(view: view, enabledAt: enabledAt),
-                    disabledAt: WallTime(nanoseconds: try reader.u64())
+                    disabledAt: try reader.time()
                 )
             )
         }
@@ -80,9 +78,7 @@ extension TimeToLive {
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         let attribute = try reader.block()
-        guard let status = Status(rawValue: try reader.u8()) else {
-            throw DecodingError(offset: reader.offset)
-        }
+        let status: Status = try reader.choice()
         self.init(attribute: attribute, status: status)
     }
 }
@@ -119,8 +115,8 @@ extension ThroughputDates {
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init()
-        self.increasedAt = try reader.bool() ? WallTime(nanoseconds: try reader.u64()) : nil
-        self.decreasedAt = try reader.bool() ? WallTime(nanoseconds: try reader.u64()) : nil
+        self.increasedAt = try reader.bool() ? try reader.time() : nil
+        self.decreasedAt = try reader.bool() ? try reader.time() : nil
         self.decreases = try reader.varint()
     }
 }

@@ -41,10 +41,8 @@ extension TableRecord {
             throw DecodingError(offset: reader.offset)
         }
         let settings = try TableSettings(decoding: &reader)
-        let createdAt = WallTime(nanoseconds: try reader.u64())
-        guard let status = TableStatus(rawValue: try reader.u8()) else {
-            throw DecodingError(offset: reader.offset)
-        }
+        let createdAt = try reader.time()
+        let status: TableStatus = try reader.choice()
         let global = try reader.bool() ? try GlobalState(decoding: &reader) : nil
         let lapsed = try reader.bool() ? try Stamp(from: &reader) : nil
         self.init(
@@ -89,22 +87,18 @@ extension TableSettings {
     }
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
-        guard let billing = BillingMode(rawValue: try reader.u8()) else {
-            throw DecodingError(offset: reader.offset)
-        }
-        let since = try reader.bool() ? WallTime(nanoseconds: try reader.u64()) : nil
+        let billing: BillingMode = try reader.choice()
+        let since = try reader.bool() ? try reader.time() : nil
         let throughput = ProvisionedThroughput(
             readUnits: try reader.varint(),
             writeUnits: try reader.varint()
         )
         var stream: StreamDescription?
         if try reader.bool() {
-            guard let view = StreamView(rawValue: try reader.u8()) else {
-                throw DecodingError(offset: reader.offset)
-            }
+            let view: StreamView = try reader.choice()
             stream = StreamDescription(
                 view: view,
-                enabledAt: WallTime(nanoseconds: try reader.u64())
+                enabledAt: try reader.time()
             )
         }
         var tableClass: TableClass?

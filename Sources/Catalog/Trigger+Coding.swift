@@ -20,18 +20,18 @@ extension Trigger {
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         let number = try reader.varint()
-        let stream = WallTime(nanoseconds: try reader.u64())
+        let stream = try reader.time()
         let start: Start
         switch try reader.u8() {
         case 0: start = .trimHorizon
         case 1: start = .latest
-        case 2: start = .time(WallTime(nanoseconds: try reader.u64()))
+        case 2: start = .time(try reader.time())
         default: throw DecodingError(offset: reader.offset)
         }
         let settings = try TriggerSettings(decoding: &reader)
-        let createdAt = WallTime(nanoseconds: try reader.u64())
+        let createdAt = try reader.time()
         self.init(number, stream: stream, start, settings, createdAt: createdAt)
-        self.modifiedAt = WallTime(nanoseconds: try reader.u64())
+        self.modifiedAt = try reader.time()
     }
 }
 
@@ -88,13 +88,10 @@ extension KinesisDestination {
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         let stream = try reader.string()
-        guard let status = Status(rawValue: try reader.u8()),
-            let precision = Precision(rawValue: try reader.u8())
-        else {
-            throw DecodingError(offset: reader.offset)
-        }
+        let status: Status = try reader.choice()
+        let precision: Precision = try reader.choice()
         let number = try reader.varint()
-        let enabledAt = WallTime(nanoseconds: try reader.u64())
+        let enabledAt = try reader.time()
         self.init(stream, precision, number: number, enabledAt: enabledAt)
         self.status = status
     }

@@ -35,6 +35,19 @@ extension ByteReader {
         return ReplicaID(node: node, incarnation: try self.u32(), tenure: try self.u16())
     }
 
+    public mutating func time() throws(DecodingError) -> WallTime {
+        WallTime(nanoseconds: try self.u64())
+    }
+
+    /// One of an enumeration's cases, by its number.
+    @inlinable
+    public mutating func choice<Choice: RawRepresentable<UInt8>>() throws(DecodingError) -> Choice {
+        guard let choice = Choice(rawValue: try self.u8()) else {
+            throw DecodingError(offset: self.offset)
+        }
+        return choice
+    }
+
     public mutating func list<Value>(
         _ read: (inout ByteReader) throws(DecodingError) -> Value
     ) throws(DecodingError) -> [Value] {

@@ -20,7 +20,7 @@ extension CapacityState {
         self.init()
         self.dates = try ThroughputDates(decoding: &reader)
         for _ in 0..<(try reader.count()) {
-            self.switches.append(WallTime(nanoseconds: try reader.u64()))
+            self.switches.append(try reader.time())
         }
         for _ in 0..<(try reader.count()) {
             self.overrides.append(try ReadOverride(decoding: &reader))
@@ -58,9 +58,7 @@ extension CapacityInForce {
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
-        guard let mode = BillingMode(rawValue: try reader.u8()) else {
-            throw DecodingError(offset: reader.offset)
-        }
+        let mode: BillingMode = try reader.choice()
         self.init(
             mode: mode,
             provisioned: try ProvisionedThroughput(decoding: &reader),
@@ -78,13 +76,11 @@ extension Insights {
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
-        guard let mode = InsightsMode(rawValue: try reader.u8()) else {
-            throw DecodingError(offset: reader.offset)
-        }
+        let mode: InsightsMode = try reader.choice()
         self.init(
             mode: mode,
-            enabledAt: try reader.bool() ? WallTime(nanoseconds: try reader.u64()) : nil,
-            changedAt: WallTime(nanoseconds: try reader.u64())
+            enabledAt: try reader.bool() ? try reader.time() : nil,
+            changedAt: try reader.time()
         )
     }
 }

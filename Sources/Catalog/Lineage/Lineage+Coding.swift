@@ -175,17 +175,4 @@ extension ByteReader {
         for _ in 0..<(try self.count()) { numbers.append(try self.varint()) }
         return numbers
     }
-
-    fileprivate mutating func time() throws(DecodingError) -> WallTime {
-        WallTime(nanoseconds: try self.u64())
-    }
-
-    fileprivate mutating func choice<Choice: RawRepresentable<UInt8>>() throws(DecodingError)
-        -> Choice
-    {
-        guard let choice = Choice(rawValue: try self.u8()) else {
-            throw DecodingError(offset: self.offset)
-        }
-        return choice
-    }
 }

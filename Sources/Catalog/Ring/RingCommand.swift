@@ -60,9 +60,7 @@ public enum RingCommand: Equatable, Sendable {
         case 1:
             let wishes = try reader.list { reader throws(DecodingError) in
                 let member = try RingMember(decoding: &reader)
-                guard let standing = ClusterLayout.Standing(rawValue: try reader.u8()) else {
-                    throw DecodingError(offset: reader.offset)
-                }
+                let standing: ClusterLayout.Standing = try reader.choice()
                 return Roster.Wish(member, standing)
             }
             self = .adopt(wishes, layout: try reader.varint())

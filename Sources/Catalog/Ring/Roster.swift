@@ -198,9 +198,7 @@ extension Roster {
         let founders = self.entries.map(\.node)
         self.entries = try reader.list { reader throws(DecodingError) in
             let member = try RingMember(decoding: &reader)
-            guard let phase = NodePhase(rawValue: try reader.u8()) else {
-                throw DecodingError(offset: reader.offset)
-            }
+            let phase: NodePhase = try reader.choice()
             return Entry(
                 member: member,
                 phase: phase,

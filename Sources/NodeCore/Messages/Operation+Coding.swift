@@ -281,14 +281,3 @@ extension ExpressionBindings {
         }
     }
 }
-
-extension ByteReader {
-    /// One of an enumeration's cases, by its number.
-    mutating func choice<Choice: RawRepresentable>() throws(DecodingError) -> Choice
-    where Choice.RawValue == UInt8 {
-        guard let choice = Choice(rawValue: try self.u8()) else {
-            throw DecodingError(offset: self.offset)
-        }
-        return choice
-    }
-}
