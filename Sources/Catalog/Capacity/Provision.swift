@@ -6,7 +6,6 @@ struct Provision: Equatable {
     var throughput: ProvisionedThroughput
     var onDemand: OnDemandThroughput?
     var warm: WarmThroughput?
-    var dates: ThroughputDates
     var state: CapacityState
 
     /// What a region has once all changes are through.

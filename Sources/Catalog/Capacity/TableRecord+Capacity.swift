@@ -54,12 +54,14 @@ extension TableRecord {
     subscript(holder: Holder) -> Provision {
         get {
             let index = self.index(holder)
+            var state = index?.capacity ?? self.options.capacity
+            // A table's dates are stored where format 10 has them.
+            if index == nil { state.dates = self.options.throughputDates }
             return Provision(
                 throughput: index?.throughput ?? self.settings.throughput,
                 onDemand: index == nil ? self.options.onDemand : index?.onDemand,
                 warm: index == nil ? self.options.warm : index?.warm,
-                dates: index?.capacity.dates ?? self.options.throughputDates,
-                state: index?.capacity ?? self.options.capacity
+                state: state
             )
         }
         set {
@@ -68,14 +70,14 @@ extension TableRecord {
                 self.settings.throughput = newValue.throughput
                 self.options.onDemand = newValue.onDemand
                 self.options.warm = newValue.warm
-                self.options.throughputDates = newValue.dates
+                self.options.throughputDates = newValue.state.dates
                 self.options.capacity = newValue.state
+                self.options.capacity.dates = ThroughputDates()
             case .index(let place):
                 self.options.globals[place].throughput = newValue.throughput
                 self.options.globals[place].onDemand = newValue.onDemand
                 self.options.globals[place].warm = newValue.warm
                 self.options.globals[place].capacity = newValue.state
-                self.options.globals[place].capacity.dates = newValue.dates
             }
         }
     }

@@ -29,7 +29,7 @@ extension ControlPlane {
                 provision.warm = try before.warm.raised(to: warm, of: place)
             }
             provision.keepWarm(before.warm, mode, in: self.catalog.region)
-            try provision.dates.note(
+            try provision.state.dates.note(
                 from: before.provisioned,
                 to: provision.wanted(mode, in: self.catalog.region).provisioned,
                 at: self.wall,

@@ -78,7 +78,7 @@ extension ControlPlane {
     private func capacity(of table: TableRecord, _ holder: TableRecord.Holder) -> ShownCapacity {
         let wanted = self.wanted(holder, of: table)
         let warm = table[holder].state.former?.warm ?? wanted.warm
-        var dates = table[holder].dates
+        var dates = table[holder].state.dates
         dates.decreases = dates.decreases(on: self.wall)
         return ShownCapacity(
             throughput: wanted.provisioned,

@@ -76,7 +76,7 @@ public struct ScalingSettings: Equatable, Sendable {
 
 /// What is kept of the capacity of a table or global index beside the units that were asked for.
 public struct CapacityState: Equatable, Sendable {
-    /// Of an index; those of a table are among its options.
+    /// Those of a table are stored among its options.
     public var dates = ThroughputDates()
     /// The last switches of a table to billing by request.
     public var switches: [WallTime] = []
