@@ -275,7 +275,7 @@ let package = Package(
             "NodeHostTests",
             [
                 "TestSupport", "NodeHost", "NodeCore", "EventLoop", "HTTP", "Topology",
-                "Primitives", "Service", "Placement",
+                "Primitives", "Service", "Placement", "Throttling",
             ]
         ),
         tests(

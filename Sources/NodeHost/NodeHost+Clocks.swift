@@ -9,8 +9,7 @@ extension NodeHost {
         let now = Instant(nanoseconds: self.loop.now)
         guard self.peerClocks.isDue(now: now) else { return }
         let reading = Message.clockReading(at: now, wall: self.wallClock.now(now.nanoseconds))
-        for node in self.topology.region(self.member.region).nodes
-        where self.network.format(with: node) ?? 0 >= PeerClocks.format {
+        for node in self.topology.region(self.member.region).nodes {
             self.network.send(reading, to: node, sentAt: now)
         }
     }

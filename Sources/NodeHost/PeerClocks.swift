@@ -4,8 +4,6 @@ import Primitives
 ///
 /// All processes read one monotonic clock, so the way of a reading adds no error.
 struct PeerClocks {
-    /// Nodes of earlier formats do not know the message.
-    static let format: UInt16 = 11
     private static let interval: Nanoseconds = .seconds(1)
     /// An older reading may be of a clock that was set since, or of a former process.
     private static let ageMax: Nanoseconds = .seconds(3)

@@ -160,6 +160,8 @@ public final class PeerNetwork {
     public func send(_ message: Message, to node: NodeID, sentAt: Instant) {
         let slot = Int(node.index)
         guard let connection = self.outgoing[slot].connection else { return }
+        // A kind that the node does not know would break the stream.
+        if let first = message.firstFormat, first > self.format(with: node) ?? 0 { return }
         guard !self.outgoing[slot].isCut else {
             self.outgoing[slot].hasDropped = true
             return

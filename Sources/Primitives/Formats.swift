@@ -11,6 +11,10 @@ public struct Formats: Equatable, Sendable {
     /// - 12: the catalog keeps what the rules for changes of capacity go by.
     /// - 13: nodes share the capacity of tables, and refuse work for want of it.
     public static let own = Formats(oldest: 10, written: 12, newest: 13)
+    /// The first in which nodes tell each other what their clocks show.
+    public static let clocks: UInt16 = 11
+    /// The first whose nodes share capacity, and take part in traces.
+    public static let capacityAndTraces: UInt16 = 13
 
     /// The earliest that it reads.
     public var oldest: UInt16

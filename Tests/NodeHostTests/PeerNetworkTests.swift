@@ -5,6 +5,7 @@ import Placement
 import Primitives
 import TestSupport
 import Testing
+import Throttling
 
 /// The network of node 0 of three; the others are connections of the test.
 private final class World {
@@ -214,6 +215,39 @@ private final class World {
         #expect(world.wait { agreed() == [11, 12] })
         world.dialled[0].stream.abort()
         #expect(world.wait { agreed() == [12] })
+    }
+
+    @Test("a kind of message is withheld from a node until it has said that it knows it")
+    func withheld() throws {
+        let world = try World()
+        let news = Message.capacity(
+            CapacityNews(.spending, [.init(TableID(4), .read, whole: 5, peak: 0)])
+        )
+        let reading = Message.clockReading(at: .zero, wall: WallTime(nanoseconds: 1))
+        let probe = Message.probe(id: 1, sentAt: .zero)
+        func sendAll() {
+            for message in [news, reading, probe] {
+                world.network.send(message, to: NodeID(1), sentAt: .zero)
+                world.network.send(message, to: NodeID(2), sentAt: .zero)
+            }
+        }
+        func stream(_ messages: [Message]) -> [UInt8] {
+            var bytes = world.hello(0)
+            for message in messages { FrameFormat.append(message, sentAt: .zero, to: &bytes) }
+            return bytes
+        }
+        #expect(world.wait { world.dialled.count == 2 })
+        sendAll()
+        for (dialled, newest) in zip(world.dialled, [12, 13] as [UInt16]) {
+            dialled.stream.write(
+                FrameFormat.answer(Formats(oldest: 10, written: 10, newest: newest))
+            )
+        }
+        let agreed = { [1, 2].compactMap { world.network.format(with: NodeID($0)) }.sorted() }
+        #expect(world.wait { agreed() == [12, 13] })
+        sendAll()
+        let expected = [stream([probe, reading, probe]), stream([probe, news, reading, probe])]
+        #expect(world.wait { world.dialled.map(\.bytes) == expected })
     }
 
     @Test("a later format is on record before anything of it is taken, and others are told")

@@ -130,7 +130,7 @@ extension Supervisor {
             if !self.charter.isSettled(node.region) || node.isNew {
                 arguments.append("--bootstrap")
             }
-            if self.programs.program(of: node.name).formats.newest >= TraceSettings.format {
+            if self.programs.program(of: node.name).formats.newest >= Formats.capacityAndTraces {
                 arguments += self.options.traces?.nodeWords ?? []
             }
             node.revision = self.revision

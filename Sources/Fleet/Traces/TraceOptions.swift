@@ -25,9 +25,6 @@ extension ParsedCommand {
 }
 
 extension TraceSettings {
-    /// The first format whose nodes know the option.
-    static let format: UInt16 = 13
-
     var shareText: String { Quantity.text(partsPerMillion: self.millionths) }
 
     /// For the gateway, which decides what is traced.

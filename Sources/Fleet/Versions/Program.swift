@@ -106,5 +106,5 @@ public struct Program: Equatable, Sendable {
 
 extension Program {
     /// Whether it knows the messages by which nodes share capacity.
-    var throttles: Bool { self.formats.newest >= 13 }
+    var throttles: Bool { self.formats.newest >= Formats.capacityAndTraces }
 }

@@ -79,6 +79,15 @@ public enum Message: Sendable {
 }
 
 extension Message {
+    /// The first format that has its kind; nil where all have.
+    public var firstFormat: UInt16? {
+        switch self {
+        case .clockReading: Formats.clocks
+        case .capacity, .trace: Formats.capacityAndTraces
+        default: nil
+        }
+    }
+
     /// Says, instead of items that `node` read, that it did not: it names itself, so whoever asked
     /// does so again, and there.
     public func withoutItems(of node: NodeID) -> Message {

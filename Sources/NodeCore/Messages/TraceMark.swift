@@ -11,9 +11,6 @@ public struct TraceMark: Equatable, Sendable {
         case change(source: NodeID, PartitionID, ordinal: UInt64, key: [UInt8])
     }
 
-    /// The first that has it.
-    public static let format: UInt16 = 13
-
     public var trace: UInt128
     /// The sender's span.
     public var parent: UInt64

@@ -15,7 +15,6 @@ extension NodeHost {
             on: self.loop,
             topology: { [unowned self] in self.topology },
             mark: { [unowned self] mark, node in
-                guard self.network.format(with: node) ?? 0 >= TraceMark.format else { return }
                 self.network.send(
                     .trace(mark),
                     to: node,
