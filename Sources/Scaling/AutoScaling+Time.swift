@@ -102,11 +102,13 @@ extension AutoScaling {
             else { return }
             self.activities.end(open, .overridden, "The bounds were changed.", at: time)
         }
+        let present = self.units(of: target.key)
+        let fits = present.map { target.bounds.contains($0) }
+        // A table that is being updated shows its old units, and the new ones may not fit.
+        if fits == true, self.sights[target.key.table]?.isActive == false { return }
         self.targets[place].hasNewBounds = false
         self.changes += 1
-        guard let present = self.units(of: target.key), !target.bounds.contains(present) else {
-            return
-        }
+        guard let present, fits == false else { return }
         let isLow = present < target.bounds.lowerBound
         let units = isLow ? target.bounds.lowerBound : target.bounds.upperBound
         let cause = "\(isLow ? "minimum" : "maximum") capacity was set to \(units)"

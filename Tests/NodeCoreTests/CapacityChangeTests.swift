@@ -178,6 +178,25 @@ private struct Account {
         #expect(!account.shown.isWarming && account.inForce?.warm.writeUnits == 9_000)
     }
 
+    @Test("an updating table shows its old units, but those of a new mode at once") func oldUnits()
+    {
+        var account = Account(delay: 60)
+        account.update {
+            $0.throughput = Account.units(200)
+            $0.indexUpdates = [.update("index-1", Account.units(300), nil, nil)]
+        }
+        account.pass(59)
+        var shown = account.shown
+        #expect(shown.status == .updating && shown.throughputDates.increasedAt != nil)
+        #expect(shown.throughput.readUnits == 100 && shown.globals[0].throughput.readUnits == 100)
+        account.pass(1)
+        shown = account.shown
+        #expect(shown.status == .active)
+        #expect(shown.throughput.readUnits == 200 && shown.globals[0].throughput.readUnits == 300)
+        account.update { $0.billingMode = .payPerRequest }
+        #expect(account.shown.status == .updating && account.shown.throughput.readUnits == 0)
+    }
+
     @Test("bounds on demand are changed one by one") func bounds() {
         var account = Account()
         account.update { ($0.billingMode, $0.onDemand) = (.payPerRequest, .init(readUnitsMax: 5)) }

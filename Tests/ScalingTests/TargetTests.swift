@@ -187,4 +187,16 @@ import Testing
                 + expected + "}"
         )
     }
+
+    @Test("new bounds are held against what an update under way comes to") func boundsWait() throws
+    {
+        var rig = Rig(units: 10)
+        rig.table?.isActive = false
+        rig.look()
+        try rig.register(5, 20)
+        rig.units = 50
+        rig.table?.isActive = true
+        rig.pass(minutes: 1)
+        #expect(rig.changes == ["1: 50 → 20"])
+    }
 }

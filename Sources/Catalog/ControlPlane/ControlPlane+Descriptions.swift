@@ -74,18 +74,22 @@ extension ControlPlane {
         var isWarming: Bool
     }
 
-    /// Throughput and bounds as they are asked for in this region; warm throughput as it is.
+    /// Bounds as they are asked for in this region; warm throughput as it is.
+    ///
+    /// While a table is updated the service shows its old units, unless the mode changes: findings
+    /// 60 and 452 of ack-api-quirks.
     private func capacity(of table: TableRecord, _ holder: TableRecord.Holder) -> ShownCapacity {
         let wanted = self.wanted(holder, of: table)
-        let warm = table[holder].state.former?.warm ?? wanted.warm
+        let serving = table[holder].state.former ?? wanted
+        let showsOld = table.status == .updating && serving.mode == wanted.mode
         var dates = table[holder].state.dates
         dates.decreases = dates.decreases(on: self.wall)
         return ShownCapacity(
-            throughput: wanted.provisioned,
+            throughput: showsOld ? serving.provisioned : wanted.provisioned,
             dates: dates,
             onDemand: wanted.maxima == OnDemandThroughput() ? nil : wanted.maxima,
-            warm: warm,
-            isWarming: warm != wanted.warm
+            warm: serving.warm,
+            isWarming: serving.warm != wanted.warm
         )
     }
 
