@@ -12,6 +12,8 @@ import Testing
         ])
     }
 
+    private static let everyHour = (0..<24).map { "\($0 / 10)\($0 % 10):30" }.joined(separator: " ")
+
     /// A schedule, its zone, a day, and the times of UTC at which it is due on that day.
     static let cases: [(String, String, String, String)] = [
         ("at(2027-01-04T09:30:00)", "UTC", "2027-01-04", "09:30"),
@@ -33,7 +35,16 @@ import Testing
         ("cron(0 9 ? * FRIL *)", "UTC", "2027-01-29", "09:00"),
         ("cron(0 9 * * ? *)", "Europe/London", "2027-03-27", "09:00"),
         ("cron(0 9 * * ? *)", "Europe/London", "2027-03-28", "08:00"),
-        ("cron(30 1 * * ? *)", "Europe/London", "2027-03-28", ""),
+        // Clocks leap from one to two, and in October go back from two to one.
+        ("cron(30 1 * * ? *)", "Europe/London", "2027-03-28", "01:00"),
+        ("at(2027-03-28T01:30:00)", "Europe/London", "2027-03-28", "01:00"),
+        ("cron(30 1 * * ? *)", "Europe/London", "2027-10-31", "00:30"),
+        ("at(2027-10-31T01:30:00)", "Europe/London", "2027-10-31", "00:30"),
+        ("cron(0 1,2 * * ? *)", "Europe/London", "2027-10-31", "00:00 02:00"),
+        ("cron(30 * * * ? *)", "Europe/London", "2027-10-31", Self.everyHour),
+        ("cron(30 * * * ? *)", "Europe/London", "2027-03-28", Self.everyHour),
+        ("cron(30 2 * * ? *)", "Australia/Sydney", "2027-04-03", "15:30"),
+        ("cron(30 2 * * ? *)", "Australia/Sydney", "2027-10-02", "16:00"),
         ("cron(0 9 * * ? *)", "Europe/London", "2027-10-31", "09:00"),
         ("cron(0 9 * * ? *)", "Asia/Kolkata", "2027-01-04", "03:30"),
         ("cron(0 9 * * ? *)", "America/Sao_Paulo", "2027-01-04", "12:00"),
@@ -56,6 +67,24 @@ import Testing
             rig.second += 300
         }
         #expect(found.joined(separator: " ") == times)
+    }
+
+    @Test("keep their order where clocks leap over them") func leap() throws {
+        var rig = Rig(units: 20)
+        rig.second = Int(try #require(CivilTime.seconds(iso: "2027-03-28"))) - Rig.start
+        try rig.register(1, 100)
+        for (time, most) in [("0 2", 30), ("45 1", 40), ("15 1", 50)] {
+            let more: JSONValue = [
+                "ScheduledActionName": .string(time), "Timezone": "Europe/London",
+                "ScalableTargetAction": ["MaxCapacity": .integer(most)],
+            ]
+            try rig.ask("PutScheduledAction", Self.action("cron(\(time) * * ? *)", more))
+        }
+        rig.pass(minutes: 180)
+        let causes = try rig.activities().reversed().compactMap { $0["Cause"]?.string }
+        #expect(
+            causes == ["15 1", "45 1", "0 2"].map { "scheduled action name \($0) was triggered" }
+        )
     }
 
     @Test("between their start and their end, and not while they are suspended") func window()

@@ -44,6 +44,8 @@ struct Cron: Equatable, Sendable {
             fields[4] == "?" ? try Self.daysOfMonth(fields[2]) : try Self.daysOfWeek(fields[4])
     }
 
+    var isOfEveryHour: Bool { self.hours.count == 24 }
+
     /// Whether it names the minute of a second of local time.
     func matches(_ second: Int) -> Bool {
         guard self.minutes.contains(second / 60 % 60), self.hours.contains(second / 3_600 % 24)

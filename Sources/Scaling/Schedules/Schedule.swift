@@ -38,18 +38,29 @@ enum Schedule: Equatable, Sendable {
     }
 
     /// The last of some seconds of UTC at which it is due; a rate counts from `start`.
+    ///
+    /// A local time that clocks leap over is due when they do. It is dated as far before that as
+    /// they would have shown it, so that actions keep their order.
     func last(in seconds: ClosedRange<Int>, _ zone: ZoneRule, start: Int) -> Int? {
+        let (first, last) = (seconds.lowerBound, seconds.upperBound)
         switch self {
         case .at(let local):
-            let second = local - zone.offset(at: local - zone.offset(at: local))
-            return seconds.contains(second) ? second : nil
+            let reached = zone.reached(at: last)
+            guard local <= reached, local > zone.reached(at: first - 1) else { return nil }
+            return last - (reached - local)
         case .rate(let period):
-            guard seconds.upperBound >= start else { return nil }
-            let second = seconds.upperBound - (seconds.upperBound - start) % period
+            guard last >= start else { return nil }
+            let second = last - (last - start) % period
             return seconds.contains(second) ? second : nil
-        case .cron(let cron):
-            return stride(from: seconds.upperBound / 60 * 60, through: seconds.lowerBound, by: -60)
+        // What is meant for every hour is so also for one that is repeated.
+        case .cron(let cron) where cron.isOfEveryHour:
+            return stride(from: last / 60 * 60, through: first, by: -60)
                 .first { cron.matches($0 + zone.offset(at: $0)) }
+        case .cron(let cron):
+            guard last / 60 * 60 >= first else { return nil }
+            let reached = zone.reached(at: last)
+            return stride(from: reached / 60 * 60, to: zone.reached(at: first - 1), by: -60)
+                .first(where: cron.matches).map { last - (reached - $0) }
         }
     }
 }

@@ -48,16 +48,32 @@ struct ZoneRule: Equatable, Sendable {
     /// What is added to a second of UTC to get the local one.
     func offset(at second: Int) -> Int {
         guard let summer else { return self.standard }
+        let (start, end) = self.changes(of: summer, around: second)
+        // South of the equator a year begins and ends in summer.
+        let isSummer =
+            start < end ? (start..<end).contains(second) : !(end..<start).contains(second)
+        return isSummer ? summer.offset : self.standard
+    }
+
+    /// The latest local second that clocks have shown by a second of UTC.
+    ///
+    /// It stands still while an hour is repeated and leaps over one that is left out, so it passes
+    /// every local time once.
+    func reached(at second: Int) -> Int {
+        guard let summer else { return second + self.standard }
+        let (start, end) = self.changes(of: summer, around: second)
+        return [start - 1, end - 1].filter { $0 < second }
+            .reduce(second + self.offset(at: second)) { max($0, $1 + self.offset(at: $1)) }
+    }
+
+    /// The seconds of UTC at which summer begins and ends in the year of another.
+    private func changes(of summer: Summer, around second: Int) -> (start: Int, end: Int) {
         let day = CivilDay(second: second + self.standard)
         let local = { (change: Change) in
             day.number(ofWeekday: change.weekday, change.week, in: change.month) * 86_400
                 + change.second
         }
-        let (start, end) = (local(summer.start) - self.standard, local(summer.end) - summer.offset)
-        // South of the equator a year begins and ends in summer.
-        let isSummer =
-            start < end ? (start..<end).contains(second) : !(end..<start).contains(second)
-        return isSummer ? summer.offset : self.standard
+        return (local(summer.start) - self.standard, local(summer.end) - summer.offset)
     }
 
     /// Takes a name and the offset behind it, which POSIX counts to the west.
