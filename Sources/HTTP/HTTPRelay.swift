@@ -75,6 +75,8 @@ enum HTTPHop {
             HTTPSyntax.matches(bytes, name, "connection")
                 || HTTPSyntax.matches(bytes, name, "keep-alive")
         case 14: HTTPSyntax.matches(bytes, name, "content-length")
+        // Or whoever reaches a gateway could speak to nodes as their supervisor.
+        case 15: HTTPSyntax.matches(bytes, name, "x-atoll-control")
         case 16: HTTPSyntax.matches(bytes, name, "proxy-connection")
         case 17: HTTPSyntax.matches(bytes, name, "transfer-encoding")
         default: false

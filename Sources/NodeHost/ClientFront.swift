@@ -231,7 +231,8 @@ public final class ClientFront {
                 target: target,
                 body: body,
                 in: source,
-                at: self.endpoint
+                at: self.endpoint,
+                isControl: request.isControl
             )
             if operation.goesAsSent {
                 client.asSent = HandedOver(

@@ -9,6 +9,7 @@ import subprocess
 import zoneinfo
 
 import pytest
+import rawhttp
 import response_shapes
 from conftest import BINARY, ROOT, Cluster, error_of, regions_text, unique, wait_until
 
@@ -185,6 +186,18 @@ def test_a_global_table_scales_its_writes_everywhere_and_its_reads_in_each_regio
             for replica in told["TableAutoScalingDescription"]["Replicas"]}
 
     wait_until(lambda: least() == {US: [None, 1], EU: [40, 20]}, 60)
+
+
+def test_only_the_supervisor_tells_nodes_what_is_scaled(cluster):
+    def refusal(port, header=b""):
+        asked = rawhttp.request("NoteAutoScaling", {"TableName": "nowhere", "Notes": []})
+        with rawhttp.Connection(port) as connection:
+            connection.send(asked.replace(b"Host:", header + b"Host:"))
+            return connection.answer().error
+
+    node, control = cluster.nodes(US)[0]["port"], b"X-Atoll-Control: 1\r\n"
+    assert refusal(node, control) == "ResourceNotFoundException"
+    assert refusal(node) == refusal(cluster.region_port(US), control) == "UnknownOperationException"
 
 
 def test_contributor_insights_are_switched_for_a_table_and_for_an_index(cluster):

@@ -45,7 +45,9 @@ import HTTP
             $0.region == region && $0.answers && $0.condition == .ready
         }
         for node in ready {
-            let answer = try? await self.fleet.http.dynamoDB(operation, body, port: node.port).get()
+            var question = HTTPClient.Question(operation, body, port: node.port)
+            question.isControl = true
+            let answer = try? await self.fleet.http.dynamoDB([question])[0].get()
             if let answer, answer.status < 500 { return answer.json }
         }
         return nil

@@ -152,6 +152,8 @@ public final class HTTPClient {
         public var port: UInt16
         /// The answer is to tell the stamp of the item that is read.
         public var tellsStamp: Bool
+        /// A node is asked by its supervisor, who has operations that clients have not.
+        var isControl = false
 
         public init(
             _ operation: String,
@@ -177,6 +179,7 @@ public final class HTTPClient {
                 let host = "127.0.0.1:\(question.port)"
                 var builder = HTTPRequestBuilder.dynamoDB(question.operation, host: host)
                 if question.tellsStamp { builder.setHeader("x-atoll-history", "1") }
+                if question.isControl { builder.setHeader("x-atoll-control", "1") }
                 let request = Request(
                     "POST",
                     "/",

@@ -51,7 +51,9 @@ public struct HandedOver: Sendable {
         let operation = try OperationDecoder.decode(
             target: 0..<split,
             body: min(split + 1, packed.endIndex)..<packed.endIndex,
-            in: packed
+            in: packed,
+            // The node that was asked has let it in.
+            isControl: true
         )
         guard split < packed.endIndex, packed[split] == Self.tellsVersions else {
             return operation

@@ -113,13 +113,18 @@ public enum Registry {
 /// model, rules between members, values. What needs the table's schema is left to the node.
 public enum OperationDecoder {
     /// Decodes a request whose parts are ranges of one buffer, as ``HTTPRequest`` has them.
+    ///
+    /// `isControl`: it has the control header, which no gateway passes on.
     public static func decode(
         target: Range<Int>,
         body: Range<Int>,
         in bytes: [UInt8],
-        at endpoint: ServiceEndpoint? = nil
+        at endpoint: ServiceEndpoint? = nil,
+        isControl: Bool = false
     ) throws(ServiceError) -> Operation {
-        guard let operation = Registry.operation(target: bytes[target]) else {
+        guard let operation = Registry.operation(target: bytes[target]),
+            isControl || !operation.isOfSupervisor
+        else {
             throw .unknownOperation(bytes[target])
         }
         return try self.decode(operation, body: body, in: bytes, at: endpoint)

@@ -45,6 +45,8 @@ public final class ServiceOperation: Sendable {
     public let note: String
     /// Some parameters or effects are missing; the note says which.
     public let isPartial: Bool
+    /// Nodes take it from the supervisor alone, as they do their control pages.
+    let isOfSupervisor: Bool
     private let reading: Reading
 
     typealias Reading = @Sendable (inout RequestReader) throws(ServiceError) -> Operation
@@ -58,6 +60,7 @@ public final class ServiceOperation: Sendable {
         _ capacity: CapacityRule = .none,
         allowedBy permissions: [String] = [],
         isPartial: Bool = false,
+        isOfSupervisor: Bool = false,
         of api: API = .dynamoDB,
         reading: @escaping Reading
     ) {
@@ -69,6 +72,7 @@ public final class ServiceOperation: Sendable {
             .map { api.permissions + $0 }.joined(separator: " ")
         self.note = note
         self.isPartial = isPartial
+        self.isOfSupervisor = isOfSupervisor
         self.reading = reading
     }
 
@@ -84,12 +88,13 @@ public final class ServiceOperation: Sendable {
         shape: String? = nil,
         isTableOptional: Bool = false,
         isPartial: Bool = false,
+        isOfSupervisor: Bool = false,
         of api: API = .dynamoDB,
         reading: @escaping TreeReading
     ) {
         let shape = SharedShapes.structure(shape ?? name + "Input", members)
         let namesTable = api == .dynamoDB && !isTableOptional && shape.hasMember("TableName")
-        self.init(name, note, need, isPartial: isPartial, of: api) {
+        self.init(name, note, need, isPartial: isPartial, isOfSupervisor: isOfSupervisor, of: api) {
             (reader) throws(ServiceError) in
             try reading(try RequestTree(&reader, shape, namesTable: namesTable))
         }

@@ -16,7 +16,8 @@ extension ServiceOperation {
     static let noteAutoScaling = ServiceOperation(
         "NoteAutoScaling",
         "",
-        members: "TableName string, Notes! [AutoScalingNote](0..1024)"
+        members: "TableName string, Notes! [AutoScalingNote](0..1024)",
+        isOfSupervisor: true
     ) { tree in
         let notes = (tree.structures("Notes") ?? []).map { AutoScalingNote($0) }
         return .table(.option(.noteAutoScaling(table: tree.table, notes)))
