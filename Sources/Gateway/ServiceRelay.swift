@@ -31,7 +31,12 @@ final class ServiceRelay {
     static func service(of request: HTTPRequest, _ bytes: [UInt8]) -> String? {
         // All that a request of DynamoDB pays for this.
         if !request.operation.isEmpty, bytes[request.operation.lowerBound] == UInt8(ascii: "D") {
-            return nil
+            // DynamoDB only passes this one on to Application Auto Scaling.
+            let passed = "DynamoDB_20120810.UpdateTableReplicaAutoScaling".utf8
+            let isPassed =
+                request.operation.count == passed.count
+                && bytes[request.operation].elementsEqual(passed)
+            return isPassed ? "application-autoscaling" : nil
         }
         guard request.credentialRegion.isEmpty else {
             // The scope goes on with the service, behind a slash that a query has as `%2F`.

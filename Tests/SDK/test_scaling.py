@@ -187,6 +187,27 @@ def test_a_global_table_scales_its_writes_everywhere_and_its_reads_in_each_regio
 
     wait_until(lambda: least() == {US: [None, 1], EU: [40, 20]}, 60)
 
+    # DynamoDB's own way to the same.
+    def settings(units):
+        return {"MinimumUnits": units, "MaximumUnits": 90, "ScalingPolicyUpdate": {
+            "TargetTrackingScalingPolicyConfiguration": {"TargetValue": 50.5}}}
+
+    update, reads = client.update_table_replica_auto_scaling, \
+        "ReplicaProvisionedReadCapacityAutoScalingUpdate"
+    update(
+        TableName=cluster.describe(table, US)["TableArn"],
+        ProvisionedWriteCapacityAutoScalingUpdate=settings(5), ReplicaUpdates=[
+            {"RegionName": US, reads: settings(6)},
+            {"RegionName": EU, reads: {"AutoScalingDisabled": True}}])
+    wait_until(lambda: least() == {US: [6, 5], EU: [None, 5]}, 60)
+    assert [policy["PolicyName"] for policy in policies()] == [
+        f"DynamoDBWriteCapacityUtilization:table/{table}"]
+    assert error_of(
+        update, TableName="nowhere", ProvisionedWriteCapacityAutoScalingUpdate=settings(5),
+    ) == ("ResourceNotFoundException", "Global table with name: 'nowhere' does not exist.")
+    assert error_of(update, TableName=table, ProvisionedWriteCapacityAutoScalingUpdate=settings(91)) \
+        == ("ValidationException", "Maximum capacity cannot be less than minimum capacity")
+
 
 def test_only_the_supervisor_tells_nodes_what_is_scaled(cluster):
     def refusal(port, header=b""):

@@ -17,6 +17,7 @@ import Testing
             ("DynamoDB_20120810.CreateBackup", "CreateBackup is not in Atoll yet"),
             ("DynamoDB_20111205.GetItem", "no operation DynamoDB_20111205.GetItem"),
             ("DynamoDB_20120810.NoteAutoScaling", "no operation DynamoDB_20120810.NoteAutoScaling"),
+            ("DynamoDB_20120810.UpdateTableReplicaAutoScaling", "not at a node's own port"),
             ("GetItem", "no operation GetItem"),
             ("DynamoDBStreams_20120810.GetItem", "no operation DynamoDBStreams_20120810.GetItem"),
             ("DynamoDB_20120810.GetRecords", "no operation DynamoDB_20120810.GetRecords"),

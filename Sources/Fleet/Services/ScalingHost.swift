@@ -63,6 +63,13 @@ import Topology
             let failure = ServiceFailure("SerializationException", "The request cannot be read.")
             return ServiceReply(failure, .json11)
         }
+        if call.target == "DynamoDB_20120810.UpdateTableReplicaAutoScaling" {
+            do throws(ServiceFailure) {
+                return ServiceReply(try await self.scaleReplicas(input, call.region), .json10)
+            } catch {
+                return ServiceReply(error, .json10)
+            }
+        }
         let table = AutoScaling.table(changedBy: call.operation, input).map {
             Table(region: call.region, name: $0)
         }
@@ -242,6 +249,43 @@ import Topology
     }
 
     // MARK: Global tables
+
+    /// DynamoDB's UpdateTableReplicaAutoScaling, which the gateway hands here.
+    private func scaleReplicas(_ input: JSONValue, _ region: String) async throws(ServiceFailure)
+        -> JSONValue
+    {
+        func silence(_ region: String) -> ServiceFailure {
+            let message = "DynamoDB in \(region) does not answer; see: atoll status"
+            return ServiceFailure("InternalServerError", message, status: 500)
+        }
+        // A node checks the request against the model, and describes the table as it is so far.
+        guard let answer = await self.ask("UpdateTableReplicaAutoScaling", input, region) else {
+            throw silence(region)
+        }
+        guard let name = answer["TableAutoScalingDescription"]?["TableName"]?.string else {
+            let code = answer["__type"]?.string?.split(separator: "#").last ?? ""
+            let message = answer["message"]?.string ?? answer["Message"]?.string ?? ""
+            throw ServiceFailure(String(code), message)
+        }
+        guard await self.refresh(Table(region: region, name: name)),
+            let plan = try self.regions[region]?.plan(input, of: name)
+        else { throw silence(region) }
+        let others = Set(plan.map(\.region)).subtracting([region]).sorted()
+        for other in others {
+            guard await self.refresh(Table(region: other, name: name)) else { throw silence(other) }
+        }
+        for part in plan {
+            let result = self.change(part.region) { scaling, watch, now in
+                Result { () throws(ServiceFailure) in try scaling.apply(part, &watch, at: now) }
+            }
+            try result.get()
+        }
+        // So that the next description has the new settings.
+        for region in [region] + others {
+            _ = await self.refresh(Table(region: region, name: name))
+        }
+        return answer
+    }
 
     /// Whether the look at a table began after the updates of its other replicas had spread.
     ///

@@ -38,11 +38,7 @@ public enum Registry {
                 .getResourcePolicy, .deleteResourcePolicy,
             ]
         ),
-        Area(
-            "global tables",
-            [.describeTableReplicaAutoScaling],
-            absent: "UpdateTableReplicaAutoScaling"
-        ),
+        Area("global tables", [.describeTableReplicaAutoScaling, .updateTableReplicaAutoScaling]),
         Area(
             "global tables of 2017",
             [
@@ -154,6 +150,12 @@ extension ServiceError {
             return ServiceError(
                 .unknownOperation,
                 "The header X-Amz-Target names no operation; \(hint)"
+            )
+        }
+        guard !Registry.all.contains(where: { $0.isOfSupervisor && $0.target == text }) else {
+            return ServiceError(
+                .unknownOperation,
+                "\(name) is answered at the cluster's endpoint, not at a node's own port; \(hint)"
             )
         }
         let isKnown = Registry.areas.contains { $0.absent.contains(name) }

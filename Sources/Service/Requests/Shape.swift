@@ -15,7 +15,7 @@ indirect enum Shape: Sendable {
     case long(ClosedRange<Int>)
     case list(Shape, ClosedRange<Int>)
     case structure(String, [ShapeMember])
-    /// Part of what this version refuses altogether.
+    /// Part of what this version refuses altogether, or of what another service checks.
     case anything
 
     /// What the model asks of a string.

@@ -80,6 +80,28 @@ enum SharedShapes {
             RegionName! string
         }
 
+        GlobalSecondaryIndexAutoScalingUpdate {
+            IndexName name, ProvisionedWriteCapacityAutoScalingUpdate AutoScalingSettingsUpdate
+        }
+        ReplicaAutoScalingUpdate {
+            RegionName! string
+            ReplicaGlobalSecondaryIndexUpdates [ReplicaGlobalSecondaryIndexAutoScalingUpdate]
+            ReplicaProvisionedReadCapacityAutoScalingUpdate AutoScalingSettingsUpdate
+        }
+        ReplicaGlobalSecondaryIndexAutoScalingUpdate {
+            IndexName name, ProvisionedReadCapacityAutoScalingUpdate AutoScalingSettingsUpdate
+        }
+        AutoScalingSettingsUpdate {
+            MinimumUnits long(1..), MaximumUnits long(1..), AutoScalingDisabled boolean
+            AutoScalingRoleArn string(1..1600), ScalingPolicyUpdate AutoScalingPolicyUpdate
+        }
+        AutoScalingPolicyUpdate {
+            PolicyName string(1..256), TargetTrackingScalingPolicyConfiguration!
+        }
+        TargetTrackingScalingPolicyConfiguration {
+            DisableScaleIn boolean, ScaleInCooldown integer, ScaleOutCooldown integer
+            TargetValue! anything
+        }
         AutoScalingNote {
             RegionName! string(1..64), IndexName name, IsOfWrites! boolean
             PolicyName! string(1..256), MinimumUnits! long(0..), MaximumUnits! long(0..)
