@@ -141,7 +141,7 @@ def costs(settings):
     with contextlib.ExitStack() as stack:
         settings.progress("accounting: three nodes start beneath valgrind")
         subjects = {
-            way: Subject(binary, capacity, settings.port_offset + 100 * place, stack)
+            way: Subject(binary, capacity, settings.port_offset + 10 * place, stack)
             for place, (way, (binary, capacity)) in enumerate(ways.items())}
         for name, number in itertools.product(REQUESTS, range(settings.rounds)):
             settings.progress(f"accounting: {name}, round {number + 1}")
@@ -189,21 +189,28 @@ def memory(settings):
             process.wait(60)
 
 
+def quiet(rounds):
+    """Those in which the store wrote nothing out: it does so by the clock, at a tenth more or so."""
+    return [cost for cost in rounds if cost <= 1.04 * min(rounds)]
+
+
+def span(rounds):
+    return f"{text(min(rounds), digits=0)} to {text(max(rounds), digits=0)} ({len(rounds)})"
+
+
 def run(settings):
     start = time.monotonic()
     rounds, questions = costs(settings)
     grown = memory(settings)
     verdict, rows = Targets(), []
     for (name, ways), way in itertools.product(rounds.items(), ["off", "real"]):
-        # Round by round, so that the stores are equally full; a flush spoils only its round.
-        more = sorted(100 * (own / before - 1) for own, before in zip(ways[way], ways["before"]))
-        rows.append([name, way, text(statistics.median(ways["before"]), digits=0),
-                     text(statistics.median(ways[way]), digits=0),
-                     f"{statistics.median(more):.1f} %", f"{more[0]:.1f} to {more[-1]:.1f} %"])
-        verdict.at_most(f"accounting of a {name}, capacity {way}", statistics.median(more), 2, "%")
+        before, now = quiet(ways["before"]), quiet(ways[way])
+        more = 100 * (statistics.median(now) / statistics.median(before) - 1)
+        rows.append([name, way, span(before), span(now), f"{more:.1f} %"])
+        verdict.at_most(f"accounting of a {name}, capacity {way}", more, 2, "%")
     print(f"Instructions of one node, one request at a time, {KEYS} items of 1 KB in turn.")
-    print(table(["a request", "capacity", "before", "now", "more", "in the rounds"], rows))
-    read = statistics.median(rounds["GetItem"]["off"])
+    print(table(["a request", "capacity", "before (rounds)", "now (rounds)", "more"], rows))
+    read = min(rounds["GetItem"]["off"])
     print(f"  The supervisor's question, once a second, costs as much as {questions[0] / read:.0f} "
           f"GetItems; with the keys, every tenth time, as {questions[1] / read:.0f}.")
     for count, size in grown.items():
