@@ -31,7 +31,7 @@ final class ServiceRelay {
     static func service(of request: HTTPRequest, _ bytes: [UInt8]) -> String? {
         // All that a request of DynamoDB pays for this.
         if !request.operation.isEmpty, bytes[request.operation.lowerBound] == UInt8(ascii: "D") {
-            // DynamoDB only passes this one on to Application Auto Scaling.
+            // This operation of DynamoDB is carried out by Application Auto Scaling.
             let passed = "DynamoDB_20120810.UpdateTableReplicaAutoScaling".utf8
             let isPassed =
                 request.operation.count == passed.count

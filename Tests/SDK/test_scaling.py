@@ -208,6 +208,26 @@ def test_a_global_table_scales_its_writes_everywhere_and_its_reads_in_each_regio
     assert error_of(update, TableName=table, ProvisionedWriteCapacityAutoScalingUpdate=settings(91)) \
         == ("ValidationException", "Maximum capacity cannot be less than minimum capacity")
 
+    # What one region refuses changes no other: here it has not heard of an index yet.
+    cluster.atoll("fault", "partition", US, EU)
+    try:
+        cluster.client(EU).update_table(
+            TableName=table, AttributeDefinitions=[{"AttributeName": "late", "AttributeType": "S"}],
+            GlobalSecondaryIndexUpdates=[{"Create": {
+                "IndexName": "late", "KeySchema": [{"AttributeName": "late", "KeyType": "HASH"}],
+                "Projection": {"ProjectionType": "KEYS_ONLY"},
+                "ProvisionedThroughput": {"ReadCapacityUnits": 5, "WriteCapacityUnits": 5}}}])
+        code, message = error_of(
+            cluster.client(EU).update_table_replica_auto_scaling, TableName=table,
+            GlobalSecondaryIndexUpdates=[
+                {"IndexName": "late", "ProvisionedWriteCapacityAutoScalingUpdate": settings(7)}])
+        assert code == "ValidationException" and "late" in message
+        assert scaling(cluster, EU).describe_scalable_targets(
+            ServiceNamespace="dynamodb", ResourceIds=[f"table/{table}/index/late"]
+        )["ScalableTargets"] == []
+    finally:
+        cluster.atoll("heal")
+
 
 def test_only_the_supervisor_tells_nodes_what_is_scaled(cluster):
     def refusal(port, header=b""):

@@ -274,6 +274,7 @@ import Topology
         for other in others {
             guard await self.refresh(Table(region: other, name: name)) else { throw silence(other) }
         }
+        try self.rehearse(plan)
         for part in plan {
             let result = self.change(part.region) { scaling, watch, now in
                 Result { () throws(ServiceFailure) in try scaling.apply(part, &watch, at: now) }
@@ -285,6 +286,16 @@ import Topology
             _ = await self.refresh(Table(region: region, name: name))
         }
         return answer
+    }
+
+    /// Carries a plan out on copies: what one region refuses must change none of the others.
+    private func rehearse(_ plan: [ReplicaScaling]) throws(ServiceFailure) {
+        for region in Set(plan.map(\.region)).sorted() {
+            var (scaling, watch) = self.change(region) { scaling, watch, _ in (scaling, watch) }
+            for part in plan where part.region == region {
+                try scaling.apply(part, &watch, at: self.context.now)
+            }
+        }
     }
 
     /// Whether the look at a table began after the updates of its other replicas had spread.
