@@ -40,18 +40,31 @@ extension Gate {
     ) -> WorkReply {
         switch work {
         case .prepare(let share): return self.prepare(share, group, catalog, &turn)
-        case .look(let keys, tellsItems: true):
-            let keys = keys.map { ItemKey(trusted: $0) }
-            if let first = self.firstRefusal(.read, among: keys, group, catalog, now: turn.now) {
-                return WorkReply(self.turnAway(keys, first.refusal, group))
-            }
-            for key in keys { self.warm(group, .read, halfUnits: 4, at: key) }
+        case .look(let keys, tellsItems: true): return self.look(at: keys, group, catalog, &turn)
         case .commit(let id, _, _):
             self.chargeGlobalIndexes(self.prepared.remove(id, in: group.id), catalog, now: turn.now)
         case .cancel(let id): _ = self.prepared.remove(id, in: group.id)
         default: break
         }
         return group.perform(work, &turn)
+    }
+
+    private mutating func look(
+        at packed: [[UInt8]],
+        _ group: GroupReplica,
+        _ catalog: Catalog,
+        _ turn: inout Turn
+    ) -> WorkReply {
+        let keys = packed.map { ItemKey(trusted: $0) }
+        if let first = self.firstRefusal(.read, among: keys, group, catalog, now: turn.now) {
+            return WorkReply(self.turnAway(keys, first.refusal, group))
+        }
+        let reply = group.perform(.look(keys: packed, tellsItems: true), &turn)
+        guard case .transaction(.sights(let sights)) = reply.result else { return reply }
+        for (key, sight) in zip(keys, sights) {
+            self.warm(group, .read, halfUnits: sight?.halfUnits ?? 4, at: key)
+        }
+        return reply
     }
 
     private mutating func prepare(
@@ -64,18 +77,27 @@ extension Gate {
         let keys = share.actions.compactMap { try? $0.key(schema) }
         let refusal = self.firstRefusal(.write, among: keys, group, catalog, now: turn.now)?.refusal
         let reply = group.perform(.prepare(share), throttle: refusal?.throttle, &turn)
-        if case .throttled = reply.result, let refusal { _ = self.turnAway(keys, refusal, group) }
-        guard case .transaction(.prepared(let answers)) = reply.result else { return reply }
+        switch reply.result {
+        case .throttled: if let refusal { _ = self.turnAway(keys, refusal, group) }
+        case .transaction(.refused(let answers)): self.warm(group, by: answers, at: keys)
+        case .transaction(.prepared(let answers)):
+            self.warm(group, by: answers, at: keys)
+            let entries = answers.flatMap(\.cost.indexes)
+            if share.isWhole {
+                self.chargeGlobalIndexes(entries, catalog, now: turn.now)
+            } else {
+                self.prepared.add(entries, of: share.transaction.id, in: group.id)
+            }
+        default: break
+        }
+        return reply
+    }
+
+    private mutating func warm(_ group: GroupReplica, by answers: [ActionAnswer], at keys: [ItemKey])
+    {
         for (key, answer) in zip(keys, answers) {
             self.warm(group, .write, halfUnits: answer.halfUnits, at: key)
         }
-        let entries = answers.flatMap(\.cost.indexes)
-        if share.isWhole {
-            self.chargeGlobalIndexes(entries, catalog, now: turn.now)
-        } else {
-            self.prepared.add(entries, of: share.transaction.id, in: group.id)
-        }
-        return reply
     }
 }
 
