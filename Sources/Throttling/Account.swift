@@ -124,7 +124,7 @@ public final class Account {
     private func spend(_ microunits: Int64, in range: RangeID, now: Instant) -> Bool {
         let position = self.rangeNumbers.position(of: range.number) ?? self.open(range, now: now)
         guard self.ranges[position].copy.spend(microunits, now: now) else { return false }
-        // A bucket that has nothing left is pressing too.
+        // Only here can the bucket be empty: then whatever is untold is pressing.
         self.rangesOpenAt = max(self.rangesOpenAt, self.ranges[position].copy.bucket.opensAt)
         return true
     }
