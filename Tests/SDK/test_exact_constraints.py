@@ -30,7 +30,7 @@ OPERATIONS = [
     "TransactWriteItems", "TransactGetItems",
     "EnableKinesisStreamingDestination", "DisableKinesisStreamingDestination",
     "UpdateKinesisStreamingDestination", "ExecuteStatement", "BatchExecuteStatement",
-    "ExecuteTransaction",
+    "ExecuteTransaction", "UpdateTableReplicaAutoScaling",
 ]
 TRANSACTIONS = {
     "TransactWriteItems": ["ConditionCheck", "Put", "Delete", "Update"], "TransactGetItems": ["Get"],
@@ -41,6 +41,8 @@ REFUSED = ["UpdateGlobalTableSettings"]
 UNKNOWN = {"VectorIndexes", "VectorIndexUpdates"}
 # The model's bound of 65,535 characters for names of attributes is told of as a rule of items.
 NAME_MAX = 65_535
+# Patterns that any printable text fulfils.
+ANY_TEXT = ("\\p{Print}", "[\\u0020-")
 # A ConditionalOperator needs two conditions or more.
 COMBINED = ("ExpectedAttributeMap", "FilterConditionMap")
 
@@ -169,7 +171,7 @@ def constraints(operation):
                 (f"Value 'INVALID' at '{path}' failed to satisfy constraint: Member must satisfy "
                  "enum value set: [", set(shape["enum"]))
             continue
-        if "pattern" in shape:
+        if "pattern" in shape and not shape["pattern"].startswith(ANY_TEXT):
             yield steps, "pattern", broken(body, steps, "a!bc"), \
                 f"Value 'a!bc' at '{path}' failed to satisfy constraint: Member must satisfy " \
                 f"regular expression pattern: {shape['pattern']}"
@@ -258,7 +260,7 @@ for read in ("Query", "Scan"):
 for item in ("PutItem", "UpdateItem", "DeleteItem", "GetItem", "Query", "Scan"):
     DIFFERENT[item, "tableName", "min"] = EMPTY_NAME
 for control in ("CreateTable", "UpdateTable", "DeleteTable", "DescribeTable", "UpdateTimeToLive",
-                "DescribeTimeToLive",
+                "DescribeTimeToLive", "UpdateTableReplicaAutoScaling",
                 "DescribeTableReplicaAutoScaling", "DescribeContinuousBackups",
                 "DescribeKinesisStreamingDestination", "EnableKinesisStreamingDestination",
                 "DisableKinesisStreamingDestination", "UpdateKinesisStreamingDestination",
@@ -329,9 +331,13 @@ class Asker:
 
 @pytest.fixture(scope="module")
 def ask(three_regions):
-    asker = Asker(three_regions.nodes("us-east-1")[0]["port"])
-    yield asker
-    asker.connection.socket.close()
+    node = Asker(three_regions.nodes("us-east-1")[0]["port"])
+    region = Asker(three_regions.region_port("us-east-1"))
+    # No node answers that one to clients.
+    yield lambda operation, body: (
+        region if operation == "UpdateTableReplicaAutoScaling" else node)(operation, body)
+    node.connection.close()
+    region.connection.close()
 
 
 def told(answer):

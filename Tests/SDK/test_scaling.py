@@ -226,7 +226,7 @@ def test_a_global_table_scales_its_writes_everywhere_and_its_reads_in_each_regio
             ServiceNamespace="dynamodb", ResourceIds=[f"table/{table}/index/late"]
         )["ScalableTargets"] == []
     finally:
-        cluster.atoll("heal")
+        cluster.atoll("heal", "--all")
 
 
 def test_only_the_supervisor_tells_nodes_what_is_scaled(cluster):

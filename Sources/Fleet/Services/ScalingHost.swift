@@ -59,16 +59,18 @@ import Topology
     }
 
     func answer(_ call: ServiceCall) async -> ServiceReply {
-        guard let input = call.json else {
-            let failure = ServiceFailure("SerializationException", "The request cannot be read.")
-            return ServiceReply(failure, .json11)
-        }
-        if call.target == "DynamoDB_20120810.UpdateTableReplicaAutoScaling" {
+        if call.target == "DynamoDB_20120810.UpdateTableReplicaAutoScaling",
+            let input = try? JSONValue(parsing: call.body)
+        {
             do throws(ServiceFailure) {
-                return ServiceReply(try await self.scaleReplicas(input, call.region), .json10)
+                return try await self.scaleReplicas(input, call.region)
             } catch {
                 return ServiceReply(error, .json10)
             }
+        }
+        guard let input = call.json else {
+            let failure = ServiceFailure("SerializationException", "The request cannot be read.")
+            return ServiceReply(failure, .json11)
         }
         let table = AutoScaling.table(changedBy: call.operation, input).map {
             Table(region: call.region, name: $0)
@@ -252,7 +254,7 @@ import Topology
 
     /// DynamoDB's UpdateTableReplicaAutoScaling, which the gateway hands here.
     private func scaleReplicas(_ input: JSONValue, _ region: String) async throws(ServiceFailure)
-        -> JSONValue
+        -> ServiceReply
     {
         func silence(_ region: String) -> ServiceFailure {
             let message = "DynamoDB in \(region) does not answer; see: atoll status"
@@ -263,9 +265,7 @@ import Topology
             throw silence(region)
         }
         guard let name = answer["TableAutoScalingDescription"]?["TableName"]?.string else {
-            let code = answer["__type"]?.string?.split(separator: "#").last ?? ""
-            let message = answer["message"]?.string ?? answer["Message"]?.string ?? ""
-            throw ServiceFailure(String(code), message)
+            return ServiceReply(answer, .json10, status: 400)
         }
         guard await self.refresh(Table(region: region, name: name)),
             let plan = try self.regions[region]?.plan(input, of: name)
@@ -285,7 +285,7 @@ import Topology
         for region in [region] + others {
             _ = await self.refresh(Table(region: region, name: name))
         }
-        return answer
+        return ServiceReply(answer, .json10)
     }
 
     /// Carries a plan out on copies: what one region refuses must change none of the others.

@@ -96,9 +96,11 @@ enum SharedShapes {
             AutoScalingRoleArn string(1..1600), ScalingPolicyUpdate AutoScalingPolicyUpdate
         }
         AutoScalingPolicyUpdate {
-            PolicyName string(1..256), TargetTrackingScalingPolicyConfiguration!
+            PolicyName string(1..256)
+            TargetTrackingScalingPolicyConfiguration! \
+        AutoScalingTargetTrackingScalingPolicyConfigurationUpdate
         }
-        TargetTrackingScalingPolicyConfiguration {
+        AutoScalingTargetTrackingScalingPolicyConfigurationUpdate {
             DisableScaleIn boolean, ScaleInCooldown integer, ScaleOutCooldown integer
             TargetValue! anything
         }
