@@ -66,10 +66,10 @@ extension IndexDefinition {
 
     /// The beginning of a key, with zeros for its token and length.
     private static func room(forMoreThan count: Int) -> [UInt8] {
-        [UInt8](unsafeUninitializedCapacity: ItemKey.bytesMin + count + 64) { buffer, count in
-            count = ItemKey.bytesMin
-            UnsafeMutableBufferPointer(rebasing: buffer[..<count]).initialize(repeating: 0)
-        }
+        var writer = ByteWriter(reserving: ItemKey.bytesMin + count + 64)
+        writer.u64(0)
+        writer.u16(0)
+        return writer.bytes
     }
 
     private func append(partition value: ArraySlice<UInt8>, to bytes: inout [UInt8]) {

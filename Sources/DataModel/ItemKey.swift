@@ -143,11 +143,6 @@ public struct ItemKey: Hashable, Comparable, Sendable {
         try self.partitionPrefix(schema, PackedValue(partition))
     }
 
-    /// The first bytes of all keys whose token is at least `token`.
-    public static func lowerBound(of token: Token) -> [UInt8] {
-        stride(from: 56, through: 0, by: -8).map { UInt8(truncatingIfNeeded: token >> UInt64($0)) }
-    }
-
     /// The bytes of a key attribute's value inside a storage key, once its type and length are
     /// checked.
     public static func keyBytes(

@@ -198,7 +198,7 @@ extension Partition {
         /// A log entry that the judgement rests on and that may still be lost.
         var dependsOn: UInt64?
         /// Nil for a deletion.
-        var new: (item: Item, size: Int)?
+        var new: SizedItem?
         var outcome: WriteOutcome
 
         /// False for a delete of what is not there.
@@ -260,7 +260,7 @@ extension Partition {
             previousStamp: liveStamp
         )
         if self.isIndexed {
-            outcome.indexUnits = self.indexUnits(write.key, from: record?.item, to: new?.item)
+            outcome.indexUnits = self.indexUnits(write.key, from: record?.sizedItem, to: new)
         }
         return .possible(
             Judged(replaced: record, dependsOn: dependsOn, new: new, outcome: outcome)
@@ -298,7 +298,7 @@ extension Partition {
     private static func image(
         of write: WriteRequest,
         over old: Item?
-    ) throws(WriteError) -> (item: Item, size: Int)? {
+    ) throws(WriteError) -> SizedItem? {
         switch write.action {
         case .delete: return nil
         case .check: return old.map { ($0, $0.size) }
@@ -329,7 +329,7 @@ extension Partition {
     private func proposal(
         _ key: ItemKey,
         _ version: VersionVector,
-        _ new: (item: Item, size: Int)?,
+        _ new: SizedItem?,
         replacing old: ItemRecord?,
         _ clocks: Clocks,
         isExpiry: Bool,

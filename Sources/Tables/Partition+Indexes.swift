@@ -2,6 +2,13 @@ public import DataModel
 public import Primitives
 import Replication
 
+/// An item and its size as DynamoDB counts it.
+typealias SizedItem = (item: Item, size: Int)
+
+extension ItemRecord {
+    var sizedItem: SizedItem? { self.item.map { ($0, self.size) } }
+}
+
 /// Indexes of a table, in the partitions of the table: deciding and applying.
 extension Partition {
     /// The attributes that key any index; empty in tables without indexes, whose writes then do
@@ -90,7 +97,7 @@ extension Partition {
     }
 
     /// Write units of each index whose entry a change makes, removes, moves or rewrites.
-    func indexUnits(_ key: ItemKey, from old: Item?, to new: Item?) -> [IndexUnits] {
+    func indexUnits(_ key: ItemKey, from old: SizedItem?, to new: SizedItem?) -> [IndexUnits] {
         var found: [IndexUnits] = []
         for local in self.descriptor.locals {
             let units = self.units(local, from: old, to: new)
@@ -101,7 +108,7 @@ extension Partition {
         for index in self.proposedIndexes {
             let units = self.units(index.definition, from: old, to: new)
             guard units > 0 else { continue }
-            let entry = { (item: Item) in index.definition.globalKey(of: item, at: key) }
+            let entry = { (item: SizedItem) in index.definition.globalKey(of: item.item, at: key) }
             var share = IndexUnits(index: index.definition.name, isLocal: false, units: units)
             share.entry = (new.flatMap(entry) ?? old.flatMap(entry)).map { (index.id, $0.bytes) }
             found.append(share)
@@ -110,12 +117,20 @@ extension Partition {
     }
 
     /// One for each KB; an entry that moves is removed and made.
-    private func units(_ index: IndexDefinition, from old: Item?, to new: Item?) -> Int {
-        let units = { (item: Item?) in
-            self.entrySize(index, item).map { max(1, ($0 + 1_023) / 1_024) } ?? 0
+    private func units(_ index: IndexDefinition, from old: SizedItem?, to new: SizedItem?) -> Int {
+        let units = { (version: SizedItem) -> Int in
+            // An entry holds no more than its item.
+            guard version.size > 1_024 else { return 1 }
+            return (index.imageSize(of: version.item, self.descriptor.schema) + 1_023) / 1_024
         }
-        guard let old, let new, index.hasSameKey(old, new) else { return units(old) + units(new) }
-        return index.hasSameImage(old, new) ? 0 : max(units(old), units(new))
+        if let old, let new, index.hasSameKey(old.item, new.item) {
+            let isChanged = !index.hasSameImage(old.item, new.item) && index.hasEntry(for: new.item)
+            return isChanged ? max(units(old), units(new)) : 0
+        }
+        let ofEntry = { (version: SizedItem) in
+            index.hasEntry(for: version.item) ? units(version) : 0
+        }
+        return (old.map(ofEntry) ?? 0) + (new.map(ofEntry) ?? 0)
     }
 
     /// Nil when there is no entry.

@@ -218,7 +218,7 @@ extension Partition {
         decision.counts.won += 1
         var cost = RemoteCost(key: key, bytes: max(size, stored?.size ?? 0))
         if self.isIndexed, !isBackfill {
-            cost.indexes = self.indexUnits(key, from: stored?.item, to: record.item)
+            cost.indexes = self.indexUnits(key, from: stored?.sizedItem, to: record.sizedItem)
         }
         decision.charge(cost)
         let part = try self.indexPart(

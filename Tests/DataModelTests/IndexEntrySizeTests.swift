@@ -34,7 +34,8 @@ struct IndexEntrySizeTests {
         var alike = Set<Bool>()
         for _ in 0..<2_000 {
             let value = samples.value()
-            let (old, new) = (self.item(&samples, other: value), self.item(&samples, other: value))
+            let old = self.item(&samples, other: value)
+            let new = samples.below(10) == 0 ? old : self.item(&samples, other: value)
             let key = try ItemKey(Self.table, from: old)
             let places = [old, new].map { index.globalKey(of: $0, at: key) }
             let images = [old, new].map { index.image(of: $0, Self.table) }

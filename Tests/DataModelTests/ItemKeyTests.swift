@@ -19,7 +19,7 @@ struct ItemKeyTests {
     func layout() throws {
         let key = try ItemKey(Self.composite(.number), from: Item(["pk": "ab", "sk": 1, "x": 2]))
         #expect(key.token == XXHash64.hash(utf8("ab")))
-        #expect(key.bytes[0..<8].elementsEqual(ItemKey.lowerBound(of: key.token)))
+        #expect(key.bytes[0..<8].reduce(0) { $0 << 8 | UInt64($1) } == key.token)
         #expect(Array(key.bytes[8...]) == [0, 2, 0x61, 0x62, 0xC1, 2])
         #expect(
             key.partitionPrefix

@@ -7,7 +7,8 @@ import Testing
 
 /// A key whose token is its number.
 private func key(_ number: UInt64, padding: Int = 0) -> ItemKey {
-    ItemKey(trusted: ItemKey.lowerBound(of: number) + [UInt8](repeating: 0, count: 2 + padding))
+    let token = withUnsafeBytes(of: number.bigEndian) { Array($0) }
+    return ItemKey(trusted: token + [UInt8](repeating: 0, count: 2 + padding))
 }
 
 extension FrequentKeys {
