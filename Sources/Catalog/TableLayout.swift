@@ -10,23 +10,18 @@ public struct TableLayout {
     public let globals: [IndexRecord]
 }
 
-extension TableRecord {
-    @inline(__always)
-    public var layout: TableLayout {
-        TableLayout(
-            id: self.id,
-            schema: self.schema,
-            locals: self.options.locals,
-            globals: self.options.globals
-        )
-    }
-}
-
 extension Catalog {
     /// Nil unless the table's items may be read and written in a region.
-    @inline(never)
     public func layout(ofTable name: String, servedIn region: RegionID) -> TableLayout? {
-        guard let position = self.position(named: name) else { return nil }
-        return self.tables[position].serves(in: region) ? self.tables[position].layout : nil
+        // Field by field: a method of the record would be given a copy of it.
+        guard let position = self.position(named: name),
+            self.tables[position].status.serves(in: region, self.tables[position].global)
+        else { return nil }
+        return TableLayout(
+            id: self.tables[position].id,
+            schema: self.tables[position].schema,
+            locals: self.tables[position].options.locals,
+            globals: self.tables[position].options.globals
+        )
     }
 }

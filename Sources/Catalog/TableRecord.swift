@@ -70,12 +70,7 @@ public struct TableRecord: Equatable, Sendable {
 
     /// True while items may be read and written in a region: not while the table is made or deleted
     /// there, nor while it is still given what other regions hold.
-    @inline(__always)
-    public func serves(in region: RegionID) -> Bool {
-        guard self.status == .active || self.status == .updating else { return false }
-        guard let global = self.global else { return true }
-        return global.status(of: region) == .active
-    }
+    public func serves(in region: RegionID) -> Bool { self.status.serves(in: region, self.global) }
 
     /// Whether a region does not serve the table yet.
     public func isBeingMade(in region: RegionID) -> Bool {
@@ -138,5 +133,13 @@ public struct TableRecord: Equatable, Sendable {
         case .enabling, .disabling: return true
         case .enabled, .disabled, nil: return false
         }
+    }
+}
+
+extension TableStatus {
+    func serves(in region: RegionID, _ global: GlobalState?) -> Bool {
+        guard self == .active || self == .updating else { return false }
+        guard let global else { return true }
+        return global.status(of: region) == .active
     }
 }

@@ -93,9 +93,7 @@ extension Node {
             self.moving.heard(of: move, isDone: isDone, now: self.turn.now)
         case .lineage(let report): self.take(report)
         case .heat(let report): self.heat.policy.take(report, from: sender, now: self.turn.now)
-        case .capacity(let news):
-            let (keeper, now) = (self.catalogLeader, self.turn.now)
-            self.gate.capacity.take(news, from: sender, keeper: keeper, self.catalog, now: now)
+        case .capacity(let news): self.take(news, from: sender)
         case .replicate(let batch): self.receive(batch)
         case .replicated(let answer): self.receive(answer)
         case .globalTable(let notice): self.receive(notice)

@@ -5,6 +5,7 @@ import Placement
 public import Primitives
 import Replication
 public import Tables
+import Throttling
 
 /// One node of the cluster: a pure state machine over a ``NodeStorage``.
 ///
@@ -129,6 +130,11 @@ public struct Node: ~Copyable {
 
     mutating func shareCapacity() {
         self.gate.capacity.share(keeper: self.catalogLeader, self.catalog, self.turn, &self.outbox)
+    }
+
+    mutating func take(_ news: CapacityNews, from sender: NodeID) {
+        let (keeper, now) = (self.catalogLeader, self.turn.now)
+        self.gate.capacity.take(news, from: sender, keeper: keeper, self.catalog, now: now)
     }
 
     /// Takes over the settings that can change while it runs.

@@ -60,8 +60,9 @@ struct CapacityDesk {
             return self.refusal(room, by: account, catalog)
         }
         guard use == .write, let position = catalog.position(of: home) else { return nil }
-        for index in catalog.tables[position].options.globals where index.status != .deleting {
-            guard let account = self.accounts[index.id, .write],
+        let indexes = catalog.tables[position].options.globals
+        for place in indexes.indices where indexes[place].status != .deleting {
+            guard let account = self.accounts[indexes[place].id, .write],
                 let room = account.refusal(at: nil, now: now)
             else { continue }
             return self.refusal(room, by: account, catalog)

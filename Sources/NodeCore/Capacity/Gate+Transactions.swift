@@ -93,8 +93,11 @@ extension Gate {
         return reply
     }
 
-    private mutating func warm(_ group: GroupReplica, by answers: [ActionAnswer], at keys: [ItemKey])
-    {
+    private mutating func warm(
+        _ group: GroupReplica,
+        by answers: [ActionAnswer],
+        at keys: [ItemKey]
+    ) {
         for (key, answer) in zip(keys, answers) {
             self.warm(group, .write, halfUnits: answer.halfUnits, at: key)
         }
