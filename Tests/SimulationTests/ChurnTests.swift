@@ -38,7 +38,7 @@ import Testing
         arguments: [.namesakeFed, .changeHalfMade, .scanEndsWithTable] as [Primitives.Bug]
     )
     func mistakesAreFound(bug: Primitives.Bug) {
-        let finding = Zoo.find(bug, seeds: 1...100, SeedRuns.given(10))
+        let finding = SeedRuns.find(bug, seeds: 1...100, SeedRuns.given(10))
         #expect(finding.failure?.source == .tables, "\(bug.name): \(finding.catcher)")
     }
 }

@@ -55,7 +55,7 @@ import Testing
         ] as [Primitives.Bug]
     )
     func mistakesAreFound(bug: Primitives.Bug) {
-        let finding = Zoo.find(bug, seeds: 1...200, SeedRuns.given(10))
+        let finding = SeedRuns.find(bug, seeds: 1...200, SeedRuns.given(10))
         #expect(finding.seed != nil, "\(bug.name)")
     }
 }

@@ -39,7 +39,7 @@ import Testing
         ] as [Primitives.Bug]
     )
     func mistakesAreFound(bug: Primitives.Bug) {
-        #expect(Zoo.find(bug, seeds: 1...30, SeedRuns.given(20)).failure?.source == .invariant)
+        #expect(SeedRuns.find(bug, seeds: 1...30, SeedRuns.given(20)).failure?.source == .invariant)
     }
 
     @Test("a thousand nodes are loaded and relieved as theory says")

@@ -27,8 +27,7 @@ import Testing
         arguments: [.throttledWriteHappens, .throttledChangesDropped] as [Primitives.Bug]
     )
     func zoo(bug: Primitives.Bug) {
-        // Most changes that are dropped are overwritten in the end; the first seeds show none.
-        let finding = Zoo.find(bug, seeds: 25...100, SeedRuns.given(10))
+        let finding = SeedRuns.find(bug, seeds: 1...100, SeedRuns.given(10))
         #expect(finding.seed != nil, "\(bug.name) is not found")
     }
 }

@@ -54,7 +54,7 @@ import Testing
     @Test("a seeded bug is found, shrunk, and replayed") func findsAndShrinks() throws {
         var options = SimulationOptions()
         options.bug = .acknowledgedBeforeCommit
-        let finding = Zoo.find(.acknowledgedBeforeCommit, seeds: 1...20, SeedRuns.given(10))
+        let finding = SeedRuns.find(.acknowledgedBeforeCommit, seeds: 1...20, SeedRuns.given(10))
         let seed = try #require(finding.seed)
         let scenario = Swarm.scenario(seed: seed, SeedRuns.given(10))
         options.checksInvariants = true

@@ -21,7 +21,7 @@ import Testing
         ] as [Primitives.Bug]
     )
     func mistakesAreFound(bug: Primitives.Bug) {
-        #expect(Zoo.find(bug, seeds: 1...200, SeedRuns.given(10)).seed != nil, "\(bug.name)")
+        #expect(SeedRuns.find(bug, seeds: 1...200, SeedRuns.given(10)).seed != nil, "\(bug.name)")
     }
 
     /// Seeds take long to find it.

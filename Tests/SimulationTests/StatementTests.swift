@@ -17,7 +17,7 @@ import Testing
 
     @Test("mistakes are found", arguments: [.insertReplaces, .updateCreates] as [Primitives.Bug])
     func zoo(bug: Primitives.Bug) {
-        let finding = Zoo.find(bug, seeds: 1...20, SeedRuns.given(10))
+        let finding = SeedRuns.find(bug, seeds: 1...20, SeedRuns.given(10))
         #expect(finding.seed != nil, "\(bug.name) is not found")
     }
 }

@@ -47,7 +47,7 @@ import Testing
         ] as [Primitives.Bug]
     )
     func mistakesAreFound(bug: Primitives.Bug) {
-        let finding = Zoo.find(bug, seeds: 1...20, SeedRuns.given(10))
+        let finding = SeedRuns.find(bug, seeds: 1...20, SeedRuns.given(10))
         // The check of indexes, or a recount that looks at them earlier.
         #expect(finding.catcher.contains("index"), "\(bug.name): \(finding.catcher)")
     }
@@ -61,12 +61,12 @@ import Testing
         ] as [Primitives.Bug]
     )
     func streamMistakesAreFound(bug: Primitives.Bug) {
-        let finding = Zoo.find(bug, seeds: 1...20, SeedRuns.given(10))
+        let finding = SeedRuns.find(bug, seeds: 1...20, SeedRuns.given(10))
         #expect(finding.catcher.contains("stream"), "\(bug.name): \(finding.catcher)")
     }
 
     @Test("an item that was renewed while it expired is missed") func renewedIsMissed() {
-        let finding = Zoo.find(.expiryOfRenewed, seeds: 1...40, SeedRuns.given(10))
+        let finding = SeedRuns.find(.expiryOfRenewed, seeds: 1...40, SeedRuns.given(10))
         #expect(finding.seed != nil)
     }
 }

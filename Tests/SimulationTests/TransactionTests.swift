@@ -27,7 +27,7 @@ struct TransactionTests {
         ] as [Primitives.Bug]
     )
     func zoo(bug: Primitives.Bug) {
-        let finding = Zoo.find(bug, seeds: 1...40, SeedRuns.given(10))
+        let finding = SeedRuns.find(bug, seeds: 1...40, SeedRuns.given(10))
         #expect(finding.seed != nil, "\(bug.name) is not found")
     }
 }
