@@ -500,6 +500,11 @@ def healthy(three_regions):
     assert three_regions.heal()["left"] == []
 
 
+def pytest_collection_modifyitems(items):
+    """A long file that came last would run alone."""
+    items.sort(key=lambda item: item.path.name != "test_versions.py")
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item):
     """A failed test shows what its clusters said."""
