@@ -54,6 +54,20 @@ import Testing
         )
     }
 
+    static func apiError(_ word: String, _ error: String) -> Case {
+        let parameters: JSONValue = [
+            "duration": "PT2M", "service": "dynamodb", "operations": "Query", "percentage": "30",
+        ]
+        return Case(
+            action: Sample.action("fis:inject-api-\(word)-error", parameters, on: "Roles"),
+            target: Sample.target("iam:role", ["resourceArns": ["arn:aws:iam::1:role/shop"]]),
+            breaks: .errors(
+                ErrorPlan(error, operations: ["Query"], percentage: 30),
+                in: "us-east-1"
+            )
+        )
+    }
+
     static func automation(_ document: String, _ given: JSONValue, _ breaks: Disruption?) -> Case {
         let parameters: JSONValue = [
             "documentArn": .string("arn:aws:ssm:<YOUR REGION>:1:document/" + document),
@@ -108,6 +122,8 @@ import Testing
         errors("dynamodb", "PutItem,Query", ["PutItem", "Query"]),
         errors("dynamodb", "*", []),
         errors("ec2", "DescribeInstances", nil),
+        apiError("internal", "InternalServerError"),
+        apiError("unavailable", "ServiceUnavailableException"),
         automation(
             "DynamoDB-Region-Impairment",
             ["tableName": "users", "targetRegion": "eu-west-1", "duration": "PT2M"],

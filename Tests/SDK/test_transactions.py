@@ -204,6 +204,11 @@ def test_a_single_write_meets_a_transaction(healthy):
         thread.join()
     assert refusals == [{
         "Code": "TransactionConflictException", "Message": "Transaction is ongoing for the item"}]
+    points = wait_until(lambda: healthy.client(US, service="cloudwatch").get_metric_statistics(
+        Namespace="AWS/DynamoDB", MetricName="TransactionConflict", Statistics=["Sum"], Period=3600,
+        Dimensions=[{"Name": "TableName", "Value": table}], StartTime=time.time() - 600,
+        EndTime=time.time() + 120)["Datapoints"])
+    assert points[0]["Sum"] >= 1
 
 
 def test_a_token_belongs_to_one_request(healthy):

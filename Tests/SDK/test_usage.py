@@ -241,6 +241,50 @@ def test_refusals_are_told_with_their_reason_their_key_and_a_remedy(cluster):
         assert done.returncode == 1 and said in done.stderr
 
 
+def test_an_index_is_refused_and_counted_by_itself(cluster):
+    name = unique("indexed")
+    index = {"TableName": name, "GlobalSecondaryIndexName": "by-pk"}
+    provisioned(cluster, name, 1000, 1000, GlobalSecondaryIndexes=[{
+        "IndexName": "by-pk", "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
+        "Projection": {"ProjectionType": "ALL"},
+        "ProvisionedThroughput": {"ReadCapacityUnits": 1, "WriteCapacityUnits": 1}}])
+    client, watched = at(cluster, NODES[0]), {"TableName": name, "IndexName": "by-pk"}
+    client.update_contributor_insights(**watched, ContributorInsightsAction="ENABLE")
+    [rule] = [rule for rule in wait_until(lambda: client.describe_contributor_insights(
+        **watched).get("ContributorInsightsRuleList")) if "-PKT-" in rule]
+    wait_until(lambda: all(rule in json.dumps(cluster.control(n, "resources")) for n in NODES))
+
+    written = refusals(client, name, "big", 2, 399 * 1024)
+    units = []
+
+    def refusal():
+        try:
+            units.append(client.query(
+                **watched, KeyConditionExpression="pk = :p", ReturnConsumedCapacity="TOTAL",
+                ExpressionAttributeValues={":p": {"S": "big"}})["ConsumedCapacity"]["CapacityUnits"])
+        except ClientError as error:
+            return error.response["ThrottlingReasons"]
+
+    assert [reason["reason"] for reason in wait_until(refusal)] == [
+        "IndexReadProvisionedThroughputExceeded"]
+    for way, count in [("Read", 1), ("Write", 2)]:
+        expect(cluster, f"{way}ThrottleEvents", count, **index)
+        expect(cluster, f"{way}ProvisionedThroughputThrottleEvents", count, **index)
+        assert metric(cluster, f"{way}ThrottleEvents", TableName=name) is None
+    expect(cluster, "ConsumedReadCapacityUnits", sum(units), **index)
+    expect(cluster, "ConsumedWriteCapacityUnits", 400, **index)
+    expect(cluster, "ConsumedWriteCapacityUnits", 400 * written, TableName=name)
+    expect(cluster, "AccountMaxTableLevelReads", 40_000, "Maximum")
+
+    [told] = [row for row in capacity(cluster, name)["tables"] if row["index"] == "by-pk"]
+    assert (told["reads"]["refused"], told["writes"]["refused"]) == (1, 2)
+    assert any("has writes to its table refused" in remedy for remedy in told["remedies"])
+    report = cluster.client(EAST, service="cloudwatch").get_insight_rule_report(
+        RuleName=rule, **lately())
+    assert [(c["Keys"], c["ApproximateAggregateValue"]) for c in report["Contributors"]] == [
+        (["big"], 1)]
+
+
 def test_contributor_insights_name_the_hottest_of_many_keys(cluster):
     name = unique("watched")
     client = cluster.create_table(name, sort=True)
