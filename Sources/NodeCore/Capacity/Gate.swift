@@ -9,8 +9,8 @@ import Throttling
 
 /// What all work on items passes: it is admitted before, and charged after.
 ///
-/// A charge goes to the buckets, to its partition's heat, and into the ledger of usage, so that the
-/// three never disagree. Only the buckets decide anything here, and only while capacity is on.
+/// The buckets and the ledger of usage get the same charges; a partition's heat also counts what
+/// was refused or tried again. Only the buckets decide anything here, and only with capacity on.
 struct Gate {
     typealias Refusal = CapacityDesk.Refusal
 
