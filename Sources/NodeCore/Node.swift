@@ -12,7 +12,10 @@ import Throttling
 /// The same inputs give the same effects on any host. It routes operations to partitions, hosts a
 /// Raft replica of the region's catalog and of each partition placed on it, ships committed changes
 /// to other regions, and applies theirs. See ``Effect`` for the contract of a turn.
-public struct Node: ~Copyable {
+///
+/// Nobody is to copy it. It is not `~Copyable` all the same, as its ``NodeLoop`` is: the compiler
+/// would follow each of its many fields through every method, for three minutes of each build.
+public struct Node {
     public internal(set) var settings: NodeSettings
     /// This node's incarnation; nil while a node that lost its disk waits for a new one.
     var identity: ReplicaID?
