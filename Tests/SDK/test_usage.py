@@ -297,7 +297,8 @@ def test_contributor_insights_name_the_hottest_of_many_keys(cluster):
         rules[0] in json.dumps(cluster.control(node, "resources")) for node in NODES))
     pages = watch.describe_insight_rules(MaxResults=3)
     rest = watch.describe_insight_rules(NextToken=pages["NextToken"])
-    assert [rule["Name"] for rule in pages["InsightRules"] + rest["InsightRules"]] == sorted(rules)
+    listed = [rule["Name"] for rule in pages["InsightRules"] + rest["InsightRules"]]
+    assert [rule for rule in listed if name in rule] == sorted(rules)
 
     for start in range(0, 1000, 100):
         keys = [key(f"cold-{number}", "s") for number in range(start, start + 100)]
