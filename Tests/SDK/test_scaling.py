@@ -221,12 +221,38 @@ def test_a_global_table_scales_its_writes_everywhere_and_its_reads_in_each_regio
             cluster.client(EU).update_table_replica_auto_scaling, TableName=table,
             GlobalSecondaryIndexUpdates=[
                 {"IndexName": "late", "ProvisionedWriteCapacityAutoScalingUpdate": settings(7)}])
-        assert code == "ValidationException" and "late" in message
+        assert code == "ValidationException" and US in message and "late" in message
         assert scaling(cluster, EU).describe_scalable_targets(
             ServiceNamespace="dynamodb", ResourceIds=[f"table/{table}/index/late"]
         )["ScalableTargets"] == []
     finally:
         cluster.atoll("heal", "--all")
+
+
+def test_every_replica_and_index_is_updating_until_its_new_units_serve(cluster_factory):
+    slow = cluster_factory(text=regions_text(US, EU, control_plane_delay="2s", partitions_per_table=1))
+    table = make_table(slow)
+    for index in (False, True):
+        track(scaling(slow), table, index=index)
+    slow.add_replica(table, US, EU)
+    wait_until(lambda: [slow.status(table, region) for region in (US, EU)] == ["ACTIVE"] * 2)
+    name = slow.describe(table, US)["GlobalSecondaryIndexes"][0]["IndexName"]
+    slow.client(US).update_table(TableName=table, GlobalSecondaryIndexUpdates=[{"Update": {
+        "IndexName": name,
+        "ProvisionedThroughput": {"ReadCapacityUnits": 10, "WriteCapacityUnits": 30}}}])
+    seen = {US: set(), EU: set()}
+
+    def is_through():
+        for region, states in seen.items():
+            described = slow.describe(table, region)
+            (index,) = described["GlobalSecondaryIndexes"]
+            states.add((described["TableStatus"], index["IndexStatus"],
+                        index["ProvisionedThroughput"]["WriteCapacityUnits"]))
+        return all(("ACTIVE", "ACTIVE", 30) in states for states in seen.values())
+
+    wait_until(is_through)
+    for states in seen.values():
+        assert ("UPDATING", "UPDATING", 10) in states, seen
 
 
 def test_only_the_supervisor_tells_nodes_what_is_scaled(cluster):

@@ -32,6 +32,7 @@ extension ControlPlane {
         let options = table.options
         description.attributes = table.keyAttributes
         let capacity = self.capacity(of: table, .table)
+        var isChanging = capacity.isChanging
         description.throughput = capacity.throughput
         description.throughputDates = capacity.dates
         description.onDemand = capacity.onDemand
@@ -46,7 +47,8 @@ extension ControlPlane {
         description.globals = options.globals.enumerated().map { place, index in
             let capacity = self.capacity(of: table, .index(place))
             var shown = IndexDescription(index.definition)
-            shown.status = index.status
+            shown.status = index.status == .active && capacity.isChanging ? .updating : index.status
+            if capacity.isChanging { isChanging = true }
             shown.throughput = capacity.throughput
             shown.throughputDates = capacity.dates
             shown.onDemand = capacity.onDemand
@@ -63,7 +65,9 @@ extension ControlPlane {
                 && !self.rounds.isAllocated(index, self.catalog)
                 || index.status == .deleting
         }
-        if isAllocating, description.status == .active { description.status = .updating }
+        if isAllocating || isChanging, description.status == .active {
+            description.status = .updating
+        }
     }
 
     private struct ShownCapacity {
@@ -72,6 +76,8 @@ extension ControlPlane {
         var onDemand: OnDemandThroughput?
         var warm: WarmThroughput
         var isWarming: Bool
+        /// The old mode or units still serve, whichever region has asked for the new.
+        var isChanging: Bool
     }
 
     /// Bounds as they are asked for in this region; warm throughput as it is.
@@ -81,15 +87,15 @@ extension ControlPlane {
     private func capacity(of table: TableRecord, _ holder: TableRecord.Holder) -> ShownCapacity {
         let wanted = self.wanted(holder, of: table)
         let serving = table[holder].state.former ?? wanted
-        let showsOld = table.status == .updating && serving.mode == wanted.mode
         var dates = table[holder].state.dates
         dates.decreases = dates.decreases(on: self.wall)
         return ShownCapacity(
-            throughput: showsOld ? serving.provisioned : wanted.provisioned,
+            throughput: serving.mode == wanted.mode ? serving.provisioned : wanted.provisioned,
             dates: dates,
             onDemand: wanted.maxima == OnDemandThroughput() ? nil : wanted.maxima,
             warm: serving.warm,
-            isWarming: serving.warm != wanted.warm
+            isWarming: serving.warm != wanted.warm,
+            isChanging: serving.mode != wanted.mode || serving.provisioned != wanted.provisioned
         )
     }
 

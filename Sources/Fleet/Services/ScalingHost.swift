@@ -293,7 +293,11 @@ import Topology
         for region in Set(plan.map(\.region)).sorted() {
             var (scaling, watch) = self.change(region) { scaling, watch, _ in (scaling, watch) }
             for part in plan where part.region == region {
-                try scaling.apply(part, &watch, at: self.context.now)
+                do throws(ServiceFailure) {
+                    try scaling.apply(part, &watch, at: self.context.now)
+                } catch {
+                    throw ServiceFailure(error.code, "In \(region): \(error.message)")
+                }
             }
         }
     }
