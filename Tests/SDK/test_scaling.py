@@ -6,6 +6,7 @@ import datetime
 import json
 import os
 import subprocess
+import time
 import zoneinfo
 
 import pytest
@@ -237,22 +238,20 @@ def test_every_replica_and_index_is_updating_until_its_new_units_serve(cluster_f
     slow.add_replica(table, US, EU)
     wait_until(lambda: [slow.status(table, region) for region in (US, EU)] == ["ACTIVE"] * 2)
     name = slow.describe(table, US)["GlobalSecondaryIndexes"][0]["IndexName"]
+    asked = time.monotonic()
     slow.client(US).update_table(TableName=table, GlobalSecondaryIndexUpdates=[{"Update": {
         "IndexName": name,
         "ProvisionedThroughput": {"ReadCapacityUnits": 10, "WriteCapacityUnits": 30}}}])
-    seen = {US: set(), EU: set()}
 
-    def is_through():
-        for region, states in seen.items():
-            described = slow.describe(table, region)
-            (index,) = described["GlobalSecondaryIndexes"]
-            states.add((described["TableStatus"], index["IndexStatus"],
-                        index["ProvisionedThroughput"]["WriteCapacityUnits"]))
-        return all(("ACTIVE", "ACTIVE", 30) in states for states in seen.values())
+    def is_through(region):
+        described = slow.describe(table, region)
+        (index,) = described["GlobalSecondaryIndexes"]
+        units = index["ProvisionedThroughput"]["WriteCapacityUnits"]
+        assert described["TableStatus"] == index["IndexStatus"]
+        assert units == 10 or index["IndexStatus"] == "ACTIVE" and time.monotonic() > asked + 1.5
+        return units == 30
 
-    wait_until(is_through)
-    for states in seen.values():
-        assert ("UPDATING", "UPDATING", 10) in states, seen
+    wait_until(lambda: all([is_through(US), is_through(EU)]))
 
 
 def test_only_the_supervisor_tells_nodes_what_is_scaled(cluster):
