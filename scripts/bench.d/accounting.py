@@ -105,11 +105,13 @@ class Subject:
         """Instructions beyond those of an idle node, and the seconds from count to count."""
         self.node.dump()
         start = time.monotonic()
-        self.node.forget()
+        list(self.node.dumps())
         work()
         self.node.dump()
         seconds = time.monotonic() - start
-        return self.node.total() - self.idle * seconds, seconds
+        counts = b"".join(path.read_bytes() for path in self.node.dumps())
+        total = sum(map(int, re.findall(rb"^totals: (\d+)", counts, re.M)))
+        return total - self.idle * seconds, seconds
 
     def rate(self):
         instructions, seconds = self.spent(lambda: time.sleep(1))
@@ -143,10 +145,10 @@ def costs(settings):
         subjects = {
             way: Subject(binary, capacity, settings.port_offset + 10 * place, stack)
             for place, (way, (binary, capacity)) in enumerate(ways.items())}
-        for name, number in itertools.product(REQUESTS, range(settings.rounds)):
-            settings.progress(f"accounting: {name}, round {number + 1}")
-            for way, subject in subjects.items():
-                rounds[name][way].append(subject.request(name, settings.requests))
+        for name, (way, subject) in itertools.product(REQUESTS, subjects.items()):
+            settings.progress(f"accounting: {name}, {way}")
+            rounds[name][way] = [
+                subject.request(name, settings.requests) for _ in range(settings.rounds)]
         return rounds, [subjects["off"].question(with_keys) for with_keys in (False, True)]
 
 
@@ -189,13 +191,8 @@ def memory(settings):
             process.wait(60)
 
 
-def quiet(rounds):
-    """Those in which the store wrote nothing out: it does so by the clock, at a tenth more or so."""
-    return [cost for cost in rounds if cost <= 1.04 * min(rounds)]
-
-
 def span(rounds):
-    return f"{text(min(rounds), digits=0)} to {text(max(rounds), digits=0)} ({len(rounds)})"
+    return f"{text(min(rounds), digits=0)} to {text(max(rounds), digits=0)}"
 
 
 def run(settings):
@@ -204,12 +201,14 @@ def run(settings):
     grown = memory(settings)
     verdict, rows = Targets(), []
     for (name, ways), way in itertools.product(rounds.items(), ["off", "real"]):
-        before, now = quiet(ways["before"]), quiet(ways[way])
-        more = 100 * (statistics.median(now) / statistics.median(before) - 1)
+        before, now = ways["before"], ways[way]
+        # The store is written by the clock; that round and the next cost a tenth more or so.
+        more = 100 * (min(now) / min(before) - 1)
         rows.append([name, way, span(before), span(now), f"{more:.1f} %"])
         verdict.at_most(f"accounting of a {name}, capacity {way}", more, 2, "%")
-    print(f"Instructions of one node, one request at a time, {KEYS} items of 1 KB in turn.")
-    print(table(["a request", "capacity", "before (rounds)", "now (rounds)", "more"], rows))
+    print(f"Instructions of one node, one request at a time, {KEYS} items of 1 KB in turn.\n"
+          "The cheapest rounds are compared.")
+    print(table(["a request", "capacity", "before", "now", "more"], rows))
     read = min(rounds["GetItem"]["off"])
     print(f"  The supervisor's question, once a second, costs as much as {questions[0] / read:.0f} "
           f"GetItems; with the keys, every tenth time, as {questions[1] / read:.0f}.")

@@ -63,14 +63,6 @@ class CountedNode:
             yield path
             path.unlink()
 
-    def forget(self):
-        for _ in self.dumps():
-            pass
-
-    def total(self):
-        found = (re.search(rb"^totals: (\d+)", path.read_bytes(), re.M) for path in self.dumps())
-        return sum(int(match[1]) for match in found if match)
-
     def taken(self):
         """Instructions by file since the last time, each where its function stands."""
         self.dump()
