@@ -99,38 +99,27 @@ extension Partition {
     /// Write units of each index whose entry a change makes, removes, moves or rewrites.
     func indexUnits(_ key: ItemKey, from old: SizedItem?, to new: SizedItem?) -> [IndexUnits] {
         var found: [IndexUnits] = []
+        let schema = self.descriptor.schema
         for local in self.descriptor.locals {
-            let units = self.units(local, from: old, to: new)
-            if units > 0 {
-                found.append(IndexUnits(index: local.name, isLocal: true, units: units))
-            }
+            var present = new
+            if let new, !local.hasEntry(for: new.item) { present = nil }
+            let units = local.units(from: old, to: present, schema)
+            guard units > 0 else { continue }
+            found.append(IndexUnits(index: local.name, isLocal: true, units: units))
         }
         for index in self.proposedIndexes {
-            let units = self.units(index.definition, from: old, to: new)
+            let definition = index.definition
+            var entry: ItemKey?
+            if let new { entry = definition.globalKey(of: new.item, at: key) }
+            let present = entry == nil ? nil : new
+            let units = definition.units(from: old, to: present, schema)
             guard units > 0 else { continue }
-            let entry = { (item: SizedItem) in index.definition.globalKey(of: item.item, at: key) }
-            var share = IndexUnits(index: index.definition.name, isLocal: false, units: units)
-            share.entry = (new.flatMap(entry) ?? old.flatMap(entry)).map { (index.id, $0.bytes) }
+            if entry == nil, let old { entry = definition.globalKey(of: old.item, at: key) }
+            var share = IndexUnits(index: definition.name, isLocal: false, units: units)
+            if let entry { share.entry = (index.id, entry.bytes) }
             found.append(share)
         }
         return found
-    }
-
-    /// One for each KB; an entry that moves is removed and made.
-    private func units(_ index: IndexDefinition, from old: SizedItem?, to new: SizedItem?) -> Int {
-        let units = { (version: SizedItem) -> Int in
-            // An entry holds no more than its item.
-            guard version.size > 1_024 else { return 1 }
-            return (index.imageSize(of: version.item, self.descriptor.schema) + 1_023) / 1_024
-        }
-        if let old, let new, index.hasSameKey(old.item, new.item) {
-            let isChanged = !index.hasSameImage(old.item, new.item) && index.hasEntry(for: new.item)
-            return isChanged ? max(units(old), units(new)) : 0
-        }
-        let ofEntry = { (version: SizedItem) in
-            index.hasEntry(for: version.item) ? units(version) : 0
-        }
-        return (old.map(ofEntry) ?? 0) + (new.map(ofEntry) ?? 0)
     }
 
     /// Nil when there is no entry.
@@ -260,6 +249,25 @@ extension Partition {
     /// Whether each index that is kept up has a stream.
     public func isKeptUp(_ hasStream: (TableID) -> Bool) -> Bool {
         self.indexes.allSatisfy { !self.maintains($0.id) || hasStream($0.id) }
+    }
+}
+
+extension IndexDefinition {
+    /// An entry that moves is removed and made; `new` is nil where it has no entry.
+    fileprivate func units(from old: SizedItem?, to new: SizedItem?, _ table: KeySchema) -> Int {
+        var after = 0
+        if let new { after = self.units(of: new, table) }
+        guard let old else { return after }
+        if let new, self.hasSameKey(old.item, new.item) {
+            return self.hasSameImage(old.item, new.item)
+                ? 0 : max(self.units(of: old, table), after)
+        }
+        return self.hasEntry(for: old.item) ? self.units(of: old, table) + after : after
+    }
+
+    /// One for each KB; an entry holds no more than its item.
+    private func units(of version: SizedItem, _ table: KeySchema) -> Int {
+        version.size <= 1_024 ? 1 : (self.imageSize(of: version.item, table) + 1_023) / 1_024
     }
 }
 
