@@ -6,7 +6,7 @@ extension Topology {
         "network", "replication", "clocks", "ports", "default-region", "control-plane-delay",
         "ttl-sweep", "item-collection-limit", "eventual-reads", "shard-age", "stream-retention",
         "stream-limit", "kinesis", "split-size", "split-read-units", "split-write-units",
-        "split-after", "merge-after", "capacity",
+        "split-after", "merge-after", "capacity", "backup-limit", "s3",
     ]
 
     /// Every key at every level, each once; the manual names them all.
@@ -235,6 +235,9 @@ extension TopologyReader {
         if let bytes { tables.collectionBytesMax = bytes }
         if let reads { tables.eventualReads = reads }
         self.readStreams(fields, &tables)
+        let archived = self.size(fields, "backup-limit", in: TopologyLimits.streamBytes)
+        if let archived { tables.backupLimit = archived }
+        tables.s3Port = self.localPort(fields["s3"], of: "s3")
         tables.capacity = self.capacity(fields["capacity"])
         tables.splits = self.splits(fields, at: tables.capacity ?? .real)
         return tables
@@ -263,7 +266,7 @@ extension TopologyReader {
         }
         let bytes = self.size(fields, "stream-limit", in: TopologyLimits.streamBytes)
         if let bytes { tables.streamBytesMax = bytes }
-        tables.kinesisPort = self.kinesisPort(fields["kinesis"])
+        tables.kinesisPort = self.localPort(fields["kinesis"], of: "kinesis")
     }
 
     private mutating func capacity(_ node: YAMLNode?) -> CapacityScale? {
@@ -275,9 +278,9 @@ extension TopologyReader {
         return nil
     }
 
-    private mutating func kinesisPort(_ node: YAMLNode?) -> UInt16? {
+    private mutating func localPort(_ node: YAMLNode?, of key: String) -> UInt16? {
         let allowed = "an address of this machine, such as http://localhost:4566"
-        guard let node, let text = self.text(node, of: "kinesis", allowed: allowed) else {
+        guard let node, let text = self.text(node, of: key, allowed: allowed) else {
             return nil
         }
         for start in ["http://localhost:", "http://127.0.0.1:"] where text.hasPrefix(start) {
@@ -286,7 +289,7 @@ extension TopologyReader {
                 return port
             }
         }
-        self.report(node.line, "kinesis is \(Self.quoted(text)); allowed is \(allowed)")
+        self.report(node.line, "\(key) is \(Self.quoted(text)); allowed is \(allowed)")
         return nil
     }
 }

@@ -206,6 +206,10 @@ public struct TableTopology: Equatable, Sendable {
     public internal(set) var streamBytesMax: UInt64 = 256 << 20
     /// Where a Kinesis answers on this machine, for tables that are exported to it.
     public internal(set) var kinesisPort: UInt16?
+    /// What the continuous backups of one table may take in a region, in bytes.
+    public internal(set) var backupLimit: UInt64 = 4 << 30
+    /// Where an S3 answers on this machine; without one, buckets are folders.
+    public internal(set) var s3Port: UInt16?
     public internal(set) var splits = SplitLimits()
     /// At which part of the service's limits requests are throttled; nil for never.
     public internal(set) var capacity: CapacityScale?

@@ -140,6 +140,8 @@ extension Topology {
             "splitAfterNs": .integer(self.tables.splits.splitAfter),
             "mergeAfterNs": .integer(self.tables.splits.mergeAfter),
             "kinesisPort": self.tables.kinesisPort.map { .integer($0) } ?? .null,
+            "backupLimit": .integer(self.tables.backupLimit),
+            "s3Port": self.tables.s3Port.map { .integer($0) } ?? .null,
             "regions": .array(self.regions.map(self.json)),
             "links": .array(links),
         ]

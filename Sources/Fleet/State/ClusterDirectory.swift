@@ -15,7 +15,10 @@ import Topology
 /// supervisor.log      what a detached supervisor printed
 /// gateway.log
 /// functions/          commands that triggers call by name, and what they printed
-/// services/           alarms, scaling policies and templates of experiments
+/// services/           alarms, scaling policies, templates of experiments, what backups there are
+/// vault/              backups and archives, by region
+/// buckets/            exports, and what is to be imported
+/// jobs/               orders and output of the jobs that run
 /// programs/           copies of the binaries that `atoll upgrade` met
 /// nodes/<name>/data/  nodes/<name>/node.log
 /// ```
@@ -46,6 +49,9 @@ public struct ClusterDirectory: Equatable, Sendable {
     public var functions: String { self.path + "/functions" }
 
     public var services: String { self.path + "/services" }
+    public var vault: String { self.path + "/vault" }
+    public var buckets: String { self.path + "/buckets" }
+    public var jobs: String { self.path + "/jobs" }
     public var programs: String { self.path + "/programs" }
     public var nodesDirectory: String { self.path + "/nodes" }
     public func nodeDirectory(_ node: String) -> String { self.nodesDirectory + "/" + node }
@@ -93,6 +99,9 @@ public struct ClusterDirectory: Equatable, Sendable {
         // Triggers go with their tables, and what these called by name.
         try Files.remove(self.functions)
         try Files.remove(self.services)
+        // Buckets stay: they hold what people have put there, or want to keep.
+        try Files.remove(self.jobs)
+        try self.discard(self.vault)
         try self.discard(self.nodesDirectory)
     }
 }

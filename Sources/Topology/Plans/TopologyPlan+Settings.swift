@@ -99,6 +99,8 @@ extension Topology {
             Setting(key: "shard-age", text: time(tables.shardAge)),
             Setting(key: "stream-retention", text: time(tables.streamRetention)),
             Setting(key: "stream-limit", text: "\(tables.streamBytesMax)"),
+            Setting(key: "backup-limit", text: "\(tables.backupLimit)"),
+            Setting(key: "s3", text: tables.s3Port.map { "http://localhost:\($0)" } ?? "none"),
             Setting(key: "split-size", text: String(tables.splits.bytes)),
             Setting(key: "split-read-units", text: String(tables.splits.readUnits)),
             Setting(key: "split-write-units", text: String(tables.splits.writeUnits)),
