@@ -1,10 +1,10 @@
-import DataModel
-import HTTP
+public import DataModel
+public import HTTP
 
 /// Writes packed items as DynamoDB's JSON.
 extension JSONWriter {
     /// `{"name": {"S": "text"}, …}`.
-    mutating func item(_ item: Item) {
+    public mutating func item(_ item: Item) {
         self.separate()
         item.bytes.withUnsafeBytes { bytes in
             var walker = PackedWalker(bytes)

@@ -16,6 +16,11 @@ struct RequestReader {
         self.endpoint = endpoint
     }
 
+    init(_ json: JSONReader) {
+        self.json = json
+        self.endpoint = nil
+    }
+
     var region: String? { self.endpoint?.region }
 
     /// Whether the next value is there; null is consumed.

@@ -1,9 +1,8 @@
-import DataModel
-import Service
+public import DataModel
 
 extension ServiceError {
     /// What a bad key of a whole item (PutItem) answers.
-    static func itemKey(_ error: KeyError) -> ServiceError {
+    public static func itemKey(_ error: KeyError) -> ServiceError {
         switch error {
         case .missing(let attribute):
             .validation(
@@ -22,7 +21,7 @@ extension ServiceError {
     }
 
     /// What a bad `Key` (GetItem, UpdateItem, DeleteItem, batches) answers.
-    static func key(_ error: KeyError) -> ServiceError {
+    public static func key(_ error: KeyError) -> ServiceError {
         switch error {
         case .missing, .typeMismatch, .extraAttribute:
             .validation("The provided key element does not match the schema")
@@ -33,7 +32,7 @@ extension ServiceError {
 
     /// What a bad `ExclusiveStartKey` answers; of an empty attribute a scan tells as of a value of
     /// the table's `index`, if it has any.
-    static func startKey(_ error: KeyError, emptyIn index: String?) -> ServiceError {
+    public static func startKey(_ error: KeyError, emptyIn index: String?) -> ServiceError {
         let invalid = Self.invalidStartKey.message
         switch error {
         case .missing, .extraAttribute: return self.invalidStartKey
@@ -47,9 +46,11 @@ extension ServiceError {
         }
     }
 
-    static let invalidStartKey = ServiceError.validation("The provided starting key is invalid")
+    public static let invalidStartKey = ServiceError.validation(
+        "The provided starting key is invalid"
+    )
 
-    static let startKeyOutsideQuery = ServiceError.validation(
+    public static let startKeyOutsideQuery = ServiceError.validation(
         "The provided starting key is outside query boundaries based on provided conditions"
     )
 
@@ -83,7 +84,9 @@ extension ServiceError {
 extension ServiceError {
     /// What a value that no index key can have answers: one of the request, or one that an update
     /// has computed.
-    static func indexKey(_ fault: IndexKeyFault, isComputed: Bool, isUpdate: Bool) -> ServiceError {
+    public static func indexKey(_ fault: IndexKeyFault, isComputed: Bool, isUpdate: Bool)
+        -> ServiceError
+    {
         let invalid = "One or more parameter values were invalid: "
         let computed = "The update expression attempted to update the secondary index key "
         switch fault.fault {
