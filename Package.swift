@@ -17,6 +17,7 @@ let settings =
 let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 let offTheDataPath: Set = [
+    "Buckets",
     "Protocols", "Monitoring", "FaultInjection", "Scaling", "Pricing", "Topology", "Views", "Fleet",
     "Terminal", "Shell", "Laboratory",
 ]
@@ -61,6 +62,8 @@ let package = Package(
             pkgConfig: "libdeflate",
             providers: [.apt(["libdeflate-dev"])]
         ),
+        .systemLibrary(name: "CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
+        .systemLibrary(name: "CCrypto", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CEdit", providers: [.apt(["libedit-dev"])]),
         .systemLibrary(name: "CYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
 
@@ -111,6 +114,9 @@ let package = Package(
         module("FaultInjection", ["Primitives", "HTTP", "Protocols"]),
         module("Scaling", ["Primitives", "HTTP", "Protocols", "Monitoring"]),
 
+        // The files of exports and imports.
+        module("Interchange", ["Primitives", "DataModel", "Expressions", "HTTP", "Service"]),
+
         // What traffic would cost on the service.
         module("Pricing", ["HTTP"], resources: [.embedInCode("Data/prices.json")]),
 
@@ -132,7 +138,7 @@ let package = Package(
         // The I/O edge and the hosts.
         module("EventLoop", ["CUV"]),
         module("RocksStore", ["CRocksDB", "Primitives", "Tables", "Journaling"]),
-        module("Compression", ["CZlib", "HTTP"]),
+        module("Compression", ["CZlib", "CZstd", "HTTP"]),
         module("Tracing", ["EventLoop", "HTTP", "Primitives"]),
         module(
             "Topology",
@@ -166,6 +172,7 @@ let package = Package(
             ]
         ),
 
+        module("Buckets", ["CCrypto", "Primitives", "EventLoop", "HTTP", "Fleet"]),
         module("Terminal", ["EventLoop", "HTTP", "Views", "Fleet"]),
         module(
             "Shell",
@@ -252,6 +259,7 @@ let package = Package(
         tests("TerminalTests", ["Terminal", "Views", "HTTP"], fixtures: ["Screens"]),
         tests("SimulationTests", ["Simulation", "History", "Primitives", "HTTP", "Service"]),
         tests("CompressionTests", ["Compression", "HTTP", "Primitives"]),
+        tests("InterchangeTests", ["Interchange", "DataModel", "HTTP", "Primitives", "Service"]),
         tests("PricingTests", ["Pricing", "HTTP"]),
         tests("TracingTests", ["Tracing"]),
         tests("HistoryTests", ["History", "Primitives"]),

@@ -8,7 +8,7 @@ import Testing
         "Primitives", "DataModel", "Expressions", "PartiQL", "Placement", "Consensus",
         "Replication", "Tables", "Journaling", "Groups", "Service", "Catalog", "NodeCore", "HTTP",
         "History", "Throttling",
-        "Checkers", "Measures", "Simulation", "Pricing",
+        "Checkers", "Measures", "Simulation", "Pricing", "Interchange",
         "Protocols", "Monitoring",
         "Scaling", "FaultInjection",
     ]
@@ -43,6 +43,7 @@ import Testing
         "Monitoring": ["Primitives", "HTTP", "Protocols"],
         "FaultInjection": ["Primitives", "HTTP", "Protocols"],
         "Pricing": ["HTTP"],
+        "Interchange": ["Primitives", "DataModel", "Expressions", "HTTP", "Service"],
         "Scaling": ["Primitives", "HTTP", "Protocols", "Monitoring"],
         "History": [],
         "Checkers": ["History"],
@@ -53,7 +54,7 @@ import Testing
         ],
         "EventLoop": ["CUV", "Glibc"],
         "Tracing": ["EventLoop", "HTTP", "Primitives", "Glibc"],
-        "Compression": ["CZlib", "HTTP"],
+        "Compression": ["CZlib", "CZstd", "HTTP"],
         "RocksStore": [
             "CRocksDB", "Primitives", "Tables", "Journaling", "Glibc", "Synchronization",
         ],
@@ -75,6 +76,7 @@ import Testing
             "Synchronization", "Protocols", "Monitoring", "Pricing",
             "Throttling", "Scaling", "FaultInjection",
         ],
+        "Buckets": ["CCrypto", "Primitives", "EventLoop", "HTTP", "Fleet", "Glibc"],
         "Views": ["HTTP", "Primitives"],
         "Fleet": [
             "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views", "Glibc",

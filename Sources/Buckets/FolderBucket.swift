@@ -1,0 +1,122 @@
+import Fleet
+import Glibc
+
+/// A folder as a bucket: a key is the path of a file below it.
+struct FolderBucket: Bucket {
+    private static let pieceBytesMax = 1 << 20
+
+    let folder: String
+
+    func create() throws(BucketError) {
+        try Self.doing { () throws(FileError) in try Files.createDirectory(self.folder) }
+    }
+
+    func list(prefix: String) throws(BucketError) -> [StoredObject] {
+        var parts = prefix.utf8.split(
+            separator: UInt8(ascii: "/"),
+            omittingEmptySubsequences: false
+        )
+        let beginning = parts.removeLast()
+        let above = parts.filter { !$0.isEmpty }.map { String(decoding: $0, as: UTF8.self) + "/" }
+            .joined()
+        var pending = Files.names(in: try self.path(above))
+            .filter { $0.utf8.starts(with: beginning) }.map { above + $0 }
+        var objects: [StoredObject] = []
+        while let key = pending.popLast() {
+            let path = "\(self.folder)/\(key)"
+            var status = stat()
+            // Links to files are followed; those to folders could lead in a circle.
+            if lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
+                pending += Files.names(in: path).map { "\(key)/\($0)" }
+            } else if stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG {
+                objects.append(Self.object(key, status))
+                guard objects.count <= StoredObject.listedMax else { throw .tooManyObjects }
+            }
+        }
+        return objects.sorted { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) }
+    }
+
+    private static func object(_ key: String, _ status: stat) -> StoredObject {
+        let version = "\(status.st_ino) \(status.st_mtim.tv_sec) \(status.st_mtim.tv_nsec)"
+        return StoredObject(key: key, size: Int(status.st_size), version: version)
+    }
+
+    func read(_ object: StoredObject, from offset: Int) throws(BucketError) -> [UInt8] {
+        let path = "\(self.folder)/\(object.key)"
+        let file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        guard file >= 0 else {
+            if errno == ENOENT { throw .overwritten }
+            throw BucketError(
+                "AccessDenied",
+                "cannot read \(path): \(String(cString: strerror(errno)))"
+            )
+        }
+        defer { close(file) }
+        let size = min(Self.pieceBytesMax, object.size - offset)
+        let bytes = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
+            count = max(0, pread(file, buffer.baseAddress, size, off_t(offset)))
+        }
+        var status = stat()
+        guard !bytes.isEmpty, fstat(file, &status) == 0, Self.object(object.key, status) == object
+        else { throw .overwritten }
+        return bytes
+    }
+
+    func etag(of object: StoredObject) throws(BucketError) -> String {
+        let digest = Digest.md5()
+        var offset = 0
+        while offset < object.size {
+            let piece = try self.read(object, from: offset)
+            digest.adding(piece)
+            offset += piece.count
+        }
+        return digest.finish().hexadecimal
+    }
+
+    func write(_ bytes: [UInt8], to key: String) throws(BucketError) -> String {
+        let path = try self.path(key)
+        try Self.doing { () throws(FileError) in
+            try Files.createDirectory(Files.directory(of: path))
+            try Files.write(bytes, to: path)
+        }
+        return Digest.md5().adding(bytes).finish().hexadecimal
+    }
+
+    /// The folders that it leaves empty go with it, as they do in S3.
+    func remove(_ key: String) throws(BucketError) {
+        var path = try self.path(key)
+        guard unlink(path) == 0 || errno == ENOENT else {
+            throw BucketError("AccessDenied", "cannot delete \(path)")
+        }
+        repeat {
+            path = Files.directory(of: path)
+        } while path.utf8.count > self.folder.utf8.count && rmdir(path) == 0
+    }
+
+    /// No key leads out of the folder.
+    private func path(_ key: String) throws(BucketError) -> String {
+        guard Files.isDirectory(self.folder) else {
+            throw .noBucket("Here a bucket is a folder: mkdir -p \(self.folder)")
+        }
+        let parts = key.utf8.split(separator: UInt8(ascii: "/"))
+            .map { String(decoding: $0, as: UTF8.self) }
+        guard !key.utf8.contains(0), !parts.contains(".."), !parts.contains(".") else {
+            throw BucketError(
+                "InvalidArgument",
+                "In a bucket that is a folder no part of a key can be . or ..: \(key)"
+            )
+        }
+        return ([self.folder] + parts).joined(separator: "/")
+    }
+
+    private static func doing(_ work: () throws(FileError) -> Void) throws(BucketError) {
+        do {
+            try work()
+        } catch {
+            throw BucketError(
+                error.code == EACCES ? "AccessDenied" : "InternalError",
+                error.description
+            )
+        }
+    }
+}

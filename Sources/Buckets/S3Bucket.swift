@@ -1,0 +1,146 @@
+import EventLoop
+import Glibc
+import HTTP
+
+/// A bucket of an S3 on this machine, addressed by path.
+struct S3Bucket: Bucket {
+    private static let rangeBytesMax = 8 << 20
+    private static let timeoutMilliseconds = 60_000
+    private static let triesMax = 4
+
+    let name: String
+    let endpoint: LocalAddress
+    let signer: Signer
+
+    func create() throws(BucketError) {
+        // S3's first region is named by not naming it.
+        let place =
+            "<CreateBucketConfiguration><LocationConstraint>\(self.signer.region)"
+            + "</LocationConstraint></CreateBucketConfiguration>"
+        do {
+            _ = try self.ask(
+                "PUT",
+                "",
+                body: self.signer.region == "us-east-1" ? [] : Array(place.utf8)
+            )
+        } catch {
+            if error.code != "S3BucketAlreadyOwnedByYou" { throw error }
+        }
+    }
+
+    func list(prefix: String) throws(BucketError) -> [StoredObject] {
+        var objects: [StoredObject] = []
+        var token: String?
+        repeat {
+            let query =
+                (token.map { "continuation-token=\(PercentCoding.encoded($0))&" } ?? "")
+                + "list-type=2&prefix=\(PercentCoding.encoded(prefix))"
+            let page = XMLText(try self.ask("GET", "?" + query))
+            guard page.bytes.firstRange(of: "<ListBucketResult".utf8) != nil else {
+                throw BucketError("Unavailable", "What answers at \(self.endpoint.text) is no S3")
+            }
+            let listed = page.all("Contents").map {
+                let etag = $0.text("ETag")?.unicodeScalars.filter { ("#"..."~").contains($0) }
+                return StoredObject(
+                    key: $0.text("Key") ?? "",
+                    size: $0.text("Size").flatMap { Int($0) } ?? 0,
+                    version: etag.map { String($0) } ?? ""
+                )
+            }
+            objects += listed
+            guard objects.count <= StoredObject.listedMax else { throw .tooManyObjects }
+            token = listed.isEmpty ? nil : page.text("NextContinuationToken")
+        } while token != nil
+        return objects
+    }
+
+    func read(_ object: StoredObject, from offset: Int) throws(BucketError) -> [UInt8] {
+        let size = min(Self.rangeBytesMax, object.size - offset)
+        let headers = [
+            "range": "bytes=\(offset)-\(offset + size - 1)", "if-match": "\"\(object.version)\"",
+        ]
+        let bytes: [UInt8]
+        do {
+            bytes = try self.ask("GET", Self.path(object.key), headers)
+        } catch {
+            let isChanged = ["S3PreconditionFailed", "S3NoSuchKey"].contains(error.code)
+            throw isChanged ? .overwritten : error
+        }
+        guard bytes.count == size else { throw .overwritten }
+        return bytes
+    }
+
+    func etag(of object: StoredObject) -> String { object.version }
+
+    /// S3 checks the MD5, which is the tag of what is put in one piece.
+    func write(_ bytes: [UInt8], to key: String) throws(BucketError) -> String {
+        let headers = [
+            "content-md5": Digest.checksum(of: bytes), "content-type": "application/octet-stream",
+        ]
+        _ = try self.ask("PUT", Self.path(key), headers, body: bytes)
+        return Digest.md5().adding(bytes).finish().hexadecimal
+    }
+
+    func remove(_ key: String) throws(BucketError) { _ = try self.ask("DELETE", Self.path(key)) }
+
+    private static func path(_ key: String) -> String {
+        "/" + PercentCoding.encoded(key).replacing("%2F", with: "/")
+    }
+
+    /// The body of an answer that is no error; what may pass is tried again.
+    private func ask(
+        _ method: String,
+        _ target: String,
+        _ headers: [String: String] = [:],
+        body: [UInt8] = []
+    ) throws(BucketError) -> [UInt8] {
+        let root = self.endpoint.path.split(separator: "/").map { "/\($0)" }.joined()
+        var request = HTTPRequestBuilder(
+            method: method,
+            target: "\(root)/\(self.name)\(target)",
+            host: "127.0.0.1:\(self.endpoint.port)"
+        )
+        self.signer.sign(&request, headers: headers, body: body)
+        let bytes = request.bytes(body: body)
+        var answer = self.exchange(bytes)
+        for tries in 1..<Self.triesMax where answer?.status ?? 500 >= 500 {
+            usleep(100_000 << UInt32(tries))
+            answer = self.exchange(bytes)
+        }
+        guard let answer else {
+            throw BucketError("Unavailable", "The S3 at \(self.endpoint.text) does not answer")
+        }
+        if answer.status / 100 == 2 { return answer.body }
+        let error = XMLText(answer.body)
+        let code = String(error.text("Code")?.prefix(100) ?? "Unavailable")
+        if code == "NoSuchBucket" { throw .noBucket("\(self.endpoint.text) has no \(self.name)") }
+        let message = error.text("Message") ?? "What answers at \(self.endpoint.text) is no S3"
+        throw BucketError(
+            code,
+            "\(message.prefix(500)) (Service: Amazon S3; Status Code: \(answer.status); "
+                + "Error Code: \(code))"
+        )
+    }
+
+    private func exchange(_ request: [UInt8]) -> (status: Int, body: [UInt8])? {
+        let timeout = Self.timeoutMilliseconds
+        guard
+            let socket = try? BlockingSocket(port: self.endpoint.port, timeoutMilliseconds: timeout)
+        else { return nil }
+        // A server may refuse before it has read all, and its answer says why.
+        try? socket.send(request, timeoutMilliseconds: timeout)
+        var parser = ResponseParser()
+        do {
+            while true {
+                let bytes = try socket.receive(timeoutMilliseconds: timeout)
+                parser.append(bytes)
+                if let response = bytes.isEmpty ? parser.last() : try parser.next() {
+                    return (response.status, Array(parser.bytes[response.body]))
+                }
+                if bytes.isEmpty { return nil }
+            }
+        } catch {
+            return nil
+        }
+    }
+}

@@ -1,0 +1,92 @@
+import CZlib
+import CZstd
+
+/// Decompresses what arrives in pieces, and gives it in pieces, however much it holds.
+///
+/// Several members of gzip or frames of zstd may follow each other. Nothing at all holds nothing.
+public final class Decompressor {
+    public enum Codec: Sendable {
+        case gzip
+        case zstd
+    }
+
+    public static let pieceBytesMax = 256 << 10
+
+    /// zlib keeps the address of its stream.
+    private let gzip = UnsafeMutablePointer<z_stream>.allocate(capacity: 1)
+    /// It refuses frames that need a window of more than 128 MB.
+    private let zstd: OpaquePointer?
+    private var input: [UInt8] = []
+    private var offset = 0
+    private var isWithinMember = false
+    /// The last piece was full, so the library may hold more.
+    private var mayHoldMore = false
+    /// What came out before damage was met is given first.
+    private var isDamaged = false
+
+    public init(_ codec: Codec) {
+        self.gzip.initialize(to: z_stream())
+        self.zstd = codec == .zstd ? ZSTD_createDStream() : nil
+        let isReady = self.zstd != nil || atollInflateInit(self.gzip, 15 + 16) == Z_OK
+        precondition(isReady, "no memory")
+    }
+
+    deinit {
+        if let zstd { ZSTD_freeDStream(zstd) } else { inflateEnd(self.gzip) }
+        self.gzip.deallocate()
+    }
+
+    public func append(_ bytes: [UInt8]) {
+        self.input = self.input[self.offset...] + bytes
+        self.offset = 0
+    }
+
+    /// The next piece; nil when more is needed.
+    public func next() throws(CompressionError) -> [UInt8]? {
+        while !self.isDamaged, self.offset < self.input.count || self.mayHoldMore {
+            let piece = [UInt8](unsafeUninitializedCapacity: Self.pieceBytesMax) { output, count in
+                let output = UnsafeMutableBufferPointer(rebasing: output[..<Self.pieceBytesMax])
+                count = self.input.withUnsafeBufferPointer {
+                    self.step(UnsafeBufferPointer(rebasing: $0[self.offset...]), into: output)
+                }
+            }
+            self.mayHoldMore = self.isWithinMember && piece.count == Self.pieceBytesMax
+            if !piece.isEmpty { return piece }
+        }
+        if self.isDamaged { throw .malformed }
+        return nil
+    }
+
+    /// No more will be appended, and all pieces were taken.
+    public func finish() throws(CompressionError) {
+        if self.isWithinMember { throw .malformed }
+    }
+
+    private func step(
+        _ input: UnsafeBufferPointer<UInt8>,
+        into output: UnsafeMutableBufferPointer<UInt8>
+    ) -> Int {
+        if let zstd {
+            var source = ZSTD_inBuffer(src: input.baseAddress, size: input.count, pos: 0)
+            var target = ZSTD_outBuffer(dst: output.baseAddress, size: output.count, pos: 0)
+            let status = ZSTD_decompressStream(zstd, &target, &source)
+            self.isDamaged = ZSTD_isError(status) != 0
+            self.isWithinMember = status != 0
+            self.offset += source.pos
+            return target.pos
+        }
+        let available = UInt32(clamping: input.count)
+        // zlib does not write to its input.
+        self.gzip.pointee.next_in = UnsafeMutablePointer(mutating: input.baseAddress)
+        self.gzip.pointee.avail_in = available
+        self.gzip.pointee.next_out = output.baseAddress
+        self.gzip.pointee.avail_out = UInt32(output.count)
+        let status = inflate(self.gzip, Z_NO_FLUSH)
+        self.isDamaged = ![Z_OK, Z_BUF_ERROR, Z_STREAM_END].contains(status)
+        self.isWithinMember = status != Z_STREAM_END
+        self.offset += Int(available - self.gzip.pointee.avail_in)
+        let count = output.count - Int(self.gzip.pointee.avail_out)
+        if status == Z_STREAM_END { inflateReset(self.gzip) }
+        return count
+    }
+}

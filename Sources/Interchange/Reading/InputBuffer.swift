@@ -1,0 +1,92 @@
+/// Why bytes are not in the format that they are read as.
+public struct FormatError: Error, Equatable, Sendable {
+    public var message: String
+
+    public init(_ message: String) { self.message = message }
+}
+
+/// What has arrived of a text and is not read yet.
+///
+/// Readers try a record from its beginning, and ask for more if the bytes end within it. It is
+/// tried again when they have doubled, so that a long record costs no more than twice its length.
+struct InputBuffer {
+    static let recordBytesMax = 16 << 20
+    private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
+
+    private(set) var bytes: [UInt8] = []
+    /// The first byte that is not read, and its line.
+    private(set) var start = 0
+    private(set) var line = 1
+    /// No more will come, and the last byte is a line feed.
+    private(set) var isFinished = false
+    /// It is known whether the text begins with a byte order mark.
+    private var hasBegun = false
+    private var isSkippingLine = false
+    private var awaited = 0
+
+    var isReady: Bool {
+        self.hasBegun && self.start < self.bytes.count
+            && (self.isFinished || self.bytes.count - self.start >= self.awaited)
+    }
+
+    mutating func append(_ more: [UInt8]) {
+        self.bytes.removeFirst(self.start)
+        self.start = 0
+        self.bytes += more
+        if !self.hasBegun, self.bytes.count >= Self.byteOrderMark.count || self.isFinished {
+            self.hasBegun = true
+            if self.bytes.starts(with: Self.byteOrderMark) { self.start = Self.byteOrderMark.count }
+        }
+        if self.isSkippingLine { self.skipLine(from: self.start) }
+    }
+
+    mutating func finish() {
+        self.isFinished = true
+        self.append([.lineFeed])
+    }
+
+    mutating func take(upTo end: Int) {
+        self.line += self.bytes.withUnsafeBufferPointer { [start] bytes in
+            var count = 0
+            for index in start..<end { count &+= bytes[index] == .lineFeed ? 1 : 0 }
+            return count
+        }
+        self.start = end
+        self.awaited = 0
+    }
+
+    func endOfLine(from index: Int) -> Int? { self.bytes[index...].firstIndex(of: .lineFeed) }
+
+    /// Drops all up to the next line feed, also if that is yet to come.
+    mutating func skipLine(from index: Int) {
+        let end = self.endOfLine(from: index)
+        self.isSkippingLine = end == nil
+        self.take(upTo: end.map { $0 + 1 } ?? self.bytes.count)
+    }
+
+    /// The bytes end within a record.
+    mutating func awaitMore() throws(FormatError) {
+        let pending = self.bytes.count - self.start
+        guard pending <= Self.recordBytesMax else {
+            self.skipLine(from: self.start)
+            throw FormatError("A record is longer than \(Self.recordBytesMax >> 20) MB")
+        }
+        self.awaited = min(2 * pending, Self.recordBytesMax + 1)
+    }
+}
+
+extension UInt8 {
+    static var lineFeed: UInt8 { 0x0A }
+    static var carriageReturn: UInt8 { 0x0D }
+    static var quote: UInt8 { 0x22 }
+    static var apostrophe: UInt8 { 0x27 }
+    static var backslash: UInt8 { 0x5C }
+
+    var isSpace: Bool { self == 0x20 || (0x09...0x0D).contains(self) }
+    var isDigit: Bool { self &- 0x30 < 10 }
+    /// Whether it can be part of a symbol of Ion that has no quotes.
+    var isOfIdentifier: Bool {
+        self.isDigit || (self | 0x20) &- 0x61 < 26 || self == UInt8(ascii: "_")
+            || self == UInt8(ascii: "$")
+    }
+}
