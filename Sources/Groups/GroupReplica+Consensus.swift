@@ -45,6 +45,9 @@ extension GroupReplica {
         self.step(&turn) { raft, now, effects in raft.tick(now: now, into: &effects) }
     }
 
+    /// Whether this is the voter that stands first where no leader is known.
+    public var campaignsFirst: Bool { self.raft.configuration.voters.first == self.raft.id }
+
     public func campaign(_ turn: inout Turn) {
         self.step(&turn) { raft, now, effects in raft.campaign(now: now, into: &effects) }
     }

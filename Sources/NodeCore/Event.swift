@@ -36,6 +36,9 @@ public enum Event: Sendable {
     case reshape(Reshaping)
     /// An operator wants to know the middle of the bytes of a partition that is led here.
     case survey(PartitionID)
+    /// Every node was dead before any of those that run now was started: nobody leads, and nobody
+    /// counts on a promise of this node's former process.
+    case startedTogether
 }
 
 /// Who waits for the outcome of an operation.

@@ -42,6 +42,12 @@ extension Node {
             )
         case .reshape(let reshaping): self.begin(reshaping, .hand)
         case .survey(let partition): self.heat.survey(self.groups[partition])
+        case .startedTogether:
+            self.turn.peers.liveness.forgoQuiet()
+            for case let group? in self.groups.slots where group.campaignsFirst {
+                group.campaign(&self.turn)
+                self.settle(group)
+            }
         case .rollShards(let shards): self.groups.rollShards(shards, &self.turn)
         }
     }

@@ -192,6 +192,13 @@ public final class NodeHost {
             }
             self.tracer = self.makeTracer()
             self.front.spans = self.tracer?.requests
+            if self.options.startsTogether {
+                let others = self.topology.presentRegions.map(\.id).filter {
+                    $0 != self.member.region
+                }
+                self.take(.pauseReplication(to: others))
+                self.take(.startedTogether)
+            }
             try self.network.start()
             try self.front.listen(port: self.port(self.member.clientPort))
             self.loop.timer(

@@ -11,6 +11,10 @@ public struct NodeOptions: Sendable {
     public var cluster = "atoll"
     /// Whether an empty data directory begins a new node; otherwise it is one that lost its disk.
     public var bootstraps = false
+    /// Every node of the cluster was dead before any of those that run now was started.
+    ///
+    /// The supervisor then has faults to put in force, and says when other regions may be sent to.
+    public var startsTogether = false
     /// Added to every port of the topology.
     public var portOffset = 0
     /// Whether the node ends when its standard input closes, as a child of the supervisor does.

@@ -14,6 +14,7 @@ enum NodeCommand {
         if let cluster = command.value("--cluster") { options.cluster = cluster }
         options.build = Program.own.build
         options.bootstraps = command.has("--bootstrap")
+        options.startsTogether = command.has("--together")
         options.portOffset = try command.portOffset()
         options.diesWithParent = command.has("--die-with-parent")
         options.applyLog = command.value("--record").map { Recording($0).part(of: options.node) }

@@ -60,6 +60,8 @@ public struct Liveness {
     private var unclaimedAt: Instant = .zero
     /// A restarted node has forgotten its promises, so it keeps quiet for one lease.
     private let quietUntil: Instant
+    /// False when all to whom its former process may have promised anything are dead too.
+    private var mayHavePromised = true
     private let bug: Bug?
 
     public init(peers: [NodeID], now: Instant, bug: Bug? = nil) {
@@ -82,6 +84,9 @@ public struct Liveness {
             self.peers[place].isPassing = !isSettled(self.peers[place].node)
         }
     }
+
+    /// No process lives that this node's former one has promised anything.
+    public mutating func forgoQuiet() { self.mayHavePromised = false }
 
     /// True once per heartbeat interval.
     public mutating func greetingIsDue(now: Instant) -> Bool {
@@ -154,7 +159,7 @@ public struct Liveness {
 
     /// True while this node may not vote against, or campaign against, a leader on `leader`.
     public func isPromised(to leader: NodeID?, now: Instant) -> Bool {
-        if now < self.quietUntil && self.peers.count > 0 { return true }
+        if now < self.quietUntil && self.mayHavePromised && self.peers.count > 0 { return true }
         guard let leader, let peer = self[leader] else { return false }
         return now < peer.promisedUntil
     }
