@@ -18,6 +18,7 @@ let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))
 
 let offTheDataPath: Set = [
     "Buckets",
+    "Snapshots",
     "Protocols", "Monitoring", "FaultInjection", "Scaling", "Pricing", "Topology", "Views", "Fleet",
     "Terminal", "Shell", "Laboratory",
 ]
@@ -173,6 +174,7 @@ let package = Package(
         ),
 
         module("Buckets", ["CCrypto", "Primitives", "EventLoop", "HTTP", "Fleet"]),
+        module("Snapshots", ["EventLoop", "HTTP", "Fleet", "Primitives", "Topology"]),
         module("Terminal", ["EventLoop", "HTTP", "Views", "Fleet"]),
         module(
             "Shell",
@@ -193,6 +195,7 @@ let package = Package(
         .executableTarget(
             name: "atoll",
             dependencies: [
+                "Snapshots",
                 "NodeHost", "Gateway", "Recorder", "Fleet", "Laboratory", "Terminal", "Shell",
                 "Topology", "Primitives",
                 "HTTP", "Tracing",

@@ -5,6 +5,7 @@ import Laboratory
 import NodeHost
 import Service
 import Shell
+import Snapshots
 import Terminal
 import Topology
 
@@ -62,6 +63,7 @@ import Topology
             if let code { return code }
             if let code = TopCommand.run(command, console) { return code }
             if let code = SQLCommand.run(command, console) { return code }
+            if let code = SnapshotCommands.run(command, console, .stores) { return code }
             guard let code = FleetCommands.run(command, console, .stores) else {
                 preconditionFailure("\(command.spec.name) is in the catalog and not in the program")
             }

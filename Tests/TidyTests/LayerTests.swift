@@ -83,11 +83,13 @@ import Testing
             "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
             "Scaling", "FaultInjection",
         ],
+        "Snapshots": ["EventLoop", "HTTP", "Fleet", "Primitives", "Topology", "Glibc"],
         "Terminal": ["EventLoop", "HTTP", "Views", "Fleet", "Glibc"],
         "Shell": [
             "CEdit", "EventLoop", "HTTP", "Fleet", "PartiQL", "Primitives", "Topology", "Glibc",
         ],
         "atoll": [
+            "Snapshots",
             "NodeHost", "Gateway", "Recorder", "Service", "Fleet", "Laboratory", "Terminal",
             "Shell",
             "Topology", "Primitives",

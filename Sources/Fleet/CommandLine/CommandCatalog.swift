@@ -42,6 +42,8 @@ public enum CommandCatalog {
         (--detached): be what --detach waits for
         --fresh: delete the data of an earlier run first
         --fresh-region REGION: only what this region had, such as a lost one; may be repeated
+        --snapshot SNAPSHOT: begin with the data and the topology of a snapshot: a name or a file
+        --trust: with --snapshot: let its triggers run the commands that it names
         --cluster NAME: name of the cluster (default: the topology's)
         --record FOLDER: write down what clients ask and replicas do, for "atoll check"
         ~ --history
@@ -55,6 +57,7 @@ public enum CommandCatalog {
         $ atoll up # three regions, nine nodes, in the foreground
         $ atoll up two-small --detach # a small cluster in the background
         $ atoll up one-region --cluster b --port-offset 1000 # beside another
+        $ atoll up --snapshot bug-4711.tar.zst # the cluster that a colleague has saved
         $ atoll up --replication aws # as late as the real service
         $ atoll up --traces http://localhost:4318 # each request's way, in Jaeger or the like
 
@@ -62,6 +65,26 @@ public enum CommandCatalog {
         \(cluster)
         --all: every cluster of this directory
         $ atoll down # stop the running cluster
+
+        snapshot save: keep the whole cluster as it is now, in one file; it serves on
+        SNAPSHOT: a name; or a file, which has a dot or a slash
+        \(clusterAndJSON)
+        $ atoll snapshot save seeded # to come back to
+        $ atoll snapshot save bug-4711.tar.zst # for a colleague
+
+        snapshot load: put the running cluster back to a snapshot; what it holds now is lost
+        SNAPSHOT: a name or a file
+        --trust: let its triggers run the commands that it names, although it was saved elsewhere
+        \(clusterAndJSON)
+        $ atoll snapshot load seeded # between two tests; the endpoints stay
+
+        snapshot list: the snapshots that have names here
+        \(json)
+        $ atoll snapshot list # when, of which cluster, and their files
+
+        snapshot delete: delete a snapshot
+        SNAPSHOT: a name or a file
+        $ atoll snapshot delete seeded # with its unpacked copy
 
         upgrade: restart the nodes one by one with another binary, while they serve
         --binary FILE: the Atoll that they are to run, a later or an earlier one; needed
@@ -402,6 +425,7 @@ public enum CommandCatalog {
         --replication DELAY: as for "atoll up"
         --traces ADDRESS: as for "atoll up"
         --functions DIR: where functions of triggers are defined by name
+        --together: all nodes were dead: elect at once, and replicate only when told to
         --last-start N: refuse data that count fewer starts and stops
         --die-with-parent: end when standard input closes
         \(offset)

@@ -23,6 +23,15 @@ public struct StartCommand: Sendable {
         return other.words
     }
 
+    /// The words behind `atoll` that start a running cluster again, with the data that it has then.
+    func wordsToGoOn(under topology: String, as cluster: String) -> [String] {
+        var other = self
+        other.command.positionals = [topology]
+        other.command.options.removeAll { (Self.aboutData + ["--cluster"]).contains($0.name) }
+        other.command.options.append(("--cluster", cluster))
+        return other.words
+    }
+
     private var words: [String] {
         let options = self.command.options.flatMap { option -> [String] in
             let spec = self.command.spec.options.first { $0.name == option.name }

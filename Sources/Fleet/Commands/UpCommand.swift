@@ -42,6 +42,11 @@ public struct UpCommand {
             defer { lock.release() }
             try self.checkNothingRuns(in: directory, start, beside: beside)
             self.warnOfLosses(in: directory, topology, start)
+            do throws(FileError) {
+                try Replacement(in: directory).finish()
+            } catch {
+                throw ClusterError(error)
+            }
             // Before --fresh deletes anything.
             let recording = self.command.value("--record").map { Recording(Files.absolute($0)) }
             try recording?.checkIsFree()
@@ -116,7 +121,8 @@ public struct UpCommand {
         beside: () -> String
     ) throws(ClusterError) {
         guard let state = ClusterState.read(from: directory) else { return }
-        if state.isRunning { throw state.runsAlready(beside: beside()) }
+        // After a snapshot was loaded it is this very process.
+        if state.isRunning, state.pid != getpid() { throw state.runsAlready(beside: beside()) }
         if state.phase == .copied, !start.isFresh {
             throw ClusterError(
                 "\(directory.path) was copied while its cluster ran, so its data are not whole",
@@ -200,6 +206,12 @@ public struct UpCommand {
 
     private func clusterName(_ topology: Topology) throws(ClusterError) -> String {
         let name = self.command.value("--cluster") ?? topology.name
+        try Self.check(clusterName: name)
+        return name
+    }
+
+    /// Refuses what cannot be the name of a cluster and its directory.
+    public static func check(clusterName name: String) throws(ClusterError) {
         let isName =
             !name.isEmpty && name.utf8.count <= TopologyLimits.clusterNameBytesMax
             && name.utf8.allSatisfy { byte in
@@ -211,7 +223,6 @@ public struct UpCommand {
                 hint: "Use lower-case letters, digits and hyphens, at most 40."
             )
         }
-        return name
     }
 
     /// This binary, with which the nodes and the gateway are started.

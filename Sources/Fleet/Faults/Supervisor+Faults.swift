@@ -19,6 +19,7 @@ extension Supervisor {
     /// Whoever gave up while others had their turn was told of a failure: then nothing happens.
     func inject(
         _ json: JSONValue,
+        isOfStart: Bool = false,
         isWanted: @FleetLoop () -> Bool
     ) async throws(FaultError) -> JSONValue {
         let arguments = FaultArguments(topology: self.topology, json: json)
@@ -27,7 +28,7 @@ extension Supervisor {
         guard milliseconds <= Self.durationMax else {
             throw FaultError("a fault cannot heal itself after more than a year")
         }
-        guard self.phase == .ready else {
+        guard self.phase == .ready || isOfStart else {
             throw FaultError("the cluster is still starting", hint: "Wait: atoll status")
         }
         await self.faultTurn.enter()

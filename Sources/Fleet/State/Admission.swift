@@ -34,7 +34,7 @@ public struct Admission: Equatable, Sendable {
         self.beginsAnew = true
         try directory.checkAccess()
         guard !isFresh, let known = try Self.charter(in: directory, reader) else { return }
-        guard known.cluster == cluster else {
+        guard known.cluster == cluster || known.cluster == Replacement(in: directory).origin else {
             throw ClusterError(
                 "\(directory.path) belongs to cluster \(known.cluster), and this is cluster "
                     + cluster,

@@ -19,6 +19,7 @@ import Topology
 /// vault/              backups and archives, by region
 /// buckets/            exports, and what is to be imported
 /// jobs/               orders and output of the jobs that run
+/// origin, snapshot.yaml, staging/, loading/, former/   see ``Replacement``
 /// programs/           copies of the binaries that `atoll upgrade` met
 /// nodes/<name>/data/  nodes/<name>/node.log
 /// ```

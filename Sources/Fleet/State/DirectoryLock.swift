@@ -107,6 +107,12 @@ public struct DirectoryLock: Sendable {
     /// For a process that goes on with it: ``ChildProcess/Command/shared``.
     public var file: Int32 { self.descriptor }
 
+    /// Keeps it for the program that this process is about to become.
+    func passOn() {
+        dup2(self.descriptor, Self.shared)
+        _ = fcntl(Self.shared, F_SETFD, 0)
+    }
+
     /// Gives it back; a start that was refused leaves no directory behind.
     public func release() {
         // Fails where anything is in them.

@@ -62,6 +62,7 @@ extension Supervisor {
                 "/v1/faults", "/v1/heal", "/v1/streams/roll", "/v1/upgrade", "/v1/sample",
                 "/v1/plan", "/v1/change", "/v1/shutdown", "/v1/alarms/route",
                 "/v1/partitions/split", "/v1/partitions/merge", "/v1/usage/collect",
+                "/v1/snapshot/save", "/v1/snapshot/load",
             ],
             "PUT": ["/v1/sample", "/v1/experiment"],
             "DELETE": ["/v1/faults/ID", "/v1/faults"],
@@ -137,6 +138,9 @@ extension Supervisor {
         case (.post, "/v1/usage/collect"):
             await self.usage.collect(withKeys: false)
             return ControlAnswer(200, ["ok": true])
+        case (.post, "/v1/snapshot/save"), (.post, "/v1/snapshot/load"):
+            let isLoad = request.path.hasSuffix("load")
+            return await SnapshotDesk(fleet: self).answer(body, isLoad: isLoad)
         case (.post, "/v1/upgrade"): return await Upgrade(fleet: self).answer(body, for: request)
         case (.post, "/v1/partitions/split"), (.post, "/v1/partitions/merge"):
             let isMerge = request.path.hasSuffix("merge")

@@ -30,16 +30,22 @@ extension Supervisor {
         try self.options.recording?.prepare()
         try self.writeState()
         try self.gateway.start()
-        for node in self.members { try self.startProcess(node) }
+        let arrival = self.options.admission.beginsAnew ? nil : Arrival(in: self.directory)
+        for node in self.members { try self.startProcess(node, isTogether: arrival != nil) }
         self.saveState()
         try await self.waitUntilReady()
-        await self.apply(toNodes: Set(self.nodes.indices))
+        if let arrival {
+            try await arrival.complete(in: self)
+        } else {
+            await self.apply(toNodes: Set(self.nodes.indices))
+        }
         self.settle()
-        await self.announce()
+        if arrival?.isReset != true { await self.announce() }
         await self.desk.resume()
         self.phase = .ready
         // Whoever started it in the background waits for this.
         try self.writeState()
+        Arrival.forget(in: self.directory)
         let count = Figures.count(self.regionNames.count, "region")
         self.camera.add(
             FilmEvent(at: self.camera.time(self.loop.now), .note, "\(count) ready")
@@ -109,7 +115,7 @@ extension Supervisor {
     ///
     /// Without its former data it must not found its region again, so only a node of one that has
     /// never served is started with `--bootstrap`, and one that joins, the first time.
-    func startProcess(_ node: NodeProcess) throws(ClusterError) {
+    func startProcess(_ node: NodeProcess, isTogether: Bool = false) throws(ClusterError) {
         // It would be a process that nobody ends.
         guard !self.isStopping else { throw ClusterError("the cluster is stopping", hint: "") }
         try self.prepareFiles(of: node)
@@ -120,7 +126,7 @@ extension Supervisor {
             node.logStart = Files.size(self.directory.nodeLog(node.name))
             var arguments = [
                 "node", "--topology", self.directory.topologyFile, "--node", node.name, "--data",
-                self.directory.dataDirectory(node.name), "--cluster", self.options.cluster,
+                self.directory.dataDirectory(node.name), "--cluster", self.charter.cluster,
                 "--charter", self.directory.charterFile, "--port-offset",
                 "\(self.options.portOffset)", "--die-with-parent",
                 "--functions", self.directory.functions,
@@ -133,6 +139,7 @@ extension Supervisor {
             if self.programs.program(of: node.name).formats.newest >= Formats.capacityAndTraces {
                 arguments += self.options.traces?.nodeWords ?? []
             }
+            if isTogether { arguments.append("--together") }
             node.revision = self.revision
             arguments += self.recordingWords
             // Of faults it hears once it answers.

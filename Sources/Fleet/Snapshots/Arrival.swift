@@ -1,0 +1,78 @@
+import EventLoop
+public import HTTP
+import Topology
+
+/// What the first start from a snapshot does beside all that any start does.
+///
+/// Its nodes elect at once, and send other regions nothing until the snapshot's faults are in force
+/// again: what was queued stays so.
+public struct Arrival: Sendable {
+    /// In the cluster's directory, until the cluster has served.
+    public static let fileName = "arrival.json"
+    /// In the plan, of the pause that no user has asked for.
+    private static let holding = 0
+    private static let patience: UInt64 = 3_000_000_000
+
+    private let name: String
+    /// The cluster ran a moment ago, and everybody knows its endpoints.
+    let isReset: Bool
+    private let faults: [JSONValue]
+
+    public init(of name: String, isReset: Bool, faults: [JSONValue]) {
+        (self.name, self.isReset, self.faults) = (name, isReset, faults)
+    }
+
+    init?(in directory: ClusterDirectory) {
+        let path = directory.path + "/" + Self.fileName
+        guard let json = try? JSONValue(parsing: Files.read(path)) else { return nil }
+        let name = json["name"]?.string ?? "?"
+        self.init(of: name, isReset: json["isReset"] == true, faults: json.list("faults"))
+    }
+
+    public var json: JSONValue {
+        ["name": .string(self.name), "isReset": .bool(self.isReset), "faults": .array(self.faults)]
+    }
+
+    /// Goes on from where all nodes are ready, and have heard nothing of the plan.
+    @FleetLoop func complete(in fleet: Supervisor) async throws(ClusterError) {
+        let deadline = fleet.loop.now + Self.patience
+        while await !fleet.copies.look().leaderless.allSatisfy(\.isLost), fleet.loop.now < deadline
+        {
+            await fleet.loop.sleep(milliseconds: 10)
+        }
+        let ranks = fleet.topology.presentRanks
+        let pairs = ranks.flatMap { from in
+            ranks.filter { $0 != from }.map { RegionPair(from: from, to: $0) }
+        }
+        fleet.plan.add(fault: Self.holding, pausing: Set(pairs))
+        for var request in self.faults {
+            // That disk has gone before the snapshot was saved.
+            request["wipe"] = nil
+            do throws(FaultError) {
+                _ = try await fleet.inject(request, isOfStart: true) { true }
+            } catch {
+                let text = "a fault of the snapshot is not in force: " + error.message
+                fleet.note(fleet.style.yellow("warning: ") + CellText.line(text))
+            }
+        }
+        fleet.plan.remove(fault: Self.holding)
+        // A node that missed this would never replicate.
+        var problems: [String] = []
+        for _ in 0..<5 {
+            await fleet.faultTurn.enter()
+            problems = await fleet.apply(toNodes: Set(fleet.nodes.indices))
+            fleet.faultTurn.leave()
+            if problems.isEmpty { break }
+        }
+        if let problem = problems.first { throw ClusterError(problem, hint: "Start it again.") }
+        let elapsed = Figures.duration(fleet.loop.now - fleet.startedAt)
+        fleet.note("loaded snapshot \(CellText.line(self.name)); it served after \(elapsed)")
+    }
+
+    /// The cluster serves: nothing is left to do or to go back to.
+    static func forget(in directory: ClusterDirectory) {
+        // What stays only takes room, or makes the next start an arrival too.
+        try? Files.remove(directory.path + "/" + self.fileName)
+        try? Files.remove(Replacement(in: directory).former)
+    }
+}

@@ -1,0 +1,261 @@
+import EventLoop
+public import Fleet
+import Glibc
+import HTTP
+import Topology
+
+/// `atoll snapshot …`, and what `atoll up --snapshot` does before it is a start like any other.
+public struct SnapshotCommands {
+    private let command: ParsedCommand
+    private let console: Console
+    private let reader: DataReader
+    private let store = SnapshotStore()
+    private let began = readClock(CLOCK_MONOTONIC)
+
+    /// The supervisor gives up earlier, unless it hangs.
+    private static let patience: UInt64 = 600_000_000_000
+    /// Packing less is over before anybody wonders.
+    private static let quietBytesMax = 200_000_000
+
+    /// Nil when the command is not one of them.
+    public static func run(
+        _ command: ParsedCommand,
+        _ console: Console,
+        _ reader: DataReader
+    ) -> Int32? {
+        let commands = SnapshotCommands(command: command, console: console, reader: reader)
+        do throws(ClusterError) {
+            switch (command.spec.name, command.value("--snapshot")) {
+            case ("snapshot save", _): try commands.save(command.positionals[0])
+            case ("snapshot load", _): try commands.load(command.positionals[0])
+            case ("snapshot list", _): try commands.list()
+            case ("snapshot delete", _): try commands.delete(command.positionals[0])
+            case ("up", let word?):
+                return FleetCommands.run(try commands.prepareStart(from: word), console, reader)
+            default: return nil
+            }
+            return ExitCode.done
+        } catch {
+            console.error(error.message, hint: error.hint)
+            return ExitCode.failed
+        }
+    }
+
+    private var elapsed: UInt64 { readClock(CLOCK_MONOTONIC) - self.began }
+
+    private func save(_ word: String) throws(ClusterError) {
+        let file = try self.store.file(word)
+        let cluster = try ClusterDirectory.running(named: self.command.value("--cluster"))
+        try self.store.prepare()
+        guard access(Files.directory(of: file.path), W_OK) == 0 else {
+            throw ClusterError(file: FileError("write", file.path))
+        }
+        guard !Files.exists(file.path) || (try? file.manifest()) != nil else {
+            throw ClusterError(
+                "\(file.path) is there, and is no snapshot",
+                hint: "Name another file, or delete that one."
+            )
+        }
+        let scratch = try Scratch(in: Replacement(in: .init(cluster: cluster.name)).staging)
+        let answer = try self.ask(cluster, "save", scratch)
+        let manifest = try Manifest(of: scratch.path, faults: answer.list("faults"))
+        self.tell("packing", manifest)
+        try file.pack(scratch.path, manifest)
+        try self.store.keep(scratch.path, of: file, isOwn: true)
+        var json = self.json(word, file, manifest)
+        json["stoodStillNs"] = answer["stoodStillNs"]
+        json["tookNs"] = .integer(self.elapsed)
+        guard !self.command.has("--json") else { return self.console.print(json) }
+        let still = Figures.duration(answer["stoodStillNs"]?.uint64 ?? 0)
+        self.console.print(
+            "saved \(cluster.name) in \(Figures.duration(self.elapsed)); its nodes stood still for "
+                + "\(still)\n  \(file.path), \(Figures.bytes(UInt64(Files.size(file.path))))\n"
+                + Self.titles(manifest).map { "  with the fault \($0)\n" }.joined()
+                + "  come back to it: atoll snapshot load \(StartCommand.quoted(word))"
+                + "\(self.command.choice)\n"
+        )
+    }
+
+    private func load(_ word: String) throws(ClusterError) {
+        let file = try self.store.existing(word)
+        let start = "atoll up --snapshot \(StartCommand.quoted(word))"
+        let cluster: ClusterState
+        do throws(ClusterError) {
+            cluster = try ClusterDirectory.running(named: self.command.value("--cluster"))
+        } catch {
+            guard error.hint.hasPrefix("Start") else { throw error }
+            throw ClusterError(error.message, hint: "Start one from it: \(start)")
+        }
+        let directory = ClusterDirectory(cluster: cluster.name)
+        let copy = try self.store.copy(of: file) { self.tell("unpacking", $0) }
+        let stage = try self.stage(copy, word, in: directory, isReset: true)
+        let ports = try ClusterPorts.checked(stage.topology, offset: cluster.portOffset)
+        guard ports.gateway == cluster.gatewayPort else {
+            throw ClusterError(
+                "\(word) has its endpoint at port \(ports.gateway), and \(cluster.name) at "
+                    + "\(cluster.gatewayPort)",
+                hint: "Start a cluster from it: \(start)"
+            )
+        }
+        let answer = try self.ask(cluster, "load", stage.scratch)
+        let end = try FleetLoop.poll(for: Self.patience, every: 4) { () -> ClusterState? in
+            let state = ClusterState.read(from: directory) ?? cluster
+            return state.isRunning && state.phase == .starting ? nil : state
+        }
+        guard let end, end.isRunning else {
+            throw ClusterError(
+                "\(cluster.name) did not start from \(word)"
+                    + (end?.failure.map { ": \($0)" } ?? ""),
+                hint:
+                    "\"atoll up\" has printed why. What it held before is in "
+                    + "\(directory.path)/former"
+            )
+        }
+        var json = self.json(word, file, copy.manifest)
+        json["tookNs"] = .integer(self.elapsed)
+        json["withheld"] = .array(stage.withheld.map { .string($0) })
+        json["recording"] = answer["recording"]
+        // Those that are in force, which need not be all that it has.
+        let faults = try ControlClient(cluster: end).ask("GET", "/v1/faults").list("faults")
+        json["faults"] = .array(faults.compactMap { $0["title"] })
+        if faults.count < copy.manifest.faults.count {
+            self.console.error("not all its faults are in force", hint: "See why: atoll status")
+        }
+        guard !self.command.has("--json") else { return self.console.print(json) }
+        var text = "loaded \(word) in \(Figures.duration(self.elapsed)): \(cluster.name) is as it "
+        text += "was at \(Self.time(copy.manifest))\n"
+        for fault in faults {
+            text += "  in force: \(fault["id"]?.string ?? "") \(fault["title"]?.string ?? "")\n"
+        }
+        if let past = answer["recording"]?.string { text += "  recorded until now: \(past)\n" }
+        self.console.print(text)
+    }
+
+    /// Puts the data in their place.
+    ///
+    /// - Returns: the command that starts a cluster with them.
+    private func prepareStart(from word: String) throws(ClusterError) -> ParsedCommand {
+        let copy = try self.store.copy(of: self.store.existing(word)) { self.tell("unpacking", $0) }
+        let name = self.command.value("--cluster") ?? copy.manifest.cluster
+        try UpCommand.check(clusterName: name)
+        let directory = ClusterDirectory(cluster: name)
+        let asked = StartCommand(self.command)
+        let beside = asked.line(adding: [("--cluster", "NAME"), ("--port-offset", "1000")])
+        let lock = try DirectoryLock.take(directory) { beside }
+        defer { lock.release() }
+        let held = [directory.nodesDirectory, directory.buckets].flatMap(Files.names)
+        guard held.isEmpty || asked.isFresh else {
+            throw ClusterError(
+                "\(directory.path) holds data, which \(word) would replace",
+                hint: "Let it: \(asked.beginningAnew); or keep them: \(beside)"
+            )
+        }
+        let stage = try self.stage(copy, word, in: directory, isReset: false)
+        let replacement = Replacement(in: directory)
+        try attempt {
+            try replacement.decide(for: stage.scratch.path)
+            try replacement.finish()
+            try Files.remove(directory.stateFile)
+        }
+        var start = self.command
+        start.options.removeAll {
+            ["--snapshot", "--trust", "--fresh", "--cluster"].contains($0.name)
+        }
+        start.options.append(("--cluster", name))
+        if start.positionals.isEmpty { start.positionals = [replacement.topology] }
+        return start
+    }
+
+    private func list() throws(ClusterError) {
+        var table = ReportTable(headings: ["snapshot", "saved", "size", "cluster", "regions"])
+        var entries: [JSONValue] = []
+        for name in self.store.names {
+            let file = try self.store.file(name)
+            let size = TableCell.number(Figures.bytes(UInt64(Files.size(file.path))))
+            guard let manifest = try? file.manifest() else {
+                entries.append(["name": .string(name), "file": .string(file.path)])
+                table.row([.plain(name), .bad("unreadable"), size, .plain(""), .plain("")])
+                continue
+            }
+            entries.append(self.json(name, file, manifest))
+            table.row([
+                .plain(name), .plain(Self.time(manifest)), size, .plain(manifest.cluster),
+                .plain(manifest.regions.joined(separator: " ")),
+            ])
+        }
+        if self.command.has("--json") {
+            return self.console.print(["snapshots": .array(entries)] as JSONValue)
+        }
+        let none = "no snapshot has a name here; save one: atoll snapshot save NAME\n"
+        self.console.print(entries.isEmpty ? none : table.rendered(self.console.style))
+    }
+
+    private func delete(_ word: String) throws(ClusterError) {
+        let file = try self.store.existing(word)
+        if !self.store.names.contains(word) { _ = try file.manifest() }
+        guard unlink(file.path) == 0 else {
+            throw ClusterError(file: FileError("delete", file.path))
+        }
+        self.store.tidy()
+        self.console.print("deleted \(file.path)\n")
+    }
+
+    // MARK: What they share
+
+    private func ask(
+        _ cluster: ClusterState,
+        _ action: String,
+        _ scratch: Scratch
+    ) throws(ClusterError) -> JSONValue {
+        try ControlClient(cluster: cluster).ask(
+            "POST",
+            "/v1/snapshot/" + action,
+            ["folder": .integer(scratch.number)],
+            timeoutMilliseconds: Int(Self.patience / 1_000_000)
+        )
+    }
+
+    private func stage(
+        _ copy: SnapshotStore.Copy,
+        _ word: String,
+        in directory: ClusterDirectory,
+        isReset: Bool
+    ) throws(ClusterError) -> Stage {
+        let faults = copy.manifest.faults.compactMap { $0["request"] }
+        let arrival = Arrival(of: word, isReset: isReset, faults: faults)
+        let trusts = self.command.has("--trust")
+        let stage = try Stage(copy, in: directory, arrival, trusts: trusts, self.reader)
+        if !stage.withheld.isEmpty {
+            self.console.error(
+                "\(word) was not saved here, so its triggers wait without these functions:"
+                    + stage.withheld.map { "\n  one that " + $0 }.joined(),
+                hint: "If you want them: atoll snapshot load \(StartCommand.quoted(word)) --trust"
+                    + self.command.choice
+            )
+        }
+        return stage
+    }
+
+    private func tell(_ work: String, _ manifest: Manifest) {
+        guard manifest.bytes > Self.quietBytesMax, !self.command.has("--json") else { return }
+        self.console.print("\(work) \(Figures.bytes(UInt64(manifest.bytes))) …\n")
+    }
+
+    private func json(_ word: String, _ file: SnapshotFile, _ manifest: Manifest) -> JSONValue {
+        [
+            "name": .string(word), "file": .string(file.path),
+            "bytes": .integer(Files.size(file.path)), "savedNs": .integer(manifest.savedAt),
+            "cluster": .string(manifest.cluster),
+            "regions": .array(manifest.regions.map { .string($0) }),
+            "faults": .array(Self.titles(manifest).map { .string($0) }),
+        ]
+    }
+
+    private static func titles(_ manifest: Manifest) -> [String] {
+        manifest.faults.map { CellText.line($0["title"]?.string ?? "?") }
+    }
+
+    private static func time(_ manifest: Manifest) -> String {
+        String(TimeText.moment(manifest.savedAt).prefix { $0 != "." })
+    }
+}
