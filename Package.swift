@@ -20,7 +20,7 @@ let offTheDataPath: Set = [
     "Buckets",
     "Snapshots",
     "Protocols", "Monitoring", "FaultInjection", "Scaling", "Pricing", "Topology", "Views", "Fleet",
-    "Terminal", "Shell", "Laboratory",
+    "Terminal", "Shell", "Porter", "Laboratory",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -66,6 +66,7 @@ let package = Package(
         .systemLibrary(name: "CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
         .systemLibrary(name: "CCrypto", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CEdit", providers: [.apt(["libedit-dev"])]),
+        .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
         .systemLibrary(name: "CYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
 
         .systemLibrary(name: "CText"),
@@ -181,6 +182,14 @@ let package = Package(
             ["CEdit", "EventLoop", "HTTP", "Fleet", "PartiQL", "Primitives", "Topology"]
         ),
 
+        module(
+            "Porter",
+            [
+                "CSQLite", "Buckets", "Compression", "DataModel", "EventLoop", "Fleet", "HTTP",
+                "Interchange", "Primitives", "Service", "Topology",
+            ]
+        ),
+
         // Commands that judge, simulate and compare.
         module(
             "Laboratory",
@@ -197,6 +206,7 @@ let package = Package(
             dependencies: [
                 "Snapshots",
                 "NodeHost", "Gateway", "Recorder", "Fleet", "Laboratory", "Terminal", "Shell",
+                "Porter",
                 "Topology", "Primitives",
                 "HTTP", "Tracing",
             ],
@@ -257,6 +267,7 @@ let package = Package(
             ["HTTP", "NodeCore", "DataModel", "Primitives", "Replication", "Service"]
         ),
         tests("TidyTests", []),
+        tests("PorterTests", ["Porter", "DataModel", "Fleet", "HTTP"], fixtures: ["Dumps"]),
         tests("FaultInjectionTests", ["FaultInjection", "Protocols", "HTTP", "Primitives"]),
         tests("ViewsTests", ["Views", "HTTP"]),
         tests("TerminalTests", ["Terminal", "Views", "HTTP"], fixtures: ["Screens"]),

@@ -3,6 +3,7 @@ import Glibc
 import HTTP
 import Laboratory
 import NodeHost
+import Porter
 import Service
 import Shell
 import Snapshots
@@ -20,7 +21,7 @@ import Topology
 
     private static func run(_ words: [String]) -> Int32 {
         let console = Console()
-        let commands = CommandCatalog.all + LaboratoryCommands.all
+        let commands = CommandCatalog.all + PorterCommands.all + LaboratoryCommands.all
         do throws(UsageError) {
             switch try ArgumentParser(commands: commands).parse(words) {
             case .help(let path):
@@ -62,6 +63,7 @@ import Topology
             let code = try LaboratoryCommands.run(command, console, version: self.version)
             if let code { return code }
             if let code = TopCommand.run(command, console) { return code }
+            if let code = PorterCommands.run(command, console) { return code }
             if let code = SQLCommand.run(command, console) { return code }
             if let code = SnapshotCommands.run(command, console, .stores) { return code }
             guard let code = FleetCommands.run(command, console, .stores) else {

@@ -84,6 +84,10 @@ import Testing
             "Scaling", "FaultInjection",
         ],
         "Snapshots": ["EventLoop", "HTTP", "Fleet", "Primitives", "Topology", "Glibc"],
+        "Porter": [
+            "CSQLite", "Buckets", "Compression", "DataModel", "EventLoop", "Fleet", "HTTP",
+            "Interchange", "Primitives", "Service", "Topology", "Glibc",
+        ],
         "Terminal": ["EventLoop", "HTTP", "Views", "Fleet", "Glibc"],
         "Shell": [
             "CEdit", "EventLoop", "HTTP", "Fleet", "PartiQL", "Primitives", "Topology", "Glibc",
@@ -91,7 +95,7 @@ import Testing
         "atoll": [
             "Snapshots",
             "NodeHost", "Gateway", "Recorder", "Service", "Fleet", "Laboratory", "Terminal",
-            "Shell",
+            "Shell", "Porter",
             "Topology", "Primitives",
             "EventLoop", "HTTP", "Glibc", "Tracing",
         ],

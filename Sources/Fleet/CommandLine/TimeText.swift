@@ -27,7 +27,7 @@ public enum TimeText {
     }
 
     /// `2026-12-22-120304`, for names of files.
-    static func fileName(_ nanoseconds: UInt64) -> String {
+    public static func fileName(_ nanoseconds: UInt64) -> String {
         let text = self.moment(nanoseconds, now: 0).prefix { $0 != "." }
         return text.filter { $0 != ":" }.split(separator: " ").joined(separator: "-")
     }

@@ -215,8 +215,8 @@ public struct ComparisonView {
 }
 
 /// A key of a table, `id=1 part=2`.
-enum KeyText {
-    static func key(_ key: JSONValue?) -> String {
+public enum KeyText {
+    public static func key(_ key: JSONValue?) -> String {
         guard let members = key?.members else { return "?" }
         return members.map { member in
             let value = member.value.members?.first?.value

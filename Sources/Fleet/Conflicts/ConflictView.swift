@@ -112,7 +112,7 @@ public struct ConflictView {
     }
 
     /// An attribute value, short.
-    static func value(_ value: JSONValue) -> String {
+    public static func value(_ value: JSONValue) -> String {
         guard let member = value.members?.first else { return "?" }
         let lengthMax = 24
         switch member.name {

@@ -1,0 +1,116 @@
+import Fleet
+import HTTP
+
+/// `atoll backup` with `on`, `off` and `delete`, and `atoll backups`.
+struct BackupCommand {
+    let errand: Errand
+
+    private var command: ParsedCommand { self.errand.command }
+    private var voice: Voice { self.errand.voice }
+
+    func create() throws(ClusterError) {
+        let table = try self.errand.table(self.command.positionals[0])
+        let name =
+            self.command.value("--name")
+            ?? table.name.prefix(230) + "-" + TimeText.fileName(TimeText.now)
+        let watch = Stopwatch()
+        let answer = try self.errand.ask(
+            "CreateBackup",
+            ["TableName": .string(table.name), "BackupName": .string(name)],
+            in: table.region
+        )
+        let arn = answer["BackupDetails"]?.text("BackupArn") ?? ""
+        _ = try self.errand.finish(arn, "backing up \(table.name)")
+        let backup = try self.errand.backup(arn)
+        let isAlone = (try? self.errand.backup(name)) != nil
+        self.voice.say(
+            "\(self.voice.style.bold(name)): \(table.name) in \(table.region) as of "
+                + "\(BackupsView.time(backup["momentNs"])), \(BackupsView.amount(backup)), "
+                + "\(watch.text())\n  bring it back: "
+                + self.errand.line("restore", "--from", isAlone ? name : BackupsView.id(of: backup))
+        )
+        self.voice.result(backup.adding(["elapsedMs": watch.milliseconds]))
+    }
+
+    func setContinuous(_ isOn: Bool) throws(ClusterError) {
+        let days = self.command.value("--days").map { Int($0) ?? 0 }
+        guard 1...35 ~= days ?? 1 else {
+            throw ClusterError("--days takes 1 to 35", hint: "For example: --days 7")
+        }
+        let table = try self.errand.table(self.command.positionals[0])
+        let regions = self.command.has("--region") ? [table.region] : table.regions
+        let former = try Window.all(of: table.name, self.errand)
+        var failures: [ClusterError] = []
+        for region in regions {
+            let was = former.first { $0.region == region }
+            do throws(ClusterError) {
+                guard !Interrupt.hasCome else {
+                    throw ClusterError("interrupted before \(region)", hint: "")
+                }
+                let kept = isOn ? days ?? was?.days : nil
+                try Window.set(isOn, days: kept, table.name, in: region, self.errand)
+                let outcome = isOn ? try self.opened(table.name, in: region) : Self.closed(was)
+                self.voice.say("\(table.name) in \(region): \(outcome)")
+            } catch {
+                failures.append(error)
+            }
+        }
+        if let first = failures.first {
+            throw ClusterError(failures.map(\.message).joined(separator: "; "), hint: first.hint)
+        }
+        if isOn {
+            self.voice.say("  go back: " + self.errand.line("restore", table.name, "--to", "TIME"))
+        }
+        let windows = try self.errand.overview(table: table.name).list("windows")
+        self.voice.result(["windows": .array(windows)])
+    }
+
+    private func opened(_ table: String, in region: String) throws(ClusterError) -> String {
+        guard let window = try Window.opened(of: table, in: region, self.errand),
+            let earliest = window.earliest
+        else {
+            throw ClusterError(
+                "interrupted; backups in \(region) are on, and count from their first copy",
+                hint: "See when that is made: \(self.errand.line("backups", table))"
+            )
+        }
+        return "every moment since \(Window.text(earliest: earliest)) is kept, for "
+            + Figures.count(window.days, "day")
+    }
+
+    private static func closed(_ window: Window?) -> String {
+        guard let window else { return "continuous backups were off" }
+        return "continuous backups are off"
+            + (window.earliest.map { "; what was kept since \(TimeText.moment($0)) is gone" } ?? "")
+    }
+
+    func delete() throws(ClusterError) {
+        let backup = try self.errand.backup(self.command.positionals[0])
+        try self.errand.ask(
+            "DeleteBackup",
+            ["BackupArn": .string(backup.text("arn"))],
+            in: backup.text("region"),
+            hints: ["BackupInUseException": "See what uses it: \(self.errand.line("backups"))"]
+        )
+        self.voice.say(
+            "deleted \(backup.text("name")): \(backup.text("table")) in \(backup.text("region")) "
+                + "as of \(BackupsView.time(backup["momentNs"]))"
+        )
+        self.voice.result(["deleted": backup])
+    }
+
+    func list() throws(ClusterError) {
+        let table = self.command.positional(0)
+        let json = try self.errand.overview(table: table, region: self.command.value("--region"))
+        let view = BackupsView(json, self.voice.style)
+        let name = table ?? "TABLE"
+        self.voice.say(
+            view.text.isEmpty
+                ? "no backups\(table.map { " of " + $0 } ?? "")\n"
+                    + "  of every moment from now on: \(self.errand.line("backup", "on", name))\n"
+                    + "  of this moment:              \(self.errand.line("backup", name))"
+                : view.text
+        )
+        self.voice.result(json)
+    }
+}

@@ -1,0 +1,39 @@
+public import HTTP
+
+/// The latest moment at which a region held neither of the two writes of a conflict.
+///
+/// That is not when the conflict was decided, nor always before the earlier stamp. Backups go by
+/// the machine's clock, and a stamp by its writer's, which may be ahead. And a write of another
+/// region counts from when it arrives: so a region that wrote without having seen the other held
+/// neither until its own write.
+public struct ConflictMoments {
+    /// Between a write's stamp and its moment where clocks are right.
+    private static let margin = 5_000_000
+    /// Where one was ahead, only the write's commit is known, which is some time after its moment.
+    private static let commitMargin = 100_000_000
+
+    /// The two that wrote, the earlier one first, and a moment before each one's write.
+    private let writers: [(region: String, before: UInt64)]
+    private let isConcurrent: Bool
+
+    /// - Parameter conflict: as `atoll conflicts ID --json` has it.
+    public init(_ conflict: JSONValue) {
+        let wrongClock = conflict["wrongClock"]?["leadNs"]?.int
+        self.writers = [conflict["winner"], conflict["loser"]].map { side in
+            let stamp = side?["time"]?.string.flatMap { Int($0) } ?? 0
+            // A stamp that is behind its time is before the write as it is.
+            let lead = side?["leadNs"]?.int ?? wrongClock ?? 0
+            let before = stamp - (lead > 0 ? lead + Self.commitMargin : Self.margin)
+            return (side?.text("region") ?? "", UInt64(clamping: before))
+        }.sorted { $0.before < $1.before }
+        self.isConcurrent = conflict.text("relation") == "concurrent"
+    }
+
+    /// Those that wrote; the first has the item as the earlier write found it.
+    public var regions: [String] { self.writers.map(\.region) }
+
+    public func moment(in region: String) -> UInt64 {
+        let own = self.isConcurrent ? self.writers.first { $0.region == region } : nil
+        return (own ?? self.writers[0]).before
+    }
+}

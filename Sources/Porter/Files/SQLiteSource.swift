@@ -1,0 +1,138 @@
+import DataModel
+import Fleet
+
+/// A database of SQLite, or the one that its dump makes.
+final class SQLiteSource: Source {
+    let format: FileFormat
+    private(set) var relations: [Relation] = []
+    var remarks: [String] { self.virtualTables.map { "\($0) is a virtual table, and left out" } }
+    private let name: String
+    private let database: SQLiteDatabase
+    private var virtualTables: [String] = []
+
+    init(_ input: Input, format: FileFormat) throws(ClusterError) {
+        self.format = format
+        self.name = input.name
+        self.database = try Self.reading(input.name) { () throws(Refusal) in
+            try SQLiteDatabase(path: format == .sqlite ? input.paths.first : nil)
+        }
+        if format == .sqliteDump { try self.load(input) }
+        try Self.reading(input.name) { () throws(Refusal) in try self.readSchema() }
+    }
+
+    private static func reading<Value>(
+        _ place: String,
+        hint: String = "A database is read from a whole file that is not compressed.",
+        _ body: () throws(Refusal) -> Value
+    ) throws(ClusterError) -> Value {
+        do { return try body() } catch {
+            try Interrupt.check()
+            throw ClusterError("\(place): \(CellText.line(error.reason))", hint: hint)
+        }
+    }
+
+    private func load(_ input: Input) throws(ClusterError) {
+        var lexer = SQLLexer(input, format: .sqliteDump)
+        var openedAt: Int?
+        while let statement = try lexer.next() {
+            let words = statement.tokens.prefix(3).map(\.keyword)
+            switch (words[0], words.dropFirst().first, words.last) {
+            case ("BEGIN", _, _): openedAt = statement.line
+            case ("COMMIT", _, _), ("END", _, _): openedAt = nil
+            // What adds no rows, and may name functions that only its own program has.
+            case ("PRAGMA", _, _), ("ANALYZE", _, _), ("CREATE", "INDEX", _): continue
+            case (_, _, let table?) where table.hasPrefix("SQLITE_"):
+                // A virtual table is dumped as a row of the schema: its kind, then its name.
+                let texts = statement.tokens.compactMap { token -> String? in
+                    if case .text(let text) = token { String(utf8: text) } else { nil }
+                }
+                if texts.last?.uppercased().hasPrefix("CREATE VIRTUAL") == true, texts.count > 2 {
+                    self.virtualTables.append(texts[1])
+                }
+            default:
+                try Self.reading(
+                    "\(input.name):\(statement.line)",
+                    hint: "It is read as a dump of SQLite, which may only make and fill tables. "
+                        + "Others: --format postgres, --format mysql."
+                ) { () throws(Refusal) in try self.database.performConfined(statement.text) }
+            }
+        }
+        if let openedAt {
+            throw lexer.stream.failure(
+                "BEGIN has no COMMIT",
+                line: openedAt,
+                hint: "It was cut off."
+            )
+        }
+    }
+
+    private static func quoted(_ text: String, by quote: Unicode.Scalar) -> String {
+        let scalars = text.unicodeScalars.flatMap { $0 == quote ? [$0, $0] : [$0] }
+        return String(String.UnicodeScalarView([quote] + scalars + [quote]))
+    }
+
+    private static let shadows = [
+        "data", "idx", "content", "docsize", "config", "segments", "segdir", "stat", "node",
+        "parent", "rowid",
+    ]
+
+    private func readSchema() throws(Refusal) {
+        let tables = try self.database.texts(
+            "SELECT name, rootpage FROM sqlite_master WHERE type = 'table' "
+                + "AND substr(name, 1, 7) != 'sqlite_' ORDER BY rowid"
+        )
+        self.virtualTables += tables.filter { $0[1] == "0" }.map { $0[0] }
+        let hidden = self.virtualTables.flatMap { name in
+            [name] + Self.shadows.map { name + "_" + $0 }
+        }
+        for table in tables where !hidden.contains(table[0]) {
+            let name = Self.quoted(table[0], by: "'")
+            let columns = try self.database.texts(
+                "SELECT name, type, \"notnull\", pk FROM pragma_table_xinfo(\(name))"
+            )
+            var relation = Relation(name: table[0])
+            relation.columns = columns.map { column in
+                let type = ColumnType(
+                    declared: String(column[1].uppercased().prefix { $0.isLetter })
+                )
+                // A blob's column takes any value.
+                let kept = type == .binary ? nil : type
+                return .init(name: column[0], type: kept ?? .any, isRequired: column[2] == "1")
+            }
+            relation.key = columns.filter { $0[3] != "0" }
+                .sorted { Int($0[3]) ?? 0 < Int($1[3]) ?? 0 }.map { $0[0] }
+            for part in try self.database.texts(
+                "SELECT seq, \"table\", \"from\", \"to\", on_delete "
+                    + "FROM pragma_foreign_key_list(\(name)) ORDER BY id DESC, seq"
+            ) {
+                var reference =
+                    (part[0] == "0" ? nil : relation.references.popLast())
+                    ?? .init(columns: [], relation: part[1], targets: [])
+                reference.columns.append(part[2])
+                if !part[3].isEmpty { reference.targets.append(part[3]) }
+                reference.isCascading = part[4] == "CASCADE"
+                relation.references.append(reference)
+            }
+            self.relations.append(relation)
+        }
+    }
+
+    func read(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
+        for (index, relation) in self.relations.enumerated() {
+            let names = relation.columns.map(\.name)
+            let sql =
+                "SELECT \(names.map { Self.quoted($0, by: "\"") }.joined(separator: ", ")) "
+                + "FROM \(Self.quoted(relation.name, by: "\""))"
+            let place = "\(self.name), table \(CellText.line(relation.name))"
+            let query = try Self.reading(place) { () throws(Refusal) in
+                try SQLiteDatabase.Query(self.database, Array(sql.utf8))
+            }
+            while try Self.reading(place, query.step) {
+                let cells: Row.Cells = names.enumerated().compactMap { column, name in
+                    query.value(column).map { (name, $0) }
+                }
+                guard try take(Row(relation: index, cells: .success(cells))) else { return }
+            }
+        }
+    }
+}

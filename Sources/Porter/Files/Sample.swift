@@ -1,0 +1,107 @@
+import DataModel
+import Fleet
+
+/// What the first rows of a plain file tell of its columns and of its key.
+struct Sample {
+    static let rowsMax = 10_000
+    private static let columnsMax = 1_000
+    /// A key is looked for among so many of the first columns.
+    private static let candidatesMax = 20
+
+    private var names: [String]
+    private var values: [String: [AttributeValue]] = [:]
+    private var rows = 0
+
+    /// `names` are the columns, as far as they are known beforehand.
+    init(_ source: some Source, names: [String] = []) throws(ClusterError) {
+        var (names, values, rows) = (names, [String: [AttributeValue]](), 0)
+        for name in names { values[name] = [] }
+        var (seen, bytes) = (0, 0)
+        try source.read { row in
+            seen += 1
+            guard let cells = try? row.cells.get() else { return seen < Self.rowsMax }
+            rows += 1
+            for (name, value) in cells where values[name] != nil || names.count < Self.columnsMax {
+                if values[name] == nil { names.append(name) }
+                let text = Template.text(of: value)
+                bytes += text?.count ?? 0
+                values[name, default: []].append(text == nil ? .null : value)
+            }
+            return seen < Self.rowsMax && bytes < InputStream.recordBytesMax
+        }
+        (self.names, self.values, self.rows) = (names, values, rows)
+    }
+
+    /// With `isText` all values are texts, of which some look like other things.
+    func relation(isText: Bool) -> Relation {
+        let columns = self.names.map { name in
+            let types = Set((self.values[name] ?? []).lazy.map { Self.type(of: $0, isText) })
+            let type = types.count == 1 ? types.first : nil
+            return Relation.Column(name: name, type: type ?? .string)
+        }
+        return Relation(name: Relation.rows, columns: columns, key: self.key)
+    }
+
+    private static func type(of value: AttributeValue, _ isText: Bool) -> ColumnType {
+        switch value {
+        case .number: .number
+        case .binary: .binary
+        case .string(let text) where isText:
+            if self.isPlainNumber(text) {
+                .number
+            } else if ["true", "false"].contains(String(utf8: text.prefix(6)).lowercased()) {
+                .boolean
+            } else {
+                .string
+            }
+        default: .string
+        }
+    }
+
+    /// Not `007`, `+4930` or `12e3`, which are more often codes than amounts.
+    private static func isPlainNumber(_ text: [UInt8]) -> Bool {
+        let parts = text.dropFirst(text.first == UInt8(ascii: "-") ? 1 : 0)
+            .split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+        return parts.count <= 2 && parts.allSatisfy { !$0.isEmpty && $0.allSatisfy(\.isDigit) }
+            && (parts[0].count == 1 || parts[0].first != UInt8(ascii: "0"))
+            && (try? DecimalNumber(text: text)) != nil
+    }
+
+    /// Columns whose names say that they are the key, else the first that tell all rows apart.
+    private var key: [String] {
+        func named(_ name: String) -> [String] {
+            self.names.filter { $0.lowercased() == name }.suffix(1)
+        }
+        if !named("pk").isEmpty { return named("pk") + named("sk") }
+        let whole = self.names.filter { name in
+            let values = self.values[name] ?? []
+            return values.count == self.rows
+                && values.allSatisfy { ScalarKeyType($0.type) != nil }
+        }.prefix(Self.candidatesMax)
+        // A file with an id twice has a mistake, and not another key.
+        let id = named("id") + named("_id")
+        if let name = id.first, self.distinct([name]) * 2 > self.rows { return [name] }
+        guard let first = id.first(where: whole.contains) ?? whole.first else { return [] }
+        let others = whole.filter { $0 != first }
+        let candidates = [[first]] + others.map { [first, $0] } + others.map { [$0] }
+        return candidates.first { self.distinct($0) == self.rows } ?? []
+    }
+
+    private func distinct(_ names: [String]) -> Int {
+        let columns = names.map { self.values[$0] ?? [] }
+        let rows = 0..<(columns.map(\.count).min() ?? 0)
+        return Set(rows.map { row in columns.map { Template.text(of: $0[row]) } }).count
+    }
+}
+
+extension String {
+    init(utf8 bytes: some Collection<UInt8>) { self.init(decoding: bytes, as: UTF8.self) }
+}
+
+extension UInt8 {
+    var isDigit: Bool { 0x30...0x39 ~= self }
+
+    var hexValue: UInt8? {
+        self.isDigit ? self - 0x30 : 0x61...0x66 ~= self | 0x20 ? (self | 0x20) - 0x57 : nil
+    }
+}

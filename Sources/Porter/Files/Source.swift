@@ -1,0 +1,144 @@
+public import DataModel
+public import Fleet
+
+/// A table of a database, or the rows of a plain file.
+public struct Relation: Equatable, Sendable {
+    public struct Column: Equatable, Sendable {
+        public var name: String
+        public var type: ColumnType
+        public var isRequired = false
+    }
+
+    /// A foreign key.
+    public struct Reference: Equatable, Sendable {
+        public var columns: [String]
+        public var relation: String
+        /// The columns there; none stands for its primary key.
+        public var targets: [String]
+        /// Rows are deleted with the one that they refer to.
+        public var isCascading = false
+    }
+
+    /// What a mapping calls the rows of a plain file.
+    static let rows = "rows"
+
+    public var name: String
+    public var columns: [Column] = []
+    /// The primary key; of a plain file, what tells its first rows apart.
+    public var key: [String] = []
+    public var references: [Reference] = []
+
+    func column(_ name: String) -> Column? { self.columns.first { $0.name == name } }
+}
+
+/// Why a row does not become an item.
+public struct Refusal: Error, Equatable, Sendable {
+    /// The same for all rows that one change would cure.
+    public var reason: String
+    /// What this row had.
+    public var found = ""
+
+    init(_ reason: String, found: String = "") {
+        self.reason = reason
+        self.found = found
+    }
+}
+
+/// One row as the file has it; a NULL of SQL and an empty field of CSV are no cell.
+public struct Row {
+    public typealias Cells = [(name: String, value: AttributeValue)]
+
+    /// Among those of its source.
+    public var relation = 0
+    /// Its line, where the file has lines and its rows are read from them.
+    public var line: Int?
+    public var cells: Result<Cells, Refusal>
+}
+
+/// What a file holds, in whichever format.
+public protocol Source: AnyObject {
+    var format: FileFormat { get }
+    var relations: [Relation] { get }
+    /// What it has besides, and is passed over.
+    var remarks: [String] { get }
+
+    /// Gives every row, from the first, for as long as `take` says true.
+    func read(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError)
+}
+
+/// The kinds of file that are read, by the names that `--format` takes.
+public enum FileFormat: String, CaseIterable, Sendable {
+    case json, csv, sqlite, postgres, mysql
+    case dynamoDBJSON = "dynamodb-json"
+    case sqliteDump = "sqlite-dump"
+
+    var title: String {
+        switch self {
+        case .json: "JSON"
+        case .dynamoDBJSON: "DynamoDB JSON"
+        case .csv: "CSV"
+        case .sqlite: "an SQLite database"
+        case .sqliteDump: "a dump of SQLite"
+        case .postgres: "a dump of PostgreSQL"
+        case .mysql: "a dump of MySQL"
+        }
+    }
+
+    /// Whether rows may have any attributes, and their values say what they are.
+    var isJSON: Bool { self == .json || self == .dynamoDBJSON }
+
+    /// Looks at the beginning of a file, and at its name where that leaves a doubt.
+    public init(of input: Input) throws(ClusterError) {
+        let start = try InputStream(input).next() ?? []
+        let text = String(decoding: start.prefix(65_536), as: UTF8.self)
+        let name = input.name.lowercased().split(separator: ".")
+        let first = text.split(whereSeparator: \.isWhitespace).first?.uppercased() ?? ""
+        if text.hasPrefix("SQLite format 3\0") {
+            self = .sqlite
+        } else if text.hasPrefix("PGDMP") {
+            throw ClusterError(
+                "\(input.name) is an archive of pg_dump, which only PostgreSQL reads",
+                hint:
+                    "pg_restore -f - \(StartCommand.quoted(input.name)) | atoll import - --as NAME"
+            )
+        } else if first.hasPrefix("$ION_1_0") {
+            throw ClusterError(
+                "\(input.name) is Ion, which only ImportTable reads",
+                hint: "Export as dynamodb-json, or see docs/EXPORTS.md."
+            )
+        } else if name.dropFirst().contains("csv") || name.dropFirst().contains("tsv") {
+            self = .csv
+        } else if first.hasPrefix("{") || first.hasPrefix("[") {
+            self = try JSONSource.isTyped(input) ? .dynamoDBJSON : .json
+        } else if name.dropFirst().contains("sql") || Self.sqlStarts.contains(first)
+            || first.hasPrefix("/*") || first.hasPrefix("--")
+        {
+            self = Self.signs.first { text.contains($0.text) }?.format ?? .sqliteDump
+        } else if start.prefix(4_096).contains(0) {
+            throw ClusterError(
+                "\(input.name) is neither text in UTF-8 nor an SQLite database",
+                hint: "\"atoll import --help\" tells what is read."
+            )
+        } else {
+            self = .csv
+        }
+    }
+
+    private static let sqlStarts = ["PRAGMA", "BEGIN", "BEGIN;", "CREATE", "DROP", "SET", "INSERT"]
+    /// What only one program writes; the first that is found counts.
+    private static let signs: [(text: String, format: FileFormat)] = [
+        ("PRAGMA foreign_keys=OFF;", .sqliteDump), ("-- PostgreSQL database", .postgres),
+        ("-- MySQL dump", .mysql), ("-- MariaDB dump", .mysql), ("/*!40", .mysql),
+        (") ENGINE=", .mysql), (" FROM stdin;", .postgres), ("SET client_encoding", .postgres),
+    ]
+
+    /// Reads as much of a file as tells what is in it.
+    public func source(_ input: Input, delimiter: UInt8? = nil) throws(ClusterError) -> any Source {
+        switch self {
+        case .json, .dynamoDBJSON: try JSONSource(input, format: self)
+        case .csv: try CSVSource(input, delimiter: delimiter)
+        case .sqlite, .sqliteDump: try SQLiteSource(input, format: self)
+        case .postgres, .mysql: try DumpSource(input, format: self)
+        }
+    }
+}

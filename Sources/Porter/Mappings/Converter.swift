@@ -1,0 +1,108 @@
+public import DataModel
+
+/// Makes items of rows as a mapping says, and refuses those that DynamoDB would.
+public struct Converter {
+    private struct Rule {
+        var added: [(name: [UInt8], template: Template, type: ColumnType)]
+        var columns: [String: (name: [UInt8], type: ColumnType)] = [:]
+    }
+
+    private let schema: KeySchema
+    private let indexes: [(name: String, key: Mapping.Key)]
+    /// By relation; nil for one that is left out.
+    private let rules: [Rule?]
+
+    public init(_ mapping: Mapping, for source: any Source) {
+        self.schema = KeySchema(
+            partitionKey: mapping.key[0],
+            sortKey: mapping.key.dropFirst().first
+        )
+        self.indexes = mapping.indexes
+        func keyType(_ name: String) -> ColumnType? {
+            mapping.keyAttributes.first { $0.text == name }.map { ColumnType($0.type) }
+        }
+        self.rules = source.relations.map { relation in
+            guard let written = mapping.rules.first(where: { $0.relation == relation.name }) else {
+                return nil
+            }
+            var rule = Rule(
+                added: written.added.map { (Array($0.utf8), $1, keyType($0) ?? .string) }
+            )
+            // A key has the key's type, unless the file has said what it is.
+            for key in mapping.keyAttributes where source.format != .dynamoDBJSON {
+                rule.columns[key.text] = (key.name, ColumnType(key.type))
+            }
+            for column in written.columns {
+                let name = column.attribute ?? column.name
+                let type = column.type == .skip ? .skip : keyType(name) ?? column.type
+                rule.columns[column.name] = (Array(name.utf8), type)
+            }
+            return rule
+        }
+    }
+
+    /// Whether the mapping says what becomes of a relation's rows.
+    public func takes(_ relation: Int) -> Bool { self.rules[relation] != nil }
+
+    /// - Parameters:
+    ///   - row: of a relation that it takes.
+    ///   - number: counts that relation's rows.
+    /// - Returns: the item, and its key in the table.
+    /// - Throws: why DynamoDB would not take it.
+    public func item(of row: Row, number: Int) throws(Refusal) -> (key: ItemKey, item: Item) {
+        guard let rule = self.rules[row.relation] else { preconditionFailure("it is left out") }
+        let cells = try row.cells.get()
+        var map = AttributeMap()
+        func set(_ name: [UInt8], _ value: AttributeValue, _ type: ColumnType) throws(Refusal) {
+            guard 1...ItemLimits.attributeNameBytesMax ~= name.count else {
+                throw Refusal("an attribute's name is empty or too long")
+            }
+            do { map[name] = try type.converted(value) ?? map[name] } catch {
+                throw Refusal(
+                    "\(String(utf8: name.prefix(60))): \(error.reason)",
+                    found: error.found
+                )
+            }
+        }
+        for (name, value) in cells {
+            let column = rule.columns[name]
+            try set(column?.name ?? Array(name.utf8), value, column?.type ?? .any)
+        }
+        for added in rule.added {
+            guard let text = added.template.filled(from: cells, number: number) else { continue }
+            try set(added.name, .string(text), added.type)
+        }
+        guard map.entries.allSatisfy({ $0.value.depth <= ItemLimits.nestingMax }) else {
+            throw Refusal("nested deeper than DynamoDB allows")
+        }
+        let item = Item(map)
+        guard !item.isTooLarge else { throw Refusal("larger than 400 KB", found: "\(item.size) B") }
+        return (try self.key(of: item), item)
+    }
+
+    private func key(of item: Item) throws(Refusal) -> ItemKey {
+        var owner = "the key"
+        do throws(KeyError) {
+            let key = try ItemKey(self.schema, from: item)
+            for index in self.indexes {
+                owner = index.name
+                for (place, attribute) in index.key.enumerated() {
+                    guard let value = item[attribute.name] else { continue }
+                    _ = try ItemKey.keyBytes(value, attribute, isSortKey: place > 0)
+                }
+            }
+            return key
+        } catch {
+            switch error {
+            case .missing(let attribute): throw Refusal("\(attribute.text) of \(owner) is missing")
+            case .empty(let attribute): throw Refusal("\(attribute.text) of \(owner) is empty")
+            case .typeMismatch(let attribute, let actual):
+                let type = ColumnType(attribute.type).rawValue
+                throw Refusal("\(attribute.text) of \(owner) is no \(type)", found: actual.code)
+            case .tooLong(let attribute, _, let limit):
+                throw Refusal("\(attribute.text) of \(owner) is longer than \(limit) bytes")
+            case .extraAttribute: preconditionFailure("an item may have any attributes")
+            }
+        }
+    }
+}

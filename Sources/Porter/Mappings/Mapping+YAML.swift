@@ -1,0 +1,199 @@
+import DataModel
+public import Fleet
+import Topology
+
+extension Mapping {
+    private static let width = 100
+
+    /// The file that people read and edit.
+    public var yaml: String {
+        func comment(_ text: String) -> String { text.isEmpty ? "" : "  # " + CellText.line(text) }
+        var lines = ["table: " + Self.scalar(self.table)]
+        lines.append("key: " + Self.text(of: self.key) + comment(self.comment))
+        if !self.indexes.isEmpty { lines.append("indexes:") }
+        lines += self.indexes.map { "  \(Self.scalar($0.name)): " + Self.text(of: $0.key) }
+        lines.append("from:")
+        for rule in self.rules {
+            let isEmpty = rule.added.isEmpty && rule.columns.isEmpty
+            lines.append(
+                "  \(Self.scalar(rule.relation)):" + (isEmpty ? " {}" : "") + comment(rule.comment)
+            )
+            lines += Self.flow("add", rule.added.map { ($0.name, $0.template.text) })
+            lines += Self.flow(
+                "columns",
+                rule.columns.map {
+                    ($0.name, $0.type.rawValue + ($0.attribute.map { " as " + $0 } ?? ""))
+                }
+            )
+        }
+        return lines.map { $0 + "\n" }.joined()
+    }
+
+    static func text(of key: Key) -> String {
+        let pairs = key.map { "\(self.scalar($0.text)): \(ColumnType($0.type).rawValue)" }
+        return "{" + pairs.joined(separator: ", ") + "}"
+    }
+
+    private static func flow(_ name: String, _ pairs: [(String, String)]) -> [String] {
+        guard !pairs.isEmpty else { return [] }
+        var lines = ["    \(name): {"]
+        for (index, pair) in pairs.enumerated() {
+            let text =
+                "\(self.scalar(pair.0)): \(self.scalar(pair.1))"
+                + (index == pairs.count - 1 ? "}" : ",")
+            if index > 0, lines[lines.count - 1].count + 1 + text.count > self.width {
+                lines.append(String(repeating: " ", count: name.count + 6))
+            }
+            lines[lines.count - 1] += (index > 0 ? " " : "") + text
+        }
+        return lines
+    }
+
+    /// In quotes unless it is a plain word; nothing in it moves a terminal's cursor.
+    private static func scalar(_ text: String) -> String {
+        let isPlain = text.allSatisfy { $0.isLetter || $0.isNumber || "_-.".contains($0) }
+        guard !isPlain || text.isEmpty || text.first == "-" else { return text }
+        let escaped = text.unicodeScalars.map { scalar in
+            guard scalar != "\"", scalar != "\\" else { return "\\\(scalar)" }
+            guard CellText.columns(of: Character(scalar)) == 0 else { return String(scalar) }
+            let digits = String(scalar.value, radix: 16)
+            return "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
+        }
+        return "\"" + escaped.joined() + "\""
+    }
+
+    /// Reads a mapping, and holds it against what the file has.
+    public init(yaml bytes: [UInt8], path: String, for source: any Source) throws(ClusterError) {
+        var rules = YAMLRules.template
+        (rules.subject, rules.hasFunctions) = ("mapping", false)
+        let reader = MappingReader(path: path, source: source)
+        let root: YAMLNode?
+        do throws(YAMLError) { root = try YAMLParser.document(in: bytes, rules) } catch {
+            throw reader.fault(error.message, error.line ?? 1)
+        }
+        self = try reader.mapping(root ?? YAMLNode(line: 1, content: .mapping([])))
+    }
+}
+
+private struct MappingReader {
+    let path: String
+    let source: any Source
+
+    func fault(_ message: String, _ line: Int, hint: String = "") -> ClusterError {
+        ClusterError(
+            "\(self.path):\(line): \(CellText.line(message))",
+            hint: hint.isEmpty ? "docs/IMPORTS.md tells how a mapping is written." : hint
+        )
+    }
+
+    private func unknown(_ what: String, _ name: String, _ known: [String], _ line: Int)
+        -> ClusterError
+    {
+        let near = Suggestion.nearest(to: name, among: known).map { "Did you mean \"\($0)\"?" }
+        let hint = near ?? "There are: " + known.prefix(30).joined(separator: ", ")
+        return self.fault("there is no \(what) \"\(name)\"", line, hint: CellText.line(hint))
+    }
+
+    private func entries(
+        _ node: YAMLNode,
+        of what: String = "",
+        among known: [String]? = nil
+    ) throws(ClusterError) -> [YAMLEntry] {
+        if node.content == .scalar("") { return [] }
+        guard case .mapping(let entries) = node.content else {
+            throw self.fault("names with values are expected, as in {id: number}", node.line)
+        }
+        var seen: Set<String> = []
+        for entry in entries {
+            guard !entry.key.isEmpty, seen.insert(entry.key).inserted else {
+                throw self.fault("\"\(entry.key)\" is there twice, or no name", entry.line)
+            }
+            if let known, !known.contains(entry.key) {
+                throw self.unknown(what, entry.key, known, entry.line)
+            }
+        }
+        return entries
+    }
+
+    private func text(_ entry: YAMLEntry) throws(ClusterError) -> String {
+        guard case .scalar(let text) = entry.value.content else {
+            let hint = "A template stands in quotes: \"{id}\""
+            throw self.fault("\(entry.key) takes a text", entry.line, hint: hint)
+        }
+        return text
+    }
+
+    func mapping(_ root: YAMLNode) throws(ClusterError) -> Mapping {
+        var mapping = Mapping(table: "", key: [])
+        let settings = ["table", "key", "indexes", "from"]
+        for entry in try self.entries(root, of: "setting", among: settings) {
+            switch entry.key {
+            case "table": mapping.table = try self.text(entry)
+            case "key": mapping.key = try self.key(entry)
+            case "indexes":
+                for index in try self.entries(entry.value) {
+                    mapping.indexes.append((index.key, try self.key(index)))
+                }
+            default:
+                let names = self.source.relations.map(\.name)
+                mapping.rules = try self.entries(entry.value, of: "table", among: names)
+                    .map(self.rule)
+            }
+        }
+        guard !mapping.table.isEmpty, !mapping.key.isEmpty, !mapping.rules.isEmpty else {
+            throw self.fault("a mapping needs table, key and from", root.line)
+        }
+        return mapping
+    }
+
+    private func key(_ entry: YAMLEntry) throws(ClusterError) -> Mapping.Key {
+        let parts = try self.entries(entry.value)
+        guard 1...2 ~= parts.count else {
+            throw self.fault("a key has one attribute or two", entry.line)
+        }
+        return try parts.map { part throws(ClusterError) in
+            let name = try self.text(part)
+            guard let type = ColumnType(rawValue: name)?.keyType else {
+                throw self.unknown("type of key", name, ["string", "number", "binary"], part.line)
+            }
+            return KeyAttribute(part.key, type)
+        }
+    }
+
+    private func rule(_ entry: YAMLEntry) throws(ClusterError) -> Mapping.Rule {
+        var rule = Mapping.Rule(relation: entry.key)
+        let relation = self.source.relations.first { $0.name == entry.key }
+        // Any row of JSON may have a member that the first ones lack.
+        let known = self.source.format.isJSON ? nil : relation?.columns.map(\.name)
+        for part in try self.entries(entry.value, of: "setting", among: ["add", "columns"]) {
+            guard part.key == "add" else {
+                rule.columns = try self.entries(part.value, of: "column", among: known)
+                    .map(self.column)
+                continue
+            }
+            for added in try self.entries(part.value) {
+                guard let template = Template(try self.text(added)) else {
+                    throw self.fault("a brace of \(added.key) is not closed", added.line)
+                }
+                for name in template.columns where name != Template.rowNumber {
+                    guard let known, !known.contains(name) else { continue }
+                    throw self.unknown("column", name, known, added.line)
+                }
+                rule.added.append((added.key, template))
+            }
+        }
+        return rule
+    }
+
+    /// `born: string`, or `born: string as birthday`.
+    private func column(_ entry: YAMLEntry) throws(ClusterError) -> Mapping.Column {
+        let text = try self.text(entry)
+        let words = text.split(separator: " ", maxSplits: 2).map(String.init)
+        let isRenamed = words.count == 3 && words[1] == "as"
+        let name = isRenamed ? words[0] : text
+        guard let type = ColumnType(rawValue: name) else {
+            throw self.unknown("type", name, ColumnType.allCases.map(\.rawValue), entry.line)
+        }
+        return Mapping.Column(name: entry.key, type: type, attribute: isRenamed ? words[2] : nil)
+    }
+}
