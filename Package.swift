@@ -18,7 +18,7 @@ let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))
 
 let offTheDataPath: Set = [
     "Buckets",
-    "Snapshots",
+    "Snapshots", "Backups",
     "Protocols", "Monitoring", "FaultInjection", "Scaling", "Pricing", "Topology", "Views", "Fleet",
     "Terminal", "Shell", "Porter", "Laboratory",
 ]
@@ -119,6 +119,9 @@ let package = Package(
         // The files of exports and imports.
         module("Interchange", ["Primitives", "DataModel", "Expressions", "HTTP", "Service"]),
 
+        // Which backups there are and which jobs run, as a value.
+        module("Backups", ["Primitives", "HTTP", "Protocols"]),
+
         // What traffic would cost on the service.
         module("Pricing", ["HTTP"], resources: [.embedInCode("Data/prices.json")]),
 
@@ -170,7 +173,7 @@ let package = Package(
             [
                 "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views",
                 "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
-                "Scaling", "FaultInjection",
+                "Scaling", "FaultInjection", "Backups",
             ]
         ),
 
@@ -260,6 +263,7 @@ let package = Package(
         tests("ProtocolsTests", ["Protocols", "HTTP"]),
         tests("MonitoringTests", ["Monitoring", "Protocols", "HTTP", "Primitives"]),
         tests("ScalingTests", ["Scaling", "Monitoring", "Protocols", "HTTP", "Primitives"]),
+        tests("BackupsTests", ["Backups", "HTTP", "Primitives"]),
         tests("PlacementTests", ["Placement", "Primitives"]),
         tests("TopologyTests", ["Topology", "Placement", "Primitives"]),
         tests(

@@ -293,6 +293,17 @@ final class ClientConnection {
         return true
     }
 
+    /// Hands an operation on backups, which the endpoint's faults have let pass, to the supervisor.
+    func passesToBackups(in region: Region) -> Bool {
+        guard let target = self.request?.operation, let relay = self.gateway.services,
+            relay.isOfBackups(target, self.parser.bytes), self.isWaiting,
+            let request = self.request, request.method == .post
+        else { return false }
+        self.isSent = true
+        relay.pass(request, self.parser.bytes, to: "dynamodb", in: region.name, for: self)
+        return true
+    }
+
     /// Sends the request on its way.
     func proceed(for region: Region) { self.gateway.handle(self, for: region) }
 

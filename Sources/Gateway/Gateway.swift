@@ -48,7 +48,7 @@ public final class Gateway {
         self.writer = ResponseWriter(seed: loop.now)
         self.recorder = recorder
         self.services = configuration.servicesPort.map {
-            ServiceRelay(port: $0, loop, configuration.limits)
+            ServiceRelay(port: $0, loop, configuration)
         }
         self.tracer = configuration.traces.map {
             Tracer($0, resource: [.init("service.name", .text("atoll-gateway"))], on: loop)
@@ -222,7 +222,7 @@ public final class Gateway {
                 .text,
                 Array("healthy: dynamodb.\(region.name).amazonaws.com ".utf8)
             )
-        } else {
+        } else if !client.passesToBackups(in: region) {
             region.dispatch(client)
         }
     }

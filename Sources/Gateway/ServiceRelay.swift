@@ -5,7 +5,8 @@ import HTTP
 /// Passes the requests of services other than DynamoDB on to the supervisor, which answers them.
 ///
 /// They are instruments: no fault of an endpoint reaches them, and they are in no history and no
-/// figure of traffic.
+/// figure of traffic. DynamoDB's own operations on backups take the same way, but only behind all
+/// of that.
 final class ServiceRelay {
     private static let signingNames = ["monitoring", "application-autoscaling", "fis"]
     /// How an unsigned request tells its service: by `X-Amz-Target`, or by its path.
@@ -19,12 +20,22 @@ final class ServiceRelay {
     private let port: UInt16
     private let loop: EventLoop
     private let limits: GatewayLimits
+    private let ofBackups: Set<[UInt8]>
+    /// No target of these is shorter; those of single items are.
+    private let targetBytesMin: Int
     private var underWay = 0
 
-    init(port: UInt16, _ loop: EventLoop, _ limits: GatewayLimits) {
+    init(port: UInt16, _ loop: EventLoop, _ configuration: GatewayConfiguration) {
         self.port = port
         self.loop = loop
-        self.limits = limits
+        self.limits = configuration.limits
+        self.ofBackups = configuration.operations.ofBackups
+        self.targetBytesMin = self.ofBackups.map(\.count).min() ?? .max
+    }
+
+    /// Whether a request of DynamoDB is one of those on backups, exports and imports.
+    func isOfBackups(_ target: Range<Int>, _ bytes: @autoclosure () -> [UInt8]) -> Bool {
+        target.count >= self.targetBytesMin && self.ofBackups.contains(Array(bytes()[target]))
     }
 
     /// The signing name of a request that is for one of these services.

@@ -4,6 +4,8 @@ public struct OperationKinds: Sendable {
     public var writes: Set<[UInt8]>
     /// Those of the writes that only read where their first statement is a SELECT.
     public var statements: Set<[UInt8]>
+    /// Those that the supervisor answers: backups, exports and imports.
+    public var ofBackups: Set<[UInt8]> = []
     /// These and all others.
     public var all: Set<[UInt8]> = []
 

@@ -6,7 +6,7 @@ extension Topology {
         "network", "replication", "clocks", "ports", "default-region", "control-plane-delay",
         "ttl-sweep", "item-collection-limit", "eventual-reads", "shard-age", "stream-retention",
         "stream-limit", "kinesis", "split-size", "split-read-units", "split-write-units",
-        "split-after", "merge-after", "capacity", "backup-limit", "s3",
+        "split-after", "merge-after", "capacity", "backup-limit", "s3", "export-period",
     ]
 
     /// Every key at every level, each once; the manual names them all.
@@ -238,6 +238,12 @@ extension TopologyReader {
         let archived = self.size(fields, "backup-limit", in: TopologyLimits.streamBytes)
         if let archived { tables.backupLimit = archived }
         tables.s3Port = self.localPort(fields["s3"], of: "s3")
+        let span = self.duration(
+            fields["export-period"],
+            of: "export-period",
+            max: tables.exportPeriod
+        )
+        if let span { tables.exportPeriod = span }
         tables.capacity = self.capacity(fields["capacity"])
         tables.splits = self.splits(fields, at: tables.capacity ?? .real)
         return tables

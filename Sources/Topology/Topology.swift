@@ -210,6 +210,8 @@ public struct TableTopology: Equatable, Sendable {
     public internal(set) var backupLimit: UInt64 = 4 << 30
     /// Where an S3 answers on this machine; without one, buckets are folders.
     public internal(set) var s3Port: UInt16?
+    /// What an incremental export must span at least.
+    public internal(set) var exportPeriod: Nanoseconds = .seconds(900)
     public internal(set) var splits = SplitLimits()
     /// At which part of the service's limits requests are throttled; nil for never.
     public internal(set) var capacity: CapacityScale?

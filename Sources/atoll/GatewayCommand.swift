@@ -133,6 +133,7 @@ enum GatewayCommand {
             writes: targets { $0.need == .write },
             statements: targets { $0.capacity == .statements }
         )
+        configuration.operations.ofBackups = targets(where: Registry.ofBackups.contains)
         configuration.operations.all = targets { _ in true }
         return configuration
     }

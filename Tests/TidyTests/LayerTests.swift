@@ -9,7 +9,7 @@ import Testing
         "Replication", "Tables", "Journaling", "Groups", "Service", "Catalog", "NodeCore", "HTTP",
         "History", "Throttling",
         "Checkers", "Measures", "Simulation", "Pricing", "Interchange",
-        "Protocols", "Monitoring",
+        "Protocols", "Monitoring", "Backups",
         "Scaling", "FaultInjection",
     ]
 
@@ -42,6 +42,7 @@ import Testing
         "Protocols": ["Primitives", "HTTP"],
         "Monitoring": ["Primitives", "HTTP", "Protocols"],
         "FaultInjection": ["Primitives", "HTTP", "Protocols"],
+        "Backups": ["Primitives", "HTTP", "Protocols"],
         "Pricing": ["HTTP"],
         "Interchange": ["Primitives", "DataModel", "Expressions", "HTTP", "Service"],
         "Scaling": ["Primitives", "HTTP", "Protocols", "Monitoring"],
@@ -81,7 +82,7 @@ import Testing
         "Fleet": [
             "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views", "Glibc",
             "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
-            "Scaling", "FaultInjection",
+            "Scaling", "FaultInjection", "Backups",
         ],
         "Snapshots": ["EventLoop", "HTTP", "Fleet", "Primitives", "Topology", "Glibc"],
         "Porter": [

@@ -19,7 +19,6 @@ extension ControlPlane {
             return .answer(.policy(text: policy.text, revision: policy.revision))
         case .describeTimeToLive:
             return .answer(.timeToLive(table.options.timeToLive))
-        case .describeBackups: return .answer(.noBackups)
         case .describeInsights(_, let index):
             return .answer(
                 .insights(self.insights(of: table, table.holder(named: index) ?? .table))
@@ -48,11 +47,6 @@ extension ControlPlane {
         case .updateTimeToLive(let name, _, _), .changeKinesis(_, let name, _),
             .describeKinesis(let name), .noteAutoScaling(let name, _):
             return try self.table(named: name)
-        case .describeBackups(let name):
-            guard let table = self.catalog.table(named: name) else {
-                throw .backupTableNotFound(name)
-            }
-            return table
         case .listInsights: preconditionFailure("a list is of no one table")
         case .describeInsights(let name, let index), .updateInsights(let name, let index, _):
             return try self.table(named: name, with: index)
@@ -206,7 +200,7 @@ extension ControlPlane {
         case .noteAutoScaling(_, let notes):
             table.autoScaling = notes
             return .done
-        case .listTags, .getPolicy, .describeTimeToLive, .describeKinesis, .describeBackups,
+        case .listTags, .getPolicy, .describeTimeToLive, .describeKinesis,
             .describeInsights, .listInsights, .describeAutoScaling:
             preconditionFailure("a read changes nothing")
         }

@@ -141,6 +141,7 @@ extension Topology {
             "mergeAfterNs": .integer(self.tables.splits.mergeAfter),
             "kinesisPort": self.tables.kinesisPort.map { .integer($0) } ?? .null,
             "backupLimit": .integer(self.tables.backupLimit),
+            "exportPeriodNs": .integer(self.tables.exportPeriod),
             "s3Port": self.tables.s3Port.map { .integer($0) } ?? .null,
             "regions": .array(self.regions.map(self.json)),
             "links": .array(links),

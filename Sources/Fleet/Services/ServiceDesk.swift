@@ -3,7 +3,7 @@ import HTTP
 import Primitives
 import Protocols
 
-/// Answers for one service beside DynamoDB, in all regions.
+/// Answers for one service beside DynamoDB, or for DynamoDB's backups, in all regions.
 @FleetLoop protocol ServiceHost: AnyObject {
     /// As the scope of a signature names the service.
     var signingName: String { get }
@@ -39,13 +39,15 @@ import Protocols
     let context: ServiceContext
     let monitoring: MonitoringHost
     let alarms: AlarmDesk
+    let backups: BackupHost
     private var hosts: [any ServiceHost]
 
-    init(_ context: ServiceContext) {
+    init(_ context: ServiceContext, _ backups: BackupHost) {
         self.context = context
         self.monitoring = MonitoringHost(context)
         self.alarms = AlarmDesk(context, self.monitoring)
-        self.hosts = [self.monitoring]
+        self.backups = backups
+        self.hosts = [self.monitoring, backups]
     }
 
     func add(_ host: any ServiceHost) { self.hosts.append(host) }

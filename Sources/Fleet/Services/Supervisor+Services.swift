@@ -1,4 +1,5 @@
 import EventLoop
+import HTTP
 import Topology
 
 /// The services beside DynamoDB, and what each is given of the cluster.
@@ -17,14 +18,30 @@ extension Supervisor {
             note: { [unowned self] in self.note(CellText.line($0)) },
             isOpenToOthers: !self.options.address.isLoopback
         )
-        let desk = ServiceDesk(context)
-        desk.monitoring.show(self.usage) { [unowned self] in self.topology.tables.capacity }
-        desk.add(
-            ScalingHost(context, desk.monitoring) { [unowned self] operation, body, region in
-                await RegionQuestions(fleet: self).ask(operation, body, in: region)
+        let ask: ScalingHost.Ask = { [unowned self] operation, body, region in
+            await RegionQuestions(fleet: self).ask(operation, body, in: region)
+        }
+        let surroundings = BackupHost.Surroundings(
+            directory: self.directory,
+            ask: ask,
+            tables: { [unowned self] in self.topology.tables },
+            ports: { [unowned self] in self.portsForJobs },
+            program: { [unowned self] () throws(ClusterError) in
+                try self.programs.file(toStart: .own)
             }
         )
+        let desk = ServiceDesk(context, BackupHost(context, surroundings))
+        desk.monitoring.show(self.usage) { [unowned self] in self.topology.tables.capacity }
+        desk.add(ScalingHost(context, desk.monitoring, ask: ask))
         desk.add(FISHost(context, desk.monitoring, FaultBench(of: self)))
         return desk
+    }
+
+    private var portsForJobs: JSONValue {
+        let nodes = self.regionNames.map { region in
+            let ports = self.members.filter { $0.region == region }.map(\.port)
+            return JSONValue.Member(region, .array(ports.map { .integer($0) }))
+        }
+        return ["nodes": .object(nodes), "gateway": .integer(self.ports.gateway)]
     }
 }

@@ -46,22 +46,9 @@ public enum Registry {
                 .describeGlobalTableSettings, .updateGlobalTableSettings,
             ]
         ),
-        Area(
-            "backups",
-            [.describeContinuousBackups],
-            absent: "CreateBackup DeleteBackup DescribeBackup ListBackups RestoreTableFromBackup "
-                + "UpdateContinuousBackups RestoreTableToPointInTime"
-        ),
-        Area(
-            "exports and imports",
-            absent: "ExportTableToPointInTime DescribeExport ListExports ImportTable "
-                + "DescribeImport ListImports"
-        ),
-        Area(
-            "bulk operations",
-            absent: "StartBulkPutItems DescribeBulkOperation ListBulkOperations "
-                + "CancelBulkOperation"
-        ),
+        Area("backups", Self.backups),
+        Area("exports and imports", Self.transfers),
+        Area("bulk operations", Self.bulk),
         Area(
             "Kinesis",
             [
@@ -82,6 +69,21 @@ public enum Registry {
             ]
         ),
     ]
+
+    private static let backups: [ServiceOperation] = [
+        .createBackup, .describeBackup, .deleteBackup, .listBackups, .restoreTableFromBackup,
+        .updateContinuousBackups, .describeContinuousBackups, .restoreTableToPointInTime,
+    ]
+    private static let transfers: [ServiceOperation] = [
+        .exportTableToPointInTime, .describeExport, .listExports, .importTable, .describeImport,
+        .listImports,
+    ]
+    private static let bulk: [ServiceOperation] = [
+        .startBulkPutItems, .describeBulkOperation, .listBulkOperations, .cancelBulkOperation,
+    ]
+
+    /// Those that the supervisor's keeper of backups carries out.
+    public static let ofBackups = Self.backups + Self.transfers + Self.bulk
 
     /// Those that are here.
     public static let all = Self.areas.flatMap(\.present)

@@ -6,7 +6,7 @@ import HTTP
 struct Constraints {
     private var violations: [String] = []
 
-    static let namePattern = "[a-zA-Z0-9_.-]+"
+    static let namePattern = TextPattern.name.rawValue
     /// The service lists no more.
     private static let violationsMax = 10
 

@@ -40,6 +40,9 @@ struct RequestTree {
         return table.choices.first { $0.0 == text }?.1
     }
 
+    /// For a reader that takes no tree.
+    var text: [UInt8] { self.value.serialized() }
+
     /// The table that the request names, of an ARN the name in it.
     var table: String { RequestedTable.name(self.string("TableName") ?? "") }
 }

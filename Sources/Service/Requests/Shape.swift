@@ -21,7 +21,7 @@ indirect enum Shape: Sendable {
     /// What the model asks of a string.
     struct TextRule: Sendable {
         var length: ClosedRange<Int>
-        var isName = false
+        var pattern: TextPattern?
     }
 }
 
@@ -111,11 +111,11 @@ extension Shape {
         case .anything, .boolean: return
         case .text(let rule):
             guard let text = value.string else { return }
-            if rule.isName, !RequestedTable.isName(text) {
+            if let pattern = rule.pattern, !pattern.matches(text) {
                 constraints.violate(
                     text,
                     at: path,
-                    "Member must satisfy regular expression pattern: " + Constraints.namePattern
+                    "Member must satisfy regular expression pattern: " + pattern.rawValue
                 )
             }
             constraints.length(of: text, in: rule.length, at: path)

@@ -114,6 +114,37 @@ enum SharedShapes {
         Replica { RegionName string }
         ReplicaUpdate { Create CreateReplicaAction, Delete DeleteReplicaAction }
 
+        PointInTimeRecoverySpecification {
+            PointInTimeRecoveryEnabled! boolean, RecoveryPeriodInDays integer(1..35)
+        }
+        IncrementalExportSpecification {
+            ExportFromTime timestamp, ExportToTime timestamp
+            ExportViewType NEW_IMAGE|NEW_AND_OLD_IMAGES
+        }
+        FilterSpecification {
+            FilterExpression string, ProjectionExpression string, KeyConditionExpression string
+        }
+        S3BucketSource {
+            S3BucketOwner account, S3Bucket! bucket(0..255), S3KeyPrefix string(0..1024)
+        }
+        InputFormatOptions { Csv CsvOptions }
+        CsvOptions { Delimiter delimiter(1..1), HeaderList [header(1..65536)](1..255) }
+        TableCreationParameters {
+            TableName! name, AttributeDefinitions! [AttributeDefinition]
+            KeySchema! [KeySchemaElement](1..2), BillingMode \(Choices.billingMode.alternatives)
+            ProvisionedThroughput, OnDemandThroughput, SSESpecification
+            GlobalSecondaryIndexes [GlobalSecondaryIndex], VectorIndexes anything
+        }
+        InputS3Configuration {
+            S3BucketOwner account, S3Bucket! bucket(0..255), S3KeyPrefix string(0..1024)
+            InputFormat! DYNAMODB_JSON|ION, InputCompressionType ZSTD|NONE|GZIP
+        }
+        OutputS3Configuration {
+            S3BucketOwner account, S3Bucket bucket(0..255), S3KeyPrefix string(0..1024)
+            S3SseAlgorithm AES256|KMS, S3SseKmsKeyId string(1..2048)
+            OutputType! [ERROR|CONDITION_CHECK_FAILURE]
+        }
+
         Tag { Key string, Value string }
         ShardFilter { Type CHILD_SHARDS, ShardId string(28..65) }
 
@@ -164,12 +195,15 @@ enum SharedShapes {
         }
         switch word {
         case "string": return .text(Shape.TextRule(length: bounds ?? 0...Int.max))
-        case "name": return .text(Shape.TextRule(length: 3...255, isName: true))
+        case "name": return .text(Shape.TextRule(length: 3...255, pattern: .name))
         case "boolean": return .boolean
         case "integer": return .integer(bounds ?? Int.min...Int.max)
-        case "long": return .long(bounds ?? Int.min...Int.max)
+        case "long", "timestamp": return .long(bounds ?? Int.min...Int.max)
         case "anything": return .anything
         default: break
+        }
+        if let pattern = TextPattern.named[word] {
+            return .text(Shape.TextRule(length: bounds ?? 0...Int.max, pattern: pattern))
         }
         if word.first == "[" {
             return .list(self.shape(word.dropFirst().dropLast()), bounds ?? 0...Int.max)

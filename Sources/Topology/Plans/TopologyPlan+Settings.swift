@@ -101,6 +101,7 @@ extension Topology {
             Setting(key: "stream-limit", text: "\(tables.streamBytesMax)"),
             Setting(key: "backup-limit", text: "\(tables.backupLimit)"),
             Setting(key: "s3", text: tables.s3Port.map { "http://localhost:\($0)" } ?? "none"),
+            Setting(key: "export-period", text: time(tables.exportPeriod)),
             Setting(key: "split-size", text: String(tables.splits.bytes)),
             Setting(key: "split-read-units", text: String(tables.splits.readUnits)),
             Setting(key: "split-write-units", text: String(tables.splits.writeUnits)),

@@ -11,9 +11,6 @@ public enum TableOptionOperation: Equatable, Sendable {
     case describeTimeToLive(table: String)
     case changeKinesis(KinesisChange, table: String, stream: String)
     case describeKinesis(table: String)
-    /// This version has none: whoever asks is told that they are off, which is the truth and what
-    /// the service says of a new table.
-    case describeBackups(table: String)
     /// Without a mode they are switched off.
     case updateInsights(table: String, index: String?, mode: InsightsMode?)
     case describeInsights(table: String, index: String?)
@@ -25,7 +22,7 @@ public enum TableOptionOperation: Equatable, Sendable {
 
     public var isRead: Bool {
         switch self {
-        case .listTags, .getPolicy, .describeTimeToLive, .describeKinesis, .describeBackups,
+        case .listTags, .getPolicy, .describeTimeToLive, .describeKinesis,
             .describeInsights, .listInsights, .describeAutoScaling:
             true
         case .tag, .untag, .putPolicy, .deletePolicy, .updateTimeToLive, .changeKinesis,

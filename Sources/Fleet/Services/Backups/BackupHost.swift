@@ -1,0 +1,170 @@
+import Backups
+import EventLoop
+import HTTP
+import Primitives
+import Protocols
+import Topology
+
+/// Answers DynamoDB's operations on backups, exports and imports, and does the chores of
+/// ``Backups``: questions to nodes, jobs, folders.
+@FleetLoop final class BackupHost: ServiceHost {
+    /// What it has of the cluster beside its context.
+    struct Surroundings {
+        let directory: ClusterDirectory
+        let ask: ScalingHost.Ask
+        let tables: () -> TableTopology
+        /// The members of every order that say where nodes and gateway are.
+        let ports: () -> JSONValue
+        /// The file that jobs are run by.
+        let program: () throws(ClusterError) -> String
+    }
+
+    private static let shelfName = "backups"
+    /// Ticks between two looks for archives that nobody wants.
+    private static let sweepTicks = 10
+
+    let signingName = "dynamodb"
+    private let context: ServiceContext
+    private let cluster: Surroundings
+    private let runner: JobRunner
+    /// Nil while it pauses.
+    private var state: Backups?
+    /// Counts the pauses: what was begun before one means nothing after it.
+    private var era = 0
+    private var ticks = 0
+
+    init(_ context: ServiceContext, _ cluster: Surroundings) {
+        self.context = context
+        self.cluster = cluster
+        self.runner = JobRunner(folder: cluster.directory.jobs, on: context.loop)
+        self.resume()
+    }
+
+    /// Ends every job and begins nothing more; all that matters is on the shelf.
+    func pause() async {
+        self.state = nil
+        self.era += 1
+        await self.runner.killAll()
+    }
+
+    /// Goes on from what is on the shelf.
+    func resume() {
+        self.state = Backups(self.settings, saved: self.context.shelf.load(Self.shelfName))
+        self.ticks = 0
+    }
+
+    private var settings: BackupSettings {
+        let tables = self.cluster.tables()
+        var settings = BackupSettings(
+            vault: self.cluster.directory.vault,
+            regions: self.context.regions()
+        )
+        settings.delay = tables.controlPlaneDelay
+        settings.bytesMax = tables.backupLimit
+        settings.exportPeriod = tables.exportPeriod
+        return settings
+    }
+
+    private var s3: JSONValue? {
+        self.cluster.tables().s3Port.map { .string("http://127.0.0.1:\($0)") }
+    }
+
+    func answer(_ request: ServiceCall) async -> ServiceReply {
+        guard let input = request.json else {
+            let failure = ServiceFailure("SerializationException", "The request cannot be read.")
+            return ServiceReply(failure, .json10)
+        }
+        var call = BackupCall(request.operation, input, in: request.region, at: self.context.now)
+        let era = self.era
+        while let step = self.change(in: era, { $0.step(&call, at: $1) }) {
+            switch step {
+            case .reply(let status, let body): return ServiceReply(body, .json10, status: status)
+            case .ask(let question): call.hear(await self.ask(question), to: question)
+            case .wait: await self.context.loop.sleep(milliseconds: 10)
+            }
+        }
+        let message = "The cluster is being stopped, saved or loaded."
+        return ServiceReply(ServiceFailure("InternalServerError", message, status: 500), .json10)
+    }
+
+    func tick(now: WallTime) {
+        let vault = self.cluster.directory.vault
+        let regions = self.ticks % Self.sweepTicks == 0 ? Files.names(in: vault) : []
+        self.ticks += 1
+        self.change(in: self.era) { state, _ in
+            for (ticket, progress) in self.runner.progress {
+                state.hear(progress: progress, of: ticket)
+            }
+            for region in regions {
+                for id in Files.names(in: "\(vault)/\(region)/archives").compactMap({ UInt64($0) })
+                {
+                    state.found(archive: id, in: region)
+                }
+            }
+        }
+    }
+
+    /// `GET /v1/backups`.
+    func report(_ request: ControlRequest) -> ControlAnswer {
+        for (ticket, progress) in self.runner.progress {
+            self.state?.hear(progress: progress, of: ticket)
+        }
+        let (table, region) = (request.value("table"), request.value("region"))
+        guard let report = self.state?.report(table: table, region: region, at: self.context.now)
+        else { return .error(409, "the cluster is being stopped, saved or loaded") }
+        let buckets = JSONValue.string(self.cluster.directory.buckets)
+        return ControlAnswer(200, report.adding(["buckets": buckets, "s3": self.s3 ?? .null]))
+    }
+
+    private func ask(_ question: NodeQuestion) async -> JSONValue? {
+        await self.cluster.ask(question.operation, question.body, question.region)
+    }
+
+    /// Works on the state, saves it, and begins what follows; nil after a pause.
+    @discardableResult
+    private func change<Output>(in era: Int, _ body: (inout Backups, WallTime) -> Output) -> Output?
+    {
+        guard era == self.era, var state = self.state.take() else { return nil }
+        let now = self.context.now
+        state.settings = self.settings
+        let output = body(&state, now)
+        let chores = state.advance(to: now)
+        for case .remove(let folder) in chores {
+            do throws(FileError) {
+                try Files.remove(folder)
+            } catch {
+                self.context.note("warning: \(error)")
+            }
+        }
+        if let saved = state.takeUnsaved() { self.context.shelf.save(saved, as: Self.shelfName) }
+        self.state = state
+        for chore in chores { self.begin(chore) }
+        return output
+    }
+
+    private func begin(_ chore: Chore) {
+        let era = self.era
+        func finish(_ ticket: Ticket, _ outcome: JSONValue?) {
+            self.change(in: era) { $0.finish(ticket, with: outcome, at: $1) }
+        }
+        switch chore {
+        case .remove: return
+        case .note(let text): self.context.note(text)
+        case .stop(let ticket): self.runner.stop(ticket)
+        case .ask(let ticket, let question):
+            FleetLoop.start { finish(ticket, await self.ask(question)) }
+        case .run(let ticket, let members):
+            var order = members.adding(self.cluster.ports())
+            order["buckets"] = .string(self.cluster.directory.buckets)
+            order["s3"] = self.s3
+            do throws(ClusterError) {
+                try self.runner.run(order, for: ticket, by: try self.cluster.program()) {
+                    finish(ticket, $0)
+                }
+            } catch {
+                let line = JobRunner.failure("its job cannot be started: \(error.message)")
+                FleetLoop.start { finish(ticket, line) }
+            }
+        }
+    }
+}

@@ -1,0 +1,9 @@
+extension ServiceOperation {
+    public static let describeBackup = ServiceOperation(
+        ofBackups: "DescribeBackup",
+        "counts are exact",
+        members: "BackupArn! string"
+    ) { (tree) throws(ServiceError) in
+        try BackupChecks.backupARN(tree)
+    }
+}

@@ -1,0 +1,7 @@
+extension ServiceOperation {
+    public static let describeContinuousBackups = ServiceOperation(
+        ofBackups: "DescribeContinuousBackups",
+        "the window reaches up to now",
+        members: "TableName string"
+    )
+}

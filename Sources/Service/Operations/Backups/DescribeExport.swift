@@ -1,0 +1,9 @@
+extension ServiceOperation {
+    public static let describeExport = ServiceOperation(
+        ofBackups: "DescribeExport",
+        "",
+        members: "ExportArn! string(37..1024)"
+    ) { (tree) throws(ServiceError) in
+        try BackupChecks.id(tree.string("ExportArn"), of: "Export")
+    }
+}

@@ -1,0 +1,83 @@
+import DataModel
+import Expressions
+
+extension ServiceOperation {
+    public static let exportTableToPointInTime = ServiceOperation(
+        ofBackups: "ExportTableToPointInTime",
+        "full and incremental, with filters",
+        members: """
+            TableArn! string(1..1024), ExportTime timestamp, ClientToken token
+            S3Bucket! bucket(0..255), S3BucketOwner account, S3Prefix string(0..1024)
+            S3SseAlgorithm AES256|KMS, S3SseKmsKeyId string(1..2048)
+            ExportFormat ION|DYNAMODB_JSON, ExportType FULL_EXPORT|INCREMENTAL_EXPORT
+            IncrementalExportSpecification, FilterSpecification
+            """
+    ) { (tree) throws(ServiceError) in
+        try BackupChecks.tableARN(tree)
+        try tree.checkExportType()
+        if tree.has("S3SseKmsKeyId"), tree.string("S3SseAlgorithm") != "KMS" {
+            throw .request("KMS Key Id is not supported for this encryption type")
+        }
+        // The rest of an object's key must fit behind it.
+        if let prefix = tree.string("S3Prefix"), prefix.utf8.count > 948 {
+            throw .request("S3 Prefix is too long")
+        }
+        try tree.structure("FilterSpecification")?.checkFilter()
+    }
+}
+
+extension RequestTree {
+    private static let filterMembers = ItemParameterSet([
+        .projectionExpression, .filterExpression, .keyConditionExpression,
+        .expressionAttributeNames, .expressionAttributeValues,
+    ])
+
+    fileprivate func checkExportType() throws(ServiceError) {
+        switch (self.string("ExportType"), self.structure("IncrementalExportSpecification")) {
+        case ("INCREMENTAL_EXPORT", nil):
+            throw .request(
+                "Incremental Export Specification expected when export type is set as Incremental "
+                    + "Export"
+            )
+        case ("INCREMENTAL_EXPORT", let period?):
+            guard !period.has("ExportFromTime") else { return }
+            throw .request("ExportFromTime must be provided in IncrementalExportSpecification")
+        case (nil, _?):
+            throw .request(
+                "Export Type expected to be Incremental Export when incremental export "
+                    + "specification is provided"
+            )
+        case (_?, _?):
+            throw .request(
+                "When Export Type is Full Export , Incremental Export Specification should not be "
+                    + "provided"
+            )
+        case (_, nil): return
+        }
+    }
+
+    /// Parses the expressions, only to refuse them in time; the export holds them against the key.
+    fileprivate func checkFilter() throws(ServiceError) {
+        let filter = try self.text.withUnsafeBufferPointer { (text) throws(ServiceError) in
+            var reader = RequestReader(text)
+            return try ItemParameters(whole: "FilterSpecification", &reader, Self.filterMembers)
+        }
+        try filter.checkValues()
+        do throws(ExpressionError) {
+            var names = try Substitutions(
+                names: filter.names?.map { (key: $0.placeholder, name: $0.name) },
+                values: filter.values?.map { (key: $0.placeholder, value: $0.value) }
+            )
+            if let text = filter.filter {
+                _ = try ConditionExpression(parsing: text, kind: .filter, &names)
+            }
+            if let text = filter.projection { _ = try ProjectionExpression(parsing: text, &names) }
+            if let text = filter.keyCondition {
+                _ = try KeyConditionExpression(parsing: text, &names)
+            }
+            try names.requireAllUsed()
+        } catch {
+            throw .validation(error.message)
+        }
+    }
+}

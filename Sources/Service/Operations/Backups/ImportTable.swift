@@ -1,0 +1,18 @@
+extension ServiceOperation {
+    public static let importTable = ServiceOperation(
+        ofBackups: "ImportTable",
+        "DynamoDB JSON, Ion text and CSV",
+        members: """
+            ClientToken token, S3BucketSource!, InputFormat! DYNAMODB_JSON|ION|CSV
+            InputFormatOptions, InputCompressionType ZSTD|NONE|GZIP, TableCreationParameters!
+            """
+    ) { (tree) throws(ServiceError) in
+        if let format = tree.string("InputFormat"), format != "CSV",
+            tree.structure("InputFormatOptions")?.has("Csv") == true
+        {
+            throw .request("Unsupported InputFormatOptions for the given input format: \(format).")
+        }
+        // The other rules of a new table are those of the request that makes it.
+        try tree.structure("TableCreationParameters")?.refuse(["VectorIndexes"])
+    }
+}

@@ -1,0 +1,46 @@
+extension ServiceOperation {
+    public static let restoreTableToPointInTime = ServiceOperation(
+        ofBackups: "RestoreTableToPointInTime",
+        "to the microsecond; also into another region",
+        members: """
+            SourceTableArn string(1..1024), SourceTableName name, TargetTableName! name
+            UseLatestRestorableTime boolean, RestoreDateTime timestamp
+            \(BackupChecks.overrides)
+            """
+    ) { (tree) throws(ServiceError) in
+        switch (tree.string("SourceTableArn"), tree.has("SourceTableName")) {
+        case (nil, true): break
+        case (_?, true):
+            throw .request("Must provide exactly one of: sourceTableArn, sourceTableName")
+        case (nil, false):
+            throw .validation(
+                "The parameter 'TableName' is required but was not present in the request"
+            )
+        case (let arn?, false):
+            guard let parts = BackupChecks.Parts(arn), parts.isOfTable, parts.path.count == 2 else {
+                throw .invalid("sourceTableArn is not a valid ARN")
+            }
+            guard parts.isOwn else {
+                throw .validation(
+                    "This action is only supported by accounts that match the resource owner’s "
+                        + "account."
+                )
+            }
+        }
+        switch (tree.has("RestoreDateTime"), tree.bool("UseLatestRestorableTime") ?? false) {
+        case (true, false), (false, true): break
+        case (true, true):
+            throw .request(
+                "Both RestoreDateTime and UseLatestRestorableTime cannot be set for point-in-time "
+                    + "restore request. Please specify either RestoreDateTime time or "
+                    + "UseLatestRestorableTime"
+            )
+        case (false, false):
+            throw .request(
+                "Either one of RestoreDateTime or UseLatestRestorableTime must be specified, but "
+                    + "not both"
+            )
+        }
+        try tree.refuse(["VectorIndexOverride"])
+    }
+}

@@ -1,0 +1,18 @@
+extension ServiceOperation {
+    public static let startBulkPutItems = ServiceOperation(
+        ofBackups: "StartBulkPutItems",
+        "both tiers are alike",
+        members: """
+            TableName string, ClientToken token, InputS3Configuration!, OutputS3Configuration!
+            MaxWriteRequestUnits long(1024..), PerformanceTier STANDARD|ACCELERATED
+            """
+    ) { (tree) throws(ServiceError) in
+        let output = tree.structure("OutputS3Configuration")
+        guard output?.strings("OutputType") != [] else {
+            throw .request("OutputS3Configuration.OutputType cannot be empty")
+        }
+        guard output?.has("S3Bucket") == true else {
+            throw .request("OutputS3Configuration.S3Bucket is invalid")
+        }
+    }
+}
