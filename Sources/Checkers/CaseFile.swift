@@ -56,6 +56,7 @@ public struct CaseFile: Sendable {
     private var stamps: [HistoryStamp?]
     /// Writes of which two operations claim to be the maker.
     private var isShared: [Bool]
+    let loaded: LoadedTables
     let walks: WalkFinder
     /// When the last write began, or landed somewhere: a position in the order of events.
     let lastChange: UInt32
@@ -72,6 +73,7 @@ public struct CaseFile: Sendable {
         evidence.order()
         evidence.nameVersions()
         evidence.tellTablesApart(&names)
+        self.loaded = LoadedTables(&evidence, &names)
         self.walks = WalkFinder(evidence.pages)
         self.directory = evidence.pageCount > 0 ? KeyDirectory(names) : nil
         if let directory = self.directory {
@@ -92,6 +94,7 @@ public struct CaseFile: Sendable {
         self.writers = [UInt32](repeating: Self.none, count: names.writeCount)
         self.stamps = [HistoryStamp?](repeating: nil, count: names.writeCount)
         self.isShared = [Bool](repeating: false, count: names.writeCount)
+        for write in self.loaded.ambiguous { self.isShared[Int(write.number)] = true }
         for (row, operation) in operations.enumerated() {
             guard let write = operation.write else { continue }
             let index = Int(write.number)

@@ -205,19 +205,23 @@ public struct Departure: Equatable, Sendable {
 public struct TableBirth: Equatable, Sendable {
     public var table: TableName
     public var region: RegionRank
-    /// The region of whose table it is a replica; nil for a table that begins empty.
+    /// The region of whose table it is a replica; nil for a new table.
     public var origin: RegionRank?
+    /// It begins with items that no client wrote to it: it was restored or imported.
+    public var isLoaded: Bool
     public var time: HistoryTime
 
     public init(
         _ table: TableName,
         in region: RegionRank,
         from origin: RegionRank? = nil,
+        isLoaded: Bool = false,
         time: HistoryTime
     ) {
         self.table = table
         self.region = region
         self.origin = origin
+        self.isLoaded = isLoaded
         self.time = time
     }
 }

@@ -231,7 +231,9 @@ public struct HistoryReader {
             let region = try self.region()
             var origin: RegionRank?
             if case .name = self.parser[.from] { origin = try self.region(.from) }
-            return .table(TableBirth(name, in: region, from: origin, time: try self.requiredTime()))
+            var birth = TableBirth(name, in: region, from: origin, time: try self.requiredTime())
+            birth.isLoaded = self.flag(.loaded)
+            return .table(birth)
         case .apply: return .apply(try self.application())
         case .delivery: return .delivery(try self.delivery())
         case .final: return .final(try self.finalState())

@@ -84,6 +84,7 @@ public struct HistoryWriter: Sendable {
             self.field("region", text: self.region(birth.region))
             self.field("table", text: names.slice(birth.table))
             if let origin = birth.origin { self.field("from", text: self.region(origin)) }
+            if birth.isLoaded { self.raw(",\"loaded\":true") }
             self.field(self.clock, birth.time)
         case .apply(let application): self.append(application, names)
         case .delivery(let delivery):

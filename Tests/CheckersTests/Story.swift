@@ -123,9 +123,17 @@ struct Story {
     }
 
     /// The region makes the table, or gets a replica of another region's.
-    mutating func makeTable(in region: RegionRank = 0, from origin: RegionRank? = nil) {
+    mutating func makeTable(
+        in region: RegionRank = 0,
+        from origin: RegionRank? = nil,
+        isLoaded: Bool = false
+    ) {
         let table = self.history.names.table("t")
-        self.history.append(.table(TableBirth(table, in: region, from: origin, time: self.now())))
+        self.history.append(
+            .table(
+                TableBirth(table, in: region, from: origin, isLoaded: isLoaded, time: self.now())
+            )
+        )
     }
 
     /// A strongly consistent scan to the end.

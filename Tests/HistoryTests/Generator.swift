@@ -100,7 +100,9 @@ struct HistoryGenerator {
         case 8:
             let table = self.history.names.table("t")
             let origin = self.chance.oneIn(2) ? RegionRank(2) : nil
-            return .table(TableBirth(table, in: 1, from: origin, time: time))
+            return .table(
+                TableBirth(table, in: 1, from: origin, isLoaded: origin == nil, time: time)
+            )
         case 9: return .ask(self.pageRequest())
         case 10:
             return .row(

@@ -32,7 +32,17 @@ struct RegisterBuilder {
         for row in life.rows { try self.add(row, isForeign: isForeign) }
         if isForeign || life.partition != nil { try self.addLandings(life.partition) }
         try self.resolve()
+        if self.mayRestOnUnnamedItem { throw .foreign }
         self.dropIdleOptions()
+    }
+
+    /// Something demands only that an item be there, and the table may have begun with one that
+    /// has no name.
+    private var mayRestOnUnnamedItem: Bool {
+        let steps = self.register.steps
+        return self.file.loaded.has(KeyName(UInt32(self.register.key)), self.file.names)
+            && steps.contains { $0.requirement == .exists }
+            && !steps.contains { $0.source.isEarlier }
     }
 
     private mutating func place(_ step: Step, _ slot: UInt32) {

@@ -65,4 +65,10 @@ struct PageLog {
         for row in self.pages[page].rows { self.rows[row].key = name(self.rows[row].key) }
     }
 
+    /// Gives the writes that rows show other names.
+    mutating func renameWrites(_ name: (Observed, KeyName) -> Observed) {
+        for (index, row) in self.rows.enumerated() {
+            self.rows[index].write = name(row.write, row.key)
+        }
+    }
 }

@@ -1,0 +1,55 @@
+import Checkers
+import History
+import Testing
+
+@Suite("A table that is restored begins with items that nobody wrote to it")
+struct LoadedTablesTests {
+    /// The table is made again as it was before b.
+    private func restored(isLoaded: Bool = true) -> Story {
+        var story = Story(host: .gateway)
+        story.makeTable()
+        story.put("a", over: nil, at: HistoryStamp(5, 0))
+        story.put("b", over: "a", at: HistoryStamp(6, 0))
+        story.makeTable(isLoaded: isLoaded)
+        story.apply("a", on: "us-east-1-a", partition: 7, sequence: 1, at: HistoryStamp(8, 0))
+        story.get("a", at: HistoryStamp(8, 0))
+        story.scan([("k", "a")])
+        return story
+    }
+
+    @Test("they bear old names with new stamps, which is wrong in any other table")
+    func oldNames() {
+        for isLoaded in [true, false] {
+            var story = self.restored(isLoaded: isLoaded)
+            story.put("c", over: "a", at: HistoryStamp(9, 0))
+            story.final("c", on: "us-east-1-a", at: HistoryStamp(9, 0))
+            #expect(story.judged().results.allSatisfy { $0.verdict == .valid } == isLoaded)
+        }
+    }
+
+    @Test("one that comes back after it was replaced is a stale read")
+    func stale() {
+        var story = self.restored()
+        story.put("c", over: "a", at: HistoryStamp(9, 0))
+        story.get("a", at: HistoryStamp(8, 0))
+        #expect(story.verdict(.linearizability)?.counterexample != nil)
+    }
+
+    @Test("who writes one again under its name gets no alarm")
+    func writtenAgain() {
+        var story = self.restored()
+        story.put("a", over: "a", at: HistoryStamp(9, 0))
+        #expect(story.judged().results.allSatisfy { $0.verdict.counterexample == nil })
+    }
+
+    @Test("a condition may find one that has no name")
+    func unnamed() {
+        for isLoaded in [true, false] {
+            var story = Story(host: .gateway)
+            story.makeTable(isLoaded: isLoaded)
+            let id = story.begin(.update, "a", condition: .exists(true))
+            story.wrote(id)
+            #expect((story.verdict(.linearizability)?.counterexample == nil) == isLoaded)
+        }
+    }
+}
