@@ -4,6 +4,9 @@ public enum Figure: String, CaseIterable, Sendable {
     case latency
     case fracture = "fracture window"
     case deliveredTwice = "delivered twice"
+    case spread, restore
+    case globalAgain = "global again"
+    case spoilt, differ
     /// Of an alarm that an experiment's file defines.
     case alarm
 
@@ -20,8 +23,9 @@ public enum Figure: String, CaseIterable, Sendable {
         switch self {
         case .availability: [.share]
         case .unavailable, .detection, .lag, .converged, .latency, .fracture, .alarm: [.time]
+        case .spread, .restore, .globalAgain: [.time]
         case .late: [.time, .count]
-        case .lost, .overwritten, .conflicts, .deliveredTwice: [.count]
+        case .lost, .overwritten, .conflicts, .deliveredTwice, .spoilt, .differ: [.count]
         }
     }
 
@@ -36,13 +40,19 @@ public enum Figure: String, CaseIterable, Sendable {
         }
     }
 
+    /// Those that only steps on tables bring about.
+    public var isOfTables: Bool {
+        [.spread, .restore, .globalAgain, .spoilt, .differ].contains(self)
+    }
+
     /// Those that more requests cannot make better.
     var onlyGrows: Bool {
         switch self {
         case .unavailable, .detection, .lost, .overwritten, .conflicts, .deliveredTwice: true
+        case .restore, .globalAgain, .differ: true
         // It counts anew after each healing.
         case .converged: false
-        case .availability, .late, .lag, .latency, .fracture, .alarm: false
+        case .availability, .late, .lag, .latency, .fracture, .alarm, .spread, .spoilt: false
         }
     }
 
@@ -63,7 +73,7 @@ public enum Figure: String, CaseIterable, Sendable {
                 + "at stake if nothing more came"
         case .lost:
             "acknowledged writes whose effect is gone at the end, those beneath a losing version "
-                + "included"
+                + "included, and those in a table that clients have left"
         case .overwritten: "the lost writes that another region's version took the place of"
         case .lag: "from the acknowledgement of a write until another region has it"
         case .converged:
@@ -73,6 +83,11 @@ public enum Figure: String, CaseIterable, Sendable {
         case .fracture: "how long another region had a part of a transaction and not the rest"
         case .deliveredTwice:
             "changes that functions of triggers took more than once, in one region or in several"
+        case .spread: "the longest that a bad write took until every region had it"
+        case .restore: "from asking for a restore until the new table serves"
+        case .globalAgain: "from asking for a restore until the new table's replicas serve, too"
+        case .spoilt: "items that hold a bad write at the end, in the table that clients use"
+        case .differ: "items in which two tables differed, in the worst comparison"
         case .alarm:
             "how long one of the experiment's alarms was in ALARM while something was broken"
         }

@@ -11,7 +11,10 @@ extension Measures {
         let room =
             expectation.relation == .below ? max(1, expectation.limit) - 1 : expectation.limit
         switch subject.figure {
-        case .lost: return self.lossTime(number: room, self.lost.map(\.winner?.time))
+        case .lost:
+            let times =
+                self.lost.map(\.winner?.time) + self.leftBehind.map { Optional($0.returnedAt) }
+            return self.lossTime(number: room, times)
         case .overwritten:
             return self.lossTime(
                 number: room,

@@ -38,6 +38,17 @@ extension Measures {
         return waits.allSatisfy(\.isOver) ? .known(worst) : .atLeast(worst, Self.isOpen)
     }
 
+    /// The slowest way of a bad write to another region.
+    func spread() -> Reading {
+        let journeys = self.arrivals.routes.flatMap { self.arrivals[$0] }.filter { journey in
+            let write = self.file.operation(journey.row).write
+            return write.map { self.names.display($0).hasPrefix(Findings.badWrite) } ?? false
+        }
+        guard let longest = journeys.map({ min($0.arrived, self.span.until) - $0.left }).max()
+        else { return .unknown("no bad write was made in a table of several regions") }
+        return journeys.allSatisfy(\.isThere) ? .known(longest) : .atLeast(longest, Self.isOpen)
+    }
+
     /// When writes of a table, or of any, arrived in another region, and how long they had taken;
     /// in the order of arrival.
     public func latencies(from: String, to: String, table: String?)

@@ -20,6 +20,11 @@ public struct Measures: Sendable {
     public let lost: [LostWrite]
     let file: CaseFile
     let arrivals: Arrivals
+    let findings: Findings
+    /// Writes that are lost with a table that clients have left; none of ``lost`` is among them.
+    let leftBehind: [Operation]
+    /// Why more may have been left behind.
+    private let moveDoubt: String?
     /// Lost versions that no request of the record made.
     private let strays: Int
     private let conflicts: Int
@@ -40,6 +45,7 @@ public struct Measures: Sendable {
         attempts: [Attempt]? = nil,
         outages: [Outage]? = nil,
         undelivered: String? = nil,
+        findings: Findings = Findings(),
         since: HistoryTime = 0
     ) {
         let attempts = (attempts ?? log.attempts).filter { $0.end >= since }
@@ -61,6 +67,13 @@ public struct Measures: Sendable {
         self.arrivals = Arrivals(file, since: min(start, self.trouble.from))
         let losses = file.losses()
         self.lost = losses.writes.filter { $0.acknowledgedAt >= since }
+        let left = findings.move.map { LeftBehind($0, log.evidence, names) }
+        let counted = Set(losses.writes.map(\.write))
+        self.findings = findings
+        self.leftBehind = (left?.writes ?? []).filter { write in
+            write.returnedAt >= since && !(write.write.map(counted.contains) ?? false)
+        }
+        self.moveDoubt = left?.doubt
         self.strays = losses.strays.count { $0 >= since }
         self.conflicts = file.conflictCount(since: since)
         self.deliveries = Deliveries(log.deliveries, since: since, undelivered: undelivered)
@@ -126,10 +139,23 @@ public struct Measures: Sendable {
         case .lag: return self.lag(subject)
         case .converged: return self.converged()
         case .fracture: return self.fracture()
-        case .lost: return self.losses(self.lost.count)
+        case .lost: return self.allLosses
         case .overwritten: return self.losses(self.lost.count { $0.winner != nil })
         case .conflicts: return self.count(self.conflicts)
         case .deliveredTwice: return self.deliveries.repeated
+        case .spread: return self.spread()
+        case .restore: return self.findings.reading(of: .restore, without: "no table was restored")
+        case .globalAgain:
+            return self.findings.reading(
+                of: .globalAgain,
+                without: "no restored table got replicas"
+            )
+        case .spoilt:
+            return self.findings.reading(
+                of: .spoilt,
+                without: "no spoilt table was read at the end"
+            )
+        case .differ: return self.findings.reading(of: .differ, without: "no tables were compared")
         case .alarm:
             return self.alarms[subject.alarm ?? ""] ?? .unknown("the experiment has no such alarm")
         }
@@ -143,6 +169,12 @@ public struct Measures: Sendable {
         guard hasWritten else { return "no write was acknowledged" }
         guard !self.file.evidence.applied.isEmpty else { return "no replica told what it did" }
         return nil
+    }
+
+    private var allLosses: Reading {
+        let reading = self.losses(self.lost.count + self.leftBehind.count)
+        guard case .known(let value) = reading, let doubt = self.moveDoubt else { return reading }
+        return .atLeast(value, doubt)
     }
 
     private func losses(_ value: Int) -> Reading {

@@ -11,12 +11,15 @@ public struct WriteFate: Equatable, Sendable {
         case overwritten(by: String, of: String)
         /// It is nowhere, and nothing took its place.
         case vanished
+        /// Clients went on with another table, which does not have it.
+        case abandoned(for: String)
 
         public var word: String {
             switch self {
             case .late: "late"
             case .overwritten: "overwritten"
             case .vanished: "vanished"
+            case .abandoned: "abandoned"
             }
         }
     }
@@ -40,7 +43,13 @@ extension Measures {
                 } ?? .vanished
             return self.fate(write.key, write.write, write.region, write.acknowledgedAt, fate)
         }
-        return lost + self.lateWrites()
+        let abandoned = self.leftBehind.compactMap { operation in
+            let fate = WriteFate.Fate.abandoned(for: self.findings.move?.table ?? "")
+            return operation.write.map {
+                self.fate(operation.key, $0, operation.region, operation.returnedAt, fate)
+            }
+        }
+        return lost + abandoned + self.lateWrites()
     }
 
     /// Each once, with the region that it reached last.

@@ -58,6 +58,29 @@ import Topology
         )
     }
 
+    @Test("a step that follows another stays behind it, and begins no sooner than its end")
+    func followers() throws {
+        let plan = try self.plan(
+            """
+            regions: [us-east-1, eu-west-1]
+            steps:
+              - {at: 9s, do: restore orders as again to 4s in eu-west-1}
+              - {after: 1s, do: use again and orders}
+              - {at: 2s, fault: kill us-east-1-a --for 20s}
+              - {after: 3s, run: date}
+            expect: [global again < 1m, differ = 0]
+            """
+        )
+        #expect(plan.steps.map { $0.at / 1_000_000_000 } == [2, 25, 9, 10])
+        #expect(plan.steps.map(\.pause) == [nil, 3_000_000_000, nil, 1_000_000_000])
+        guard case .table(let step) = plan.steps[2].action else {
+            Issue.record("no step on tables")
+            return
+        }
+        #expect(step.action == .restore(as: "again", to: .time(4_000_000_000)))
+        #expect(step.table == "orders" && step.region == "eu-west-1")
+    }
+
     @Test(
         "what people get wrong, and what they are told",
         arguments: [
@@ -83,6 +106,15 @@ import Topology
             ("steps: [{at: 5s, fault: freeze us-east-1}]", "freeze us-east-1 --for 30s"),
             ("steps: [{at: 5s, run: echo a, b}]", "stands behind a comma"),
             ("steps: [{run: date}]", "write at: 10s"),
+            ("steps: [{after: 1s, run: date}]", "the first step follows none"),
+            ("steps: [{at: 1s, after: 1s, run: date}]", "at or after, not both"),
+            ("steps: [{at: 1s, do: restor a as b}]", "did you mean 'restore'?"),
+            ("steps: [{at: 1s, do: restore a to 1s}]", "write restore TABLE as NEW"),
+            ("steps: [{at: 1s, do: restore a as b to 2s}]", "after the step's own time"),
+            ("steps: [{at: 1s, do: restore a as b before spoil}]", "no step spoils"),
+            ("steps: [{at: 1s, do: compare a with a}]", "twice"),
+            ("steps: [{at: 1s, do: spoil}]", "write spoil TABLE"),
+            ("steps: [{at: 1s, do: spoil a in eu-wst-1}]", "did you mean 'eu-west-1'?"),
             ("load: {us-east-1: 200}", "requests a second such as 200/s"),
             ("load: {us-east-1: 5/s, triggers: [eu-wst-1]}", "did you mean 'eu-west-1'?"),
             ("load: {us-east-1: 5/s}\nprogram: x", "program or load, not both"),

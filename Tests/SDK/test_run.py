@@ -10,9 +10,10 @@ from pathlib import Path
 import pytest
 from conftest import BINARY, ROOT, is_running, wait_until
 
-# Those on auto scaling have no seeds, and are in test_scaling.py.
+# Those on auto scaling have no seeds, and are in test_scaling.py; those that move clients to another
+# table run only for real, in test_run_tables.py.
 EXPERIMENTS = [path for path in sorted((ROOT / "scripts" / "experiments").glob("*.yaml"))
-               if "\nscaling:" not in path.read_text()]
+               if "\nscaling:" not in path.read_text() and "do: use" not in path.read_text()]
 
 # A shop that counts its customers in one region, and goes elsewhere when that fails.
 SHOP = """

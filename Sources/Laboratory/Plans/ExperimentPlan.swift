@@ -23,17 +23,25 @@ public struct ExperimentPlan: Sendable {
             case run
             /// Its faults become steps of their own as they come.
             case template(TemplateFile)
+            case table(TableStep)
         }
 
-        /// From the first request.
+        /// From the first request; with a ``pause`` the earliest.
         public var at: Nanoseconds
         /// As it was written.
         public var text: String
         public var action: Action
         /// How long a fault lasts; zero for what is over at once.
         public var duration: Nanoseconds = 0
+        /// It follows the step before it, so long after that one's end; nil when it has a time.
+        public var pause: Nanoseconds?
 
         var isFault: Bool { if case .fault = self.action { true } else { false } }
+
+        var table: TableStep? { if case .table(let step) = self.action { step } else { nil } }
+
+        /// What a file calls steps of its kind.
+        var word: String { self.isFault ? "fault" : self.table == nil ? "run" : "do" }
     }
 
     /// Names its runs.
@@ -66,12 +74,20 @@ public struct ExperimentPlan: Sendable {
 
 /// Requests that Atoll makes itself, at rates that do not depend on the answers.
 public struct LoadPlan: Equatable, Sendable {
+    enum Items: String, CaseIterable {
+        /// Each region's clients write their own, again and again.
+        case own
+        /// Clients of all regions write the same.
+        case shared
+        /// Each write makes one, as orders do: so no later write mends what is wrong with it.
+        case new
+    }
+
     /// Requests a second, by the region that is asked.
     var rates: [(region: String, perSecond: Int)]
     /// In hundredths.
     var reads = 50
-    /// Clients of all regions write the same items; else each region's clients their own.
-    var isShared = false
+    var items = Items.own
     /// The regions whose streams call a function with what is written.
     var triggers: [String] = []
     var table = LoadGenerator.table
@@ -82,14 +98,14 @@ public struct LoadPlan: Equatable, Sendable {
     var total: Int { self.rates.reduce(0) { $0 + $1.perSecond } }
 
     /// How many items the clients of a region use: each is asked for about once a second.
-    func items(of region: String) -> Int {
-        if self.isShared { return self.total }
+    func itemCount(of region: String) -> Int {
+        if self.items == .shared { return self.total }
         return self.rates.first { $0.region == region }?.perSecond ?? 0
     }
 
     public static func == (lhs: LoadPlan, rhs: LoadPlan) -> Bool {
         lhs.rates.elementsEqual(rhs.rates, by: ==) && lhs.reads == rhs.reads
-            && lhs.isShared == rhs.isShared && lhs.triggers == rhs.triggers
+            && lhs.items == rhs.items && lhs.triggers == rhs.triggers
             && lhs.table == rhs.table && lhs.idleTables == rhs.idleTables
     }
 }
@@ -102,4 +118,6 @@ enum PlanLimits {
     /// The latest begin of a step, and the longest fault.
     static let timeMax: Nanoseconds = .seconds(86_400)
     static let rateMax = 5_000
+    /// Of a table that a step reads whole.
+    static let itemsMax = 200_000
 }

@@ -4,7 +4,8 @@ import Primitives
 import Topology
 
 extension PlanReader {
-    /// In the order of time; what is said of one moment stays in the order of the file.
+    /// In the order of time, each with those that follow it; what is said of one moment stays in
+    /// the order of the file.
     mutating func steps(_ node: YAMLNode?, _ topology: Topology) -> [ExperimentPlan.Step] {
         guard let node else { return [] }
         guard case .sequence(let items) = node.content else {
@@ -15,14 +16,39 @@ extension PlanReader {
             self.report(node.line, "more than \(PlanLimits.stepsMax) steps")
             return []
         }
-        var steps: [(place: Int, step: ExperimentPlan.Step)] = []
-        for item in items {
-            if let step = self.step(item, topology) { steps.append((steps.count, step)) }
+        var chains: [[ExperimentPlan.Step]] = []
+        for (place, item) in items.enumerated() {
+            guard var step = self.step(item, topology) else { continue }
+            guard let pause = step.pause else {
+                chains.append([step])
+                continue
+            }
+            if place == 0 { self.report(item.line, "the first step follows none; write at: 10s") }
+            guard let before = chains.last?.last else { continue }
+            step.at = before.at + before.duration + pause
+            chains[chains.count - 1].append(step)
         }
-        return steps.sorted { ($0.step.at, $0.place) < ($1.step.at, $1.place) }.map(\.step)
+        let steps = chains.enumerated()
+            .sorted { ($0.element[0].at, $0.offset) < ($1.element[0].at, $1.offset) }
+            .flatMap(\.element)
+        self.checkRestores(steps, node.line)
+        return steps
     }
 
-    private static let stepKeys = ["at", "fault", "run", "fis"]
+    /// Finds restores to a moment that will not have come.
+    private mutating func checkRestores(_ steps: [ExperimentPlan.Step], _ line: Int) {
+        let spoils = steps.contains { $0.table?.action == .spoil }
+        for step in steps {
+            guard case .restore(_, let moment) = step.table?.action else { continue }
+            if moment == .beforeSpoil, !spoils {
+                self.report(line, "do: \(step.text): no step spoils; name a time: to 5s")
+            } else if case .time(let time) = moment, step.pause == nil, time > step.at {
+                self.report(line, "do: \(step.text): that is after the step's own time")
+            }
+        }
+    }
+
+    private static let stepKeys = ["at", "after", "fault", "run", "fis", "do"]
 
     private mutating func step(
         _ node: YAMLNode,
@@ -43,7 +69,23 @@ extension PlanReader {
         }
         guard let fields = self.fields(node, of: "a step", known: Self.stepKeys) else { return nil }
         let at = self.duration(fields["at"], of: "at", max: PlanLimits.timeMax)
-        if fields["at"] == nil { self.report(node.line, "a step lacks its time; write at: 10s") }
+        let pause = self.duration(fields["after"], of: "after", max: PlanLimits.timeMax)
+        if fields["at"] == nil, fields["after"] == nil {
+            self.report(node.line, "a step lacks its time; write at: 10s, or after: 0s")
+        } else if at != nil, pause != nil {
+            self.report(node.line, "a step has at or after, not both")
+        }
+        var step = self.action(fields, at: at ?? pause, node.line, topology)
+        step?.pause = pause
+        return step
+    }
+
+    private mutating func action(
+        _ fields: FileFields,
+        at: Nanoseconds?,
+        _ line: Int,
+        _ topology: Topology
+    ) -> ExperimentPlan.Step? {
         let run = self.text(fields["run"], of: "run", allowed: "a command")
         let fault = self.text(
             fields["fault"],
@@ -51,14 +93,24 @@ extension PlanReader {
             allowed: "a line as behind \"atoll fault\""
         )
         let template = self.text(fields["fis"], of: "fis", allowed: "the file of a template")
-        guard [run, fault, template].count(where: { $0 != nil }) == 1 else {
-            self.report(node.line, "a step has either fault or run, or fis")
+        let work = self.text(fields["do"], of: "do", allowed: "a line such as back-up orders")
+        guard [run, fault, template, work].count(where: { $0 != nil }) == 1 else {
+            self.report(line, "a step has one of fault, run, fis and do")
             return nil
         }
         guard let at else { return nil }
-        if let template { return self.template(template, at, node.line) }
+        if let template { return self.template(template, at, line) }
         if let run { return ExperimentPlan.Step(at: at, text: run, action: .run) }
-        return self.fault(fault ?? "", at, fields["fault"]?.line ?? node.line, topology)
+        guard let work else {
+            return self.fault(fault ?? "", at, fields["fault"]?.line ?? line, topology)
+        }
+        do throws(TableStepError) {
+            let step = try TableStep(work, regions: topology.regions.map(\.name))
+            return ExperimentPlan.Step(at: at, text: work, action: .table(step))
+        } catch {
+            self.report(fields["do"]?.line ?? line, "do: \(error.message)")
+            return nil
+        }
     }
 
     private mutating func template(

@@ -211,7 +211,7 @@ public struct PlanReader: FileReader {
             }
             load.reads = percent
         }
-        load.isShared = self.choice(fields["items"], of: "items", ItemSharing.self) == .shared
+        load.items = self.choice(fields["items"], of: "items", LoadPlan.Items.self) ?? .own
         for (name, line) in self.texts(
             fields["triggers"],
             of: "triggers",
@@ -230,6 +230,4 @@ public struct PlanReader: FileReader {
         }
         return load
     }
-
-    private enum ItemSharing: String, CaseIterable { case own, shared }
 }

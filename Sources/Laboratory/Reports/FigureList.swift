@@ -23,6 +23,10 @@ struct FigureList {
     private var entries: [Entry] {
         var entries: [Entry] = []
         for figure in Figure.allCases where figure != .latency && figure != .alarm {
+            // Most experiments have no such steps.
+            if figure.isOfTables, self.measures.reading(of: Subject(figure)).value == nil {
+                continue
+            }
             for unit in figure.units {
                 let subject = Subject(figure, unit: unit)
                 let scope = figure == .lag ? "p99" : figure.units.count > 1 ? Self.name(unit) : nil

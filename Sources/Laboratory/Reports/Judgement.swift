@@ -140,7 +140,7 @@ struct Judgement: Sendable {
             return "the program was ended before it was done; what it would have said is not known"
         }
         if let silence = measures.silence { return silence }
-        let missed = events.steps.filter { $0.begunAt == nil }
+        let missed = events.steps.filter { $0.begunAt == nil && $0.problem == nil }
         if let first = missed.first {
             let region = "(the region that it asks most)"
             let text = ExperimentPlan.naming(busiest: region, in: first.step.text)

@@ -94,9 +94,10 @@ struct ReportBuilder {
             "at": FigureText.seconds(Int64(result.step.at)),
             "from": self.time(outage?.from ?? result.begunAt),
             "until": self.time(isFault && result.fault != nil ? outage?.until : result.endedAt),
-            "kind": isFault ? "fault" : "run", "text": .string(result.step.text),
+            "kind": .string(result.step.word), "text": .string(result.step.text),
             "title": .string(outage?.text ?? result.step.text),
             "problem": result.problem.map { .string($0) } ?? .null, "proof": result.proof,
+            "outcome": result.outcome.map { .string($0) } ?? .null,
         ]
     }
 
@@ -167,7 +168,8 @@ struct ReportBuilder {
         let count = { (word: String) in JSONValue.integer(fates.count { $0.fate.word == word }) }
         return [
             "late": count("late"), "overwritten": count("overwritten"),
-            "vanished": count("vanished"), "isCut": .bool(fates.count > Self.listedMax),
+            "vanished": count("vanished"), "abandoned": count("abandoned"),
+            "isCut": .bool(fates.count > Self.listedMax),
             "listed": .array(fates.prefix(Self.listedMax).map(self.write)),
         ]
     }
@@ -187,6 +189,7 @@ struct ReportBuilder {
         case .overwritten(let write, let region):
             detail = "by \(Self.name(write)) of \(region), which had not seen it"
         case .vanished: detail = "no region has it, and nothing took its place"
+        case .abandoned(let table): detail = "\(table), which clients went on with, lacks it"
         }
         return [
             "table": .string(fate.table), "key": .string(fate.key),

@@ -1,5 +1,6 @@
 import Fleet
 import HTTP
+import Measures
 
 /// A report for the end of a command: the verdict, the expectations, and where the rest is.
 struct ReportView {
@@ -51,7 +52,9 @@ struct ReportView {
         }
     }
 
-    private static let main = ["unavailable", "late", "lost", "lag", "converged", "conflicts"]
+    private static let main =
+        ["unavailable", "late", "lost", "lag", "converged", "conflicts"]
+        + Figure.allCases.filter(\.isOfTables).map(\.rawValue)
 
     /// Of the main figures those that no expectation is about.
     private var figures: String {

@@ -26,6 +26,11 @@ import Topology
     private var setups: [RunProgram] = []
     private var load: LoadGenerator?
     private let steps: StepTaker
+    private let runbook: Runbook
+    /// Steps that have begun, and that have not ended with all that follow them.
+    private var underWay = 0
+    /// From the first request: when the last step should be over, as far as that is known.
+    private var plannedEnd: Nanoseconds
     private let functions: LoadFunctions
     private(set) lazy var verdict = LiveVerdict(
         self.plan,
@@ -54,7 +59,9 @@ import Topology
         self.progress = progress
         self.loop = loop
         self.live = LiveTraffic(cluster.records[0], since: .max)
-        self.steps = StepTaker(plan.steps, cluster, progress, on: loop)
+        self.runbook = Runbook(cluster, file: directory.tablesInUse, on: loop)
+        self.steps = StepTaker(plan.steps, cluster, progress, self.runbook, on: loop)
+        self.plannedEnd = plan.end
         self.functions = LoadFunctions(cluster, on: loop)
         progress.begin()
     }
@@ -91,6 +98,8 @@ import Topology
         for setup in self.setups { await setup.stop() }
         // Also of what commands had left running.
         await self.awaitLastWrites()
+        await self.runbook.inspect()
+        self.events.findings = self.runbook.findings
         if self.events.firstRequest != nil { self.events.steps = self.steps.results }
         return self.events
     }
@@ -98,7 +107,10 @@ import Topology
     /// How things stand, for whoever watches the cluster's page.
     private func glance() -> LiveVerdict.Glance {
         var glance = LiveVerdict.Glance(state: self.state, events: self.events)
-        let faults = self.steps.results.filter(\.step.isFault)
+        glance.events.findings = self.runbook.findings
+        let faults = self.steps.results.filter {
+            $0.step.isFault || $0.step.table?.action == .spoil
+        }
         glance.faultAt = faults.compactMap(\.begunAt).min()
         guard self.events.firstRequest != nil else { return glance }
         glance.unserved = self.live.failing(at: self.loop.now)
@@ -120,6 +132,7 @@ import Topology
             exit(130)
         }
         self.events.isInterrupted = true
+        self.runbook.isStopped = true
         self.progress.say("interrupted: healing, then the report; again to stop at once")
         FleetLoop.start {
             await self.steps.stopPrograms()
@@ -139,10 +152,12 @@ import Topology
         let place = self.cluster.isOwn ? self.directory.cluster : ClusterDirectory.root
         let folder = Files.directory(of: UpCommand.program)
         return environment.setting(["ATOLL_DIR": place])
+            .setting([Runbook.variable: Files.absolute(self.directory.tablesInUse)])
             .setting(["PATH": "\(environment["PATH"] ?? ""):\(folder)"])
     }
 
     private func prepare() async throws(ClusterError) {
+        try self.runbook.use([])
         let maker = TableMaker(self.cluster.state, on: self.loop)
         if case .load(let load) = self.plan.traffic {
             let names = [load.table] + load.idleTables
@@ -225,6 +240,7 @@ import Topology
             self.progress.say("load: \(load.text)")
             let generator = LoadGenerator(load, self.cluster.state, on: self.loop)
             self.load = generator
+            self.runbook.onUse = { generator.use($0) }
             generator.start()
         case nil: self.progress.say("no program: whoever uses the cluster is measured")
         }
@@ -253,25 +269,46 @@ import Topology
     /// How long commands may go on when every fault should be over.
     private static let commandNanoseconds: Nanoseconds = .seconds(60)
 
+    private var deadline: Nanoseconds { self.origin + self.plannedEnd + Self.commandNanoseconds }
+
     private func takeSteps() async {
-        for (index, step) in self.plan.steps.enumerated() {
+        for (index, step) in self.plan.steps.enumerated() where step.pause == nil {
             guard await self.wait(until: self.origin + step.at) else { break }
             // A step that takes its time does not hold up the next.
-            self.steps.announce()
-            FleetLoop.start { await self.take(step, index) }
+            self.underWay += 1
+            FleetLoop.start {
+                await self.take(step, index)
+                await self.takeFollowers(of: index)
+                self.underWay -= 1
+            }
         }
-        let deadline = self.origin + self.plan.end + Self.commandNanoseconds
-        while self.steps.underWay > 0 {
+        while self.underWay > 0 {
             await self.pause()
-            if self.loop.now > deadline { await self.steps.stopPrograms() }
+            if self.loop.now > self.deadline { await self.steps.stopPrograms() }
             // A template may go on for hours.
             if self.isInterrupted || self.program?.end != nil { self.steps.stopTemplates() }
         }
         // Faults end by themselves; those that commands have made get as long as the commands.
         while !self.isInterrupted {
-            let isInTime = self.loop.now < deadline
+            let isInTime = self.loop.now < self.deadline
             guard await self.steps.isBroken(or: { $0.healsByItself && isInTime }) else { return }
             await self.pause()
+        }
+    }
+
+    /// Nobody sends clients to a table that was not restored: a failure ends what follows it.
+    private func takeFollowers(of first: Int) async {
+        for (index, step) in self.plan.steps.enumerated().dropFirst(first + 1) {
+            guard let pause = step.pause else { return }
+            let before = self.steps.results[index - 1]
+            guard before.problem == nil else {
+                self.steps.skip(index)
+                continue
+            }
+            let due = self.loop.now + before.step.duration + pause
+            self.plannedEnd = max(self.plannedEnd, due - self.origin + step.duration)
+            guard await self.wait(until: due) else { return }
+            await self.take(step, index)
         }
     }
 

@@ -53,6 +53,9 @@ extension LoadPlan {
         self.timers.append(timer)
     }
 
+    /// From now on the first table is read, and all are written.
+    func use(_ tables: [String]) { for client in self.clients { client.tables = tables } }
+
     /// What was asked until now.
     var attempts: [Attempt] { self.clients.flatMap(\.attempts) }
 
@@ -76,6 +79,8 @@ private final class LoadClient {
     /// Tells this run's writes from those of others in the same cluster.
     private var run: UInt64 = 0
     private var count = 0
+    private var writeCount: UInt64 = 0
+    var tables: [String]
     private var random: SplitMix64
     private var idle: [LoadConnection] = []
     private var busyCount = 0
@@ -93,6 +98,7 @@ private final class LoadClient {
         on loop: EventLoop
     ) {
         self.plan = plan
+        self.tables = [plan.table]
         self.region = region
         self.rank = rank
         self.port = port
@@ -113,19 +119,24 @@ private final class LoadClient {
         }
     }
 
+    private func key(isRead: Bool) -> String {
+        let number = self.random.next()
+        guard self.plan.items == .new else {
+            let number = number % UInt64(self.plan.itemCount(of: self.region))
+            return self.plan.items == .shared ? "\(number)" : "\(self.region)-\(number)"
+        }
+        if !isRead { self.writeCount += 1 }
+        let place = isRead ? 1 + number % max(1, self.writeCount) : self.writeCount
+        return "\(self.region)-\(self.run)-\(place)"
+    }
+
+    /// A write to several tables is served when all of them have it.
     private func request(at start: UInt64) {
         self.count += 1
         let isRead = self.random.next() % 100 < UInt64(self.plan.reads)
-        let number = self.random.next() % UInt64(self.plan.items(of: self.region))
-        let key: JSONValue = [
-            "S": .string(self.plan.isShared ? "\(number)" : "\(self.region)-\(number)")
-        ]
-        let table: JSONValue = .string(self.plan.table)
+        let key: JSONValue = ["S": .string(self.key(isRead: isRead))]
         let write: JSONValue = ["S": .string("\(self.region)#\(self.run)-\(self.count)")]
-        let body: JSONValue =
-            isRead
-            ? ["TableName": table, "Key": ["pk": key]]
-            : ["TableName": table, "Item": ["pk": key, "w": write]]
+        let body: JSONValue = isRead ? ["Key": ["pk": key]] : ["Item": ["pk": key, "w": write]]
         let place = self.attempts.count
         self.attempts.append(
             Attempt(
@@ -139,16 +150,33 @@ private final class LoadClient {
             self.attempts[place].answer = .failed
             return
         }
+        let tables = self.tables.prefix(isRead ? 1 : .max)
+        var (open, worst) = (tables.count, Attempt.Answer.served)
+        for table in tables {
+            let body = body.adding(["TableName": .string(table)])
+            self.ask(isRead ? "GetItem" : "PutItem", body, until: start + Attempt.patience) {
+                answer in
+                open -= 1
+                if answer.rawValue > worst.rawValue { worst = answer }
+                guard open == 0 else { return }
+                self.attempts[place].end = self.loop.now
+                self.attempts[place].answer = worst
+            }
+        }
+    }
+
+    private func ask(
+        _ operation: String,
+        _ body: JSONValue,
+        until deadline: UInt64,
+        _ done: @escaping (Attempt.Answer) -> Void
+    ) {
         self.busyCount += 1
         let connection = self.idle.popLast() ?? LoadConnection(port: self.port, on: self.loop)
-        let question = HTTPRequestBuilder.dynamoDB(
-            isRead ? "GetItem" : "PutItem",
-            host: "127.0.0.1:\(self.port)"
-        ).bytes(body: body.serialized())
-        connection.ask(question, until: start + Attempt.patience) { status in
+        let question = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(self.port)")
+        connection.ask(question.bytes(body: body.serialized()), until: deadline) { status in
             self.busyCount -= 1
-            self.attempts[place].end = self.loop.now
-            self.attempts[place].answer = status.map { $0 == 200 ? .served : .failed } ?? .none
+            done(status.map { $0 == 200 ? .served : .failed } ?? .none)
             if status != nil { self.idle.append(connection) }
         }
     }

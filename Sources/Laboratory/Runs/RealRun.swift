@@ -42,6 +42,7 @@ struct RealRun {
         defer {
             try? Files.remove(directory.record)
             try? Files.remove(directory.cluster)
+            try? Files.remove(directory.tablesInUse)
         }
         let result = try FleetLoop.run { loop in await self.outcome(in: directory, on: loop) }
         let outcome = try result.get()
@@ -151,6 +152,7 @@ struct RealRun {
             files.names,
             attempts: attempts,
             undelivered: events.undelivered,
+            findings: events.findings,
             since: max(since, events.firstRequest ?? 0)
         )
     }

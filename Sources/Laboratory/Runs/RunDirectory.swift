@@ -102,6 +102,7 @@ struct RunDirectory: Sendable {
     var record: String { self.path + "/record" }
     var cluster: String { self.path + "/cluster" }
     var clusterLog: String { self.path + "/cluster.log" }
+    var tablesInUse: String { self.path + "/tables-in-use" }
     var json: String { self.path + "/report.json" }
     var page: String { self.path + "/report.html" }
     var junit: String { self.path + "/junit.xml" }

@@ -13,7 +13,9 @@ struct StepResult: Sendable {
     var proof: JSONValue = []
     /// `f1`, for a fault.
     var fault: String?
-    /// Why it failed.
+    /// Of a step on tables: what came of it.
+    var outcome: String?
+    /// Why it failed, or was not taken.
     var problem: String?
     /// Of a template: what its alarms have said against the program.
     var finding: String?
@@ -37,6 +39,7 @@ struct RunEvents: Sendable {
     var isClusterGone = false
     /// Why functions of triggers have more to get; nil when they got everything.
     var undelivered: String?
+    var findings = Findings()
     /// Somebody pressed Ctrl-C.
     var isInterrupted = false
     /// What our own load saw, with the starts that it intended.

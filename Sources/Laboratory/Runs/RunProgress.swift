@@ -27,8 +27,12 @@ import Primitives
     }
 
     func step(_ step: ExperimentPlan.Step, at time: Nanoseconds) {
-        let what = step.isFault ? "fault" : "run"
-        self.say(Self.clock(time) + self.style.bold("\(what) \(step.text)"))
+        self.say(Self.clock(time) + self.style.bold("\(step.word) \(step.text)"))
+    }
+
+    /// What came of a step on tables.
+    func outcome(_ text: String, took span: Nanoseconds, at time: Nanoseconds) {
+        self.say(Self.clock(time) + "   \(text) " + self.style.dim("(\(Figures.duration(span)))"))
     }
 
     /// How clients fare, every some seconds.

@@ -10,10 +10,9 @@ import Primitives
 @FleetLoop final class StepTaker {
     private let cluster: RunCluster
     private let progress: RunProgress
+    private let runbook: Runbook
     private let loop: EventLoop
     private(set) var results: [StepResult]
-    /// Steps that have begun and not ended.
-    private(set) var underWay = 0
     private var programs: [RunProgram] = []
     private var templates: [TemplateRun] = []
     private var faults: [String] = []
@@ -28,11 +27,13 @@ import Primitives
         _ steps: [ExperimentPlan.Step],
         _ cluster: RunCluster,
         _ progress: RunProgress,
+        _ runbook: Runbook,
         on loop: EventLoop
     ) {
         self.results = steps.map { StepResult(step: $0) }
         self.cluster = cluster
         self.progress = progress
+        self.runbook = runbook
         self.loop = loop
     }
 
@@ -43,10 +44,10 @@ import Primitives
         self.results[index].step.text = ExperimentPlan.naming(busiest: busiest, in: text)
     }
 
-    /// A step is about to be taken by a task that may begin later.
-    func announce() { self.underWay += 1 }
+    /// A step's turn does not come, because the one that it follows has failed.
+    func skip(_ index: Int) { self.results[index].problem = "not taken: a step before it failed" }
 
-    /// Takes one step that was announced.
+    /// Takes one step.
     ///
     /// `start` runs a command of the file; `busiest` is the region that is asked most.
     func take(
@@ -55,7 +56,6 @@ import Primitives
         origin: Nanoseconds,
         start: (String) throws(ClusterError) -> RunProgram
     ) async {
-        defer { self.underWay -= 1 }
         let step = self.results[index].step
         self.results[index].begunAt = self.loop.now
         do throws(ClusterError) {
@@ -81,6 +81,15 @@ import Primitives
                 let outcome = try await run.run { self.note($1, of: $0, origin: origin) }
                 self.results[index].finding = outcome.finding
                 self.results[index].problem = outcome.problem
+            case .table(let work):
+                let start = self.loop.now
+                let outcome = try await self.runbook.take(work, origin: origin)
+                self.results[index].outcome = outcome
+                self.progress.outcome(
+                    outcome,
+                    took: self.loop.now - start,
+                    at: self.loop.now - origin
+                )
             }
         } catch {
             self.results[index].problem = error.message

@@ -29,6 +29,12 @@ struct SimulatedRun {
                 hint: "Leave out --simulate, or the step."
             )
         }
+        guard load.items != .new else {
+            throw ClusterError(
+                "a simulated load writes the same items again and again, and no new ones",
+                hint: "Leave out --simulate, or items: new."
+            )
+        }
         self.plan = plan
         self.load = load
         self.cluster = ClusterPlan(plan.topology)
@@ -52,7 +58,7 @@ struct SimulatedRun {
         var workload = WorkloadPlan(regions: regions)
         workload.rate = UInt64(self.load.total)
         workload.hotPercent = 0
-        workload.hasHomes = !self.load.isShared
+        workload.hasHomes = self.load.items != .shared
         // With homes, each region has its share of them.
         workload.keys = self.load.total
         workload.timeout = Attempt.patience

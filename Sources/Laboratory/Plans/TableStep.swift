@@ -1,0 +1,118 @@
+public import Primitives
+import Topology
+
+/// What an operator does to tables: the words behind `do`.
+public struct TableStep: Equatable, Sendable {
+    public enum Action: Equatable, Sendable {
+        /// Switches continuous backups on.
+        case backUp
+        /// Writes nonsense over every item.
+        case spoil
+        case restore(as: String, to: Moment)
+        /// Gives it a replica in each other region.
+        case replicate
+        /// Clients read it from now on, and write it, and another one too.
+        case use(and: String?)
+        /// Puts the items that the other table lacks.
+        case copy(to: String)
+        case compare(with: String)
+    }
+
+    public enum Moment: Equatable, Sendable {
+        case latest
+        /// From the first request.
+        case time(Nanoseconds)
+        /// The last before the first bad write.
+        case beforeSpoil
+    }
+
+    public var action: Action
+    public var table: String
+    /// Whose endpoint is asked.
+    public var region: String
+
+    /// The second table that it names, which has the same items.
+    var other: String? {
+        switch self.action {
+        case .backUp, .spoil, .replicate: nil
+        case .restore(let name, _), .copy(let name), .compare(let name): name
+        case .use(let name): name
+        }
+    }
+
+    var isUse: Bool { if case .use = self.action { true } else { false } }
+}
+
+struct TableStepError: Error { var message: String }
+
+extension TableStep {
+    /// By verb: the words that may follow its table, each with a value, and how it is written.
+    private static let forms: [(verb: String, words: [String], text: String)] = [
+        ("back-up", ["in"], "back-up TABLE [in REGION]"),
+        ("spoil", ["in"], "spoil TABLE [in REGION]"),
+        (
+            "restore", ["as", "to", "before", "in"],
+            "restore TABLE as NEW [to 5s, or before spoil] [in REGION]"
+        ),
+        ("replicate", ["in"], "replicate TABLE [in REGION]"),
+        ("use", ["and"], "use TABLE [and OTHER]"),
+        ("copy", ["to", "in"], "copy TABLE to OTHER [in REGION]"),
+        ("compare", ["with", "in"], "compare TABLE with OTHER [in REGION]"),
+    ]
+
+    /// Reads `restore orders as orders-2 to 5s`; without `in` the first region is meant.
+    init(_ text: String, regions: [String]) throws(TableStepError) {
+        let words = text.split(separator: " ").map(String.init)
+        let verb = words.first ?? ""
+        guard let form = Self.forms.first(where: { $0.verb == verb }) else {
+            throw Self.unknown("step", verb, among: Self.forms.map(\.verb))
+        }
+        let mistake = TableStepError(message: "write \(form.text)")
+        guard words.count.isMultiple(of: 2) else { throw mistake }
+        var values: [String: String] = [:]
+        for place in stride(from: 2, to: words.count, by: 2) {
+            guard form.words.contains(words[place]),
+                values.updateValue(words[place + 1], forKey: words[place]) == nil
+            else { throw mistake }
+        }
+        guard let action = Self.action(verb, values) else { throw mistake }
+        self.init(action: action, table: words[1], region: values["in"] ?? regions[0])
+        guard regions.contains(self.region) else {
+            throw Self.unknown("region", self.region, among: regions)
+        }
+        guard self.other != self.table else {
+            throw TableStepError(message: "it names \(PlanReader.quoted(self.table)) twice")
+        }
+    }
+
+    private static func action(_ verb: String, _ values: [String: String]) -> Action? {
+        switch verb {
+        case "back-up": return .backUp
+        case "spoil": return .spoil
+        case "replicate": return .replicate
+        case "use": return .use(and: values["and"])
+        case "copy": return values["to"].map { .copy(to: $0) }
+        case "compare": return values["with"].map { .compare(with: $0) }
+        default:
+            guard let name = values["as"] else { return nil }
+            return self.moment(values["to"], values["before"]).map { .restore(as: name, to: $0) }
+        }
+    }
+
+    private static func moment(_ to: String?, _ before: String?) -> Moment? {
+        guard let to else {
+            return before == nil ? .latest : before == "spoil" ? .beforeSpoil : nil
+        }
+        guard before == nil, let time = try? Quantity.duration(to), time <= PlanLimits.timeMax
+        else { return nil }
+        return .time(time)
+    }
+
+    private static func unknown(_ what: String, _ word: String, among known: [String])
+        -> TableStepError
+    {
+        let list = "; there are " + known.joined(separator: ", ")
+        let hint = Suggestion.clause(for: word, among: known, otherwise: list)
+        return TableStepError(message: "no \(what) is called \(PlanReader.quoted(word))\(hint)")
+    }
+}

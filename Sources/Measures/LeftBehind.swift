@@ -1,0 +1,88 @@
+import Checkers
+import History
+
+/// Acknowledged writes whose effect stayed in a table that clients have left.
+///
+/// The history says what was written where; what a restore or a copy has carried over is seen by
+/// the names of writes that the last table's items hold. Bad writes are missed by nobody.
+struct LeftBehind: Sendable {
+    /// In the order of their acknowledgement.
+    private(set) var writes: [Operation] = []
+    /// Why there may be more; nil when there are not.
+    private(set) var doubt: String?
+
+    private let move: Findings.Move
+    private let names: HistoryNames
+
+    init(_ move: Findings.Move, _ evidence: Evidence, _ names: HistoryNames) {
+        self.move = move
+        self.names = names
+        guard let held = move.held else {
+            self.doubt = "\(move.table) has not been read at the end"
+            return
+        }
+        var items: [[UInt8]: [Operation]] = [:]
+        for operation in evidence.operations where operation.kind.isWrite {
+            let table = self.table(of: operation)
+            guard table == move.table || move.former.contains(table) else { continue }
+            items[names.bytes(of: operation.key), default: []].append(operation)
+        }
+        var unnamed = 0
+        for writes in items.values {
+            guard let missing = self.missing(of: writes, held) else {
+                unnamed += 1
+                continue
+            }
+            self.writes += missing
+        }
+        self.writes.sort { ($0.returnedAt, $0.id) < ($1.returnedAt, $1.id) }
+        guard unnamed > 0 else { return }
+        self.doubt =
+            "writes to \(unnamed) items cannot be looked for in \(move.table); name each write by "
+            + "the attribute w"
+    }
+
+    private func table(of operation: Operation) -> String {
+        String(decoding: self.names.tableBytes(of: operation.key), as: UTF8.self)
+    }
+
+    private func name(of operation: Operation) -> String {
+        operation.write.map { self.names.display($0) } ?? ""
+    }
+
+    /// Of the writes to one item; nil where they cannot be recognised.
+    private func missing(of writes: [Operation], _ held: Set<String>) -> [Operation]? {
+        let writes = writes.sorted { ($0.invokedAt, $0.id) < ($1.invokedAt, $1.id) }
+        let done = writes.filter { $0.outcome == .ok }
+        let here = done.filter { self.table(of: $0) == self.move.table }
+        var elsewhere = done.filter { write in
+            !here.contains { $0.write == write.write }
+                && !self.name(of: write).hasPrefix(Findings.badWrite)
+        }
+        guard !elsewhere.isEmpty else { return [] }
+        // A delete has no attributes, and so no name of its client's.
+        let isUnnamed = done.contains {
+            $0.kind != .delete && self.name(of: $0).hasPrefix("operation-")
+        }
+        guard !isUnnamed else { return nil }
+        var base = writes.first { held.contains(self.name(of: $0)) }
+        // An update is built upon what it found, not upon all that was written before it.
+        for update in here.reversed() where update.kind == .update && update.write == base?.write {
+            guard update.seen != .unknown else { return nil }
+            base = writes.first { $0.write == update.seen.name }
+        }
+        if let base = base ?? here.last(where: { $0.kind == .delete }) {
+            elsewhere.removeAll { !Self.follows($0, base) }
+        }
+        // A put or a delete replaces all before it.
+        let first = elsewhere.lastIndex { $0.kind != .update } ?? 0
+        let isGoneAnyway = base == nil && elsewhere.last?.kind == .delete
+        return isGoneAnyway ? [] : Array(elsewhere[first...])
+    }
+
+    private static func follows(_ write: Operation, _ other: Operation) -> Bool {
+        guard write.write != other.write else { return false }
+        if let mine = write.stamp, let theirs = other.stamp { return mine > theirs }
+        return write.invokedAt > other.invokedAt
+    }
+}
