@@ -11,15 +11,32 @@ import HTTP
     /// What the items' number is called.
     let number: String
     private let http: HTTPClient
+    private let table: String
 
     static let table = "shop"
 
     /// The port is that of the region, or of one of its nodes.
-    init(in region: String, port: UInt16, counting number: String, on loop: EventLoop) {
+    convenience init(in region: String, port: UInt16, counting number: String, on loop: EventLoop) {
+        self.init(region, port, number, Self.table, HTTPClient(loop))
+    }
+
+    private init(
+        _ region: String,
+        _ port: UInt16,
+        _ number: String,
+        _ table: String,
+        _ http: HTTPClient
+    ) {
         self.region = region
         self.port = port
         self.number = number
-        self.http = HTTPClient(loop)
+        self.table = table
+        self.http = http
+    }
+
+    /// The same program with another table.
+    func using(_ table: String) -> Customer {
+        Customer(self.region, self.port, self.number, table, self.http)
     }
 
     // MARK: Writing
@@ -28,7 +45,7 @@ import HTTP
     func set(_ id: String, to value: Int, isSigned: Bool = false) async throws(ClusterError) {
         var item: JSONValue = ["id": ["S": .string(id)], self.number: Self.value(value)]
         if isSigned { item["from"] = ["S": .string(self.region)] }
-        try await self.change("PutItem", ["TableName": .string(Self.table), "Item": item])
+        try await self.change("PutItem", ["TableName": .string(self.table), "Item": item])
     }
 
     func add(_ count: Int, to id: String) async throws(ClusterError) {
@@ -65,7 +82,7 @@ import HTTP
 
     private func adding(_ count: Int, to id: String) -> JSONValue {
         [
-            "TableName": .string(Self.table), "Key": ["id": ["S": .string(id)]],
+            "TableName": .string(self.table), "Key": ["id": ["S": .string(id)]],
             "UpdateExpression": "ADD #number :count",
             "ExpressionAttributeNames": ["#number": .string(self.number)],
             "ExpressionAttributeValues": [":count": Self.value(count)],
@@ -86,7 +103,7 @@ import HTTP
     /// Nil when there is no answer in time, or no such item.
     func read(_ id: String, strongly isStrong: Bool = true) async -> Int? {
         let question: JSONValue = [
-            "TableName": .string(Self.table), "Key": ["id": ["S": .string(id)]],
+            "TableName": .string(self.table), "Key": ["id": ["S": .string(id)]],
             "ConsistentRead": .bool(isStrong),
         ]
         return self.value(of: await self.ask("GetItem", question)?["Item"])
@@ -95,7 +112,7 @@ import HTTP
     /// Several items as of one moment; nil when there is no answer in time, or one is missing.
     func readTogether(_ ids: [String]) async -> [Int]? {
         let gets = ids.map { id -> JSONValue in
-            ["Get": ["TableName": .string(Self.table), "Key": ["id": ["S": .string(id)]]]]
+            ["Get": ["TableName": .string(self.table), "Key": ["id": ["S": .string(id)]]]]
         }
         // It is refused while another transaction writes one of them.
         for _ in 0..<5 {
@@ -108,14 +125,14 @@ import HTTP
 
     /// The numbers of all items together; nil when there is no answer in time.
     func sum() async -> Int? {
-        let answer = await self.ask("Scan", ["TableName": .string(Self.table)])
+        let answer = await self.ask("Scan", ["TableName": .string(self.table)])
         return answer?.list("Items").reduce(0) { $0 + (self.value(of: $1) ?? 0) }
     }
 
     /// How many items there are; nil when there is no answer in time.
     func count(patience milliseconds: UInt64 = 2_000) async -> Int? {
         let question: JSONValue = [
-            "TableName": .string(Self.table), "Select": "COUNT", "ConsistentRead": true,
+            "TableName": .string(self.table), "Select": "COUNT", "ConsistentRead": true,
         ]
         return await self.ask("Scan", question, patience: milliseconds)?["Count"]?.int
     }

@@ -13,7 +13,7 @@ public struct Playbill: Sendable {
     /// In the order of the list.
     static let demonstrations: [any Demonstration.Type] = [
         StaleRead.self, LostUpdate.self, ClockSkew.self, CutAndHeal.self, HalfATransaction.self,
-        LoseARegion.self, DoubleEmail.self, HotPartition.self,
+        LoseARegion.self, DoubleEmail.self, HotPartition.self, BadDeploy.self, Migration.self,
     ]
 
     public static var all: [Playbill] { self.demonstrations.map { $0.playbill } }

@@ -126,6 +126,12 @@ import Topology
         return try await cluster.ask("GET", page)
     }
 
+    /// An operator in Virginia.
+    func work() throws(ClusterError) -> TableWork {
+        guard let cluster = self.cluster else { throw ClusterError("no cluster runs", hint: "") }
+        return TableWork(cluster, in: self.virginia.region, on: self.loop)
+    }
+
     /// Does what a command line does, and shows it with the first lines of what it prints.
     func run(_ line: String, showing count: Int = 0) async throws(ClusterError) {
         try await self.run(line, showing: { Array($0.prefix(count)) })
