@@ -31,8 +31,8 @@ def replicas(cluster, region):
         for id, partition in cluster.wait_led(TABLE, region).items() for node in partition["members"]}
 
 
-def count_items(cluster, region):
-    request = {"TableName": TABLE, "Select": "COUNT", "ConsistentRead": True}
+def count_items(cluster, region, name=TABLE):
+    request = {"TableName": name, "Select": "COUNT", "ConsistentRead": True}
     count = 0
     with Connection(cluster.gateway_port, 30) as connection:
         while True:
