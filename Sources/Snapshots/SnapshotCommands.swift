@@ -88,7 +88,7 @@ public struct SnapshotCommands {
         }
         let directory = ClusterDirectory(cluster: cluster.name)
         let copy = try self.store.copy(of: file) { self.tell("unpacking", $0) }
-        let stage = try self.stage(copy, word, in: directory, isReset: true)
+        let stage = try self.stage(copy, word, in: directory, asking: cluster.pid)
         let ports = try ClusterPorts.checked(stage.topology, offset: cluster.portOffset)
         guard ports.gateway == cluster.gatewayPort else {
             throw ClusterError(
@@ -116,7 +116,10 @@ public struct SnapshotCommands {
         json["withheld"] = .array(stage.withheld.map { .string($0) })
         json["recording"] = answer["recording"]
         // Those that are in force, which need not be all that it has.
-        let faults = try ControlClient(cluster: end).ask("GET", "/v1/faults").list("faults")
+        var faults: [JSONValue] = []
+        if !copy.manifest.faults.isEmpty {
+            faults = try ControlClient(cluster: end).ask("GET", "/v1/faults").list("faults")
+        }
         json["faults"] = .array(faults.compactMap { $0["title"] })
         if faults.count < copy.manifest.faults.count {
             self.console.error("not all its faults are in force", hint: "See why: atoll status")
@@ -150,7 +153,7 @@ public struct SnapshotCommands {
                 hint: "Let it: \(asked.beginningAnew); or keep them: \(beside)"
             )
         }
-        let stage = try self.stage(copy, word, in: directory, isReset: false)
+        let stage = try self.stage(copy, word, in: directory, asking: 0)
         let replacement = Replacement(in: directory)
         try attempt {
             try replacement.decide(for: stage.scratch.path)
@@ -219,10 +222,10 @@ public struct SnapshotCommands {
         _ copy: SnapshotStore.Copy,
         _ word: String,
         in directory: ClusterDirectory,
-        isReset: Bool
+        asking supervisor: Int32
     ) throws(ClusterError) -> Stage {
         let faults = copy.manifest.faults.compactMap { $0["request"] }
-        let arrival = Arrival(of: word, isReset: isReset, faults: faults)
+        let arrival = Arrival(of: word, asked: Int(supervisor), faults: faults)
         let trusts = self.command.has("--trust")
         let stage = try Stage(copy, in: directory, arrival, trusts: trusts, self.reader)
         if !stage.withheld.isEmpty {

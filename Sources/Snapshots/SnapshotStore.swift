@@ -34,7 +34,8 @@ struct SnapshotStore {
     /// Where the snapshot is, or would be, that a word of the command line means.
     func file(_ word: String) throws(ClusterError) -> SnapshotFile {
         if word.contains("/") || word.contains(".") {
-            return SnapshotFile(path: Files.withoutLinks(Files.absolute(word)))
+            let path = Files.absolute(word.hasPrefix("./") ? String(word.dropFirst(2)) : word)
+            return SnapshotFile(path: Files.withoutLinks(path))
         }
         guard PlainName.isOne(word) else {
             throw ClusterError(

@@ -1,4 +1,5 @@
 import EventLoop
+import Glibc
 public import HTTP
 import Topology
 
@@ -14,24 +15,27 @@ public struct Arrival: Sendable {
     private static let patience: UInt64 = 3_000_000_000
 
     private let name: String
-    /// The cluster ran a moment ago, and everybody knows its endpoints.
-    let isReset: Bool
+    /// The process of the supervisor that was asked to load it; zero for none.
+    private let asked: Int
     private let faults: [JSONValue]
 
-    public init(of name: String, isReset: Bool, faults: [JSONValue]) {
-        (self.name, self.isReset, self.faults) = (name, isReset, faults)
+    public init(of name: String, asked: Int, faults: [JSONValue]) {
+        (self.name, self.asked, self.faults) = (name, asked, faults)
     }
 
     init?(in directory: ClusterDirectory) {
         let path = directory.path + "/" + Self.fileName
         guard let json = try? JSONValue(parsing: Files.read(path)) else { return nil }
         let name = json["name"]?.string ?? "?"
-        self.init(of: name, isReset: json["isReset"] == true, faults: json.list("faults"))
+        self.init(of: name, asked: json["asked"]?.int ?? 0, faults: json.list("faults"))
     }
 
     public var json: JSONValue {
-        ["name": .string(self.name), "isReset": .bool(self.isReset), "faults": .array(self.faults)]
+        ["name": .string(self.name), "asked": .integer(self.asked), "faults": .array(self.faults)]
     }
+
+    /// This process has served a moment ago, and everybody knows its endpoints.
+    var isReset: Bool { self.asked == Int(getpid()) }
 
     /// Goes on from where all nodes are ready, and have heard nothing of the plan.
     @FleetLoop func complete(in fleet: Supervisor) async throws(ClusterError) {
