@@ -80,6 +80,37 @@ def test_it_still_does(atoll, atoll_table):
     assert len(atoll.faults()) == 1
 '''
 
+RESET = '''
+import boto3
+import pytest
+
+pytestmark = pytest.mark.atoll_snapshot("./seed.tar.zst")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def seed(atoll):
+    name = atoll.table(regions=["us-east-1"])
+    atoll.resource().Table(name).put_item(Item={"pk": "seed"})
+    atoll.save("./seed.tar.zst")
+    # As if another session had saved it.
+    atoll.tables.numbers = iter(range(1, 100))
+    return name
+
+
+@pytest.mark.parametrize("number", range(2))
+def test_each_finds_the_seed_alone(seed, number):
+    table = boto3.resource("dynamodb").Table(seed)
+    assert table.scan(ConsistentRead=True)["Items"] == [{"pk": "seed"}]
+    table.put_item(Item={"pk": "more"})
+
+
+def test_all_else_works_as_ever(atoll, atoll_table, seed):
+    assert atoll_table != seed
+    atoll.resource().Table(atoll_table).put_item(Item={"pk": "new"})
+    atoll.converged()
+    atoll.verdict()
+'''
+
 ENDLESS = '''
 import os
 import pathlib
@@ -157,6 +188,13 @@ def test_two_runs_of_a_suite_at_once(start, tmp_path):
         events = ["fault f1: pause", "fault f2: endpoint", "the test failed", "healed f2"]
         places = [story.index(event) for event in events]
         assert places == sorted(places), story
+
+
+def test_a_marker_puts_the_cluster_back(start, tmp_path):
+    (tmp_path / "test_reset.py").write_text(RESET)
+    (tmp_path / "pytest.ini").write_text("[pytest]\natoll_topology = small.yaml\n")
+    printed = start("pytest -q").communicate(timeout=120)[0]
+    assert "3 passed" in printed, printed
 
 
 @pytest.mark.parametrize("name, number, status", [

@@ -1,9 +1,11 @@
 """What tests are given: a cluster that they read, write, break and compare."""
 import contextlib
+import functools
 import json
 import re
 import shlex
 import time
+import warnings
 
 from .cluster import Cluster
 from .program import AtollError
@@ -20,14 +22,17 @@ class Atoll(Cluster):
 
     def __init__(self, *arguments):
         super().__init__(*arguments)
-        self.tables = Tables({region["name"]: region["port"] for region in self.state["regions"]})
+        self.tables = Tables(self.ports)
         # Faults that last until the end of their `with`, which may be around several tests.
         self.held = set()
-        # The beginning of the clock by which the cluster tells what happened.
-        # An answer is older than it is read, never younger: the earliest is the nearest.
-        self.born = min(-self.json("status")["uptimeMs"] / 1000 + time.time() for _ in range(3))
         # When the running test began, for whatever tells of this test alone.
         self.since = time.time()
+
+    @functools.cached_property
+    def born(self):
+        """The beginning of the clock by which the cluster tells what happened."""
+        # An answer is older than it is read, never younger: the earliest is the nearest.
+        return min(-self.json("status")["uptimeMs"] / 1000 + time.time() for _ in range(3))
 
     def run(self, *words):
         """What a command prints, given as a line or word by word; raises when it fails."""
@@ -71,6 +76,27 @@ class Atoll(Cluster):
                 kind = self.kind(*arguments, **options)
                 self.tables.expected += [kind] if takes_long(kind) else []
         self.tables.stock_up()
+
+    # Snapshots
+
+    def save(self, snapshot):
+        """Keeps the whole cluster as it is now, under a name or in a file."""
+        self.run("snapshot", "save", str(snapshot))
+
+    def load(self, snapshot, trust=False):
+        """Puts the whole cluster back to a snapshot; its endpoint stays, and so do clients.
+
+        With `trust` the triggers of one that was saved elsewhere run the commands that it names.
+        """
+        report = self.json("snapshot", "load", str(snapshot), *(["--trust"] if trust else []))
+        if report["withheld"]:
+            warnings.warn(
+                f"the triggers of {snapshot} wait without their functions; say trust=True for: "
+                + "; ".join(report["withheld"]), stacklevel=2)
+        vars(self).pop("born", None)
+        self.held.clear()
+        self.since = time.time()
+        self.tables.begin_anew(self.ports)
 
     # Faults
 

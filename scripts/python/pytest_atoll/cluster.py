@@ -120,6 +120,11 @@ class Cluster:
         return [region["name"] for region in self.state["regions"]]
 
     @property
+    def ports(self):
+        """Of each region's own endpoint."""
+        return {region["name"]: region["port"] for region in self.state["regions"]}
+
+    @property
     def endpoint(self):
         """Serves all regions: the one that a client is made for answers."""
         return f"http://127.0.0.1:{self.state['gatewayPort']}"

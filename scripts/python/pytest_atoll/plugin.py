@@ -23,6 +23,15 @@ def pytest_configure(config):
     config.stash[VARIABLES] = pytest.MonkeyPatch()
     config.addinivalue_line(
         "markers", "atoll_table(keys, regions, …): the table of a test, as for atoll.table()")
+    config.addinivalue_line(
+        "markers", "atoll_snapshot(name or file, trust): what the cluster is put back to first")
+
+
+def pytest_collection_modifyitems(items):
+    """A test that begins with a snapshot uses the cluster, whether it asks for it or not."""
+    for item in items:
+        if item.get_closest_marker("atoll_snapshot") and "atoll" not in names(item):
+            item.fixturenames = [*names(item), "atoll"]
 
 
 @pytest.fixture(scope="session")
@@ -38,6 +47,15 @@ def atoll(request, tmp_path_factory):
     yield cluster
     config.stash[CLUSTER] = None
     cluster.stop()
+
+
+@pytest.fixture(autouse=True)
+def _atoll_snapshot(request):
+    """After fixtures of wider scopes, which may save it; before those of the test."""
+    if marker := request.node.get_closest_marker("atoll_snapshot"):
+        cluster = request.getfixturevalue("atoll")
+        with plainly():
+            cluster.load(*(beside(request.config, name) for name in marker.args), **marker.kwargs)
 
 
 @pytest.fixture
@@ -77,8 +95,11 @@ def on_terminal(config):
 
 
 def topology(config):
-    """As asked for; a file of pytest's settings lies beside them."""
-    name = config.getoption("atoll_topology") or config.getini("atoll_topology")
+    return beside(config, config.getoption("atoll_topology") or config.getini("atoll_topology"))
+
+
+def beside(config, name):
+    """As asked for; a file lies beside pytest's settings."""
     path = config.rootpath / name
     return str(path) if path.is_file() else name
 

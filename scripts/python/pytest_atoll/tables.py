@@ -26,11 +26,17 @@ class Tables:
         self.spare = collections.defaultdict(list)
         # The kinds that tests will ask for, in their order.
         self.expected = []
+        self.made_at_once = MADE_AT_ONCE
+
+    def begin_anew(self, ports):
+        """After a snapshot was loaded: what is made ahead would go with the next load."""
+        self.ports, self.expected, self.made_at_once = ports, [], 1
+        self.spare.clear()
 
     def take(self, kind):
         """The name of a new table of a kind, which is a text: see `kind_of`."""
         if not self.spare[kind]:
-            self.stock([kind] * (MADE_AT_ONCE if takes_long(kind) else 1))
+            self.stock([kind] * (self.made_at_once if takes_long(kind) else 1))
         if kind in self.expected:
             self.expected.remove(kind)
         return self.spare[kind].pop(0)
@@ -57,7 +63,7 @@ class Tables:
             raise AtollError(str(error))
 
     def make(self, regions, definition):
-        definition = {"TableName": f"test-{next(self.numbers)}", **definition}
+        definition = {"TableName": self.free_name(regions), **definition}
         name, home = definition["TableName"], regions[0]
         self.ask("CreateTable", home, definition)
         self.wait_for(name, [home])
@@ -66,6 +72,18 @@ class Tables:
             self.ask("UpdateTable", home, {"TableName": name, "ReplicaUpdates": [replica]})
             self.wait_for(name, regions[:count])
         return name
+
+    def free_name(self, regions):
+        """A snapshot may bring the tables of another session."""
+        while True:
+            name = f"test-{next(self.numbers)}"
+            if self.made_at_once > 1 or not any(self.has(name, region) for region in regions):
+                return name
+
+    def has(self, name, region):
+        with contextlib.suppress(AtollError):
+            return bool(self.ask("DescribeTable", region, {"TableName": name}))
+        return False
 
     def wait_for(self, name, regions):
         """Until each region says that the table serves in all of them."""
