@@ -125,6 +125,9 @@ extension Swarm.Given {
                 reshapes: true
             )
         case .throttledWriteHappens, .throttledChangesDropped: .scarce
+        case .archiveCursorEarly, .heirsForgetArchive, .partsCountApart, .watermarkPassesMarks,
+            .lateLoadOverwrites:
+            Self(tables: .plain)
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
