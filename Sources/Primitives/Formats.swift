@@ -10,11 +10,14 @@ public struct Formats: Equatable, Sendable {
     /// - 11: nodes of a region tell each other what their clocks show.
     /// - 12: the catalog keeps what the rules for changes of capacity go by.
     /// - 13: nodes share the capacity of tables, and refuse work for want of it.
-    public static let own = Formats(oldest: 10, written: 12, newest: 13)
+    /// - 14: tables are archived and loaded. Only a cluster in which one is writes it.
+    public static let own = Formats(oldest: 10, written: 12, newest: 14)
     /// The first in which nodes tell each other what their clocks show.
     public static let clocks: UInt16 = 11
     /// The first whose nodes share capacity, and take part in traces.
     public static let capacityAndTraces: UInt16 = 13
+    /// The first whose tables are archived and loaded.
+    public static let backups: UInt16 = 14
 
     /// The earliest that it reads.
     public var oldest: UInt16

@@ -86,6 +86,9 @@ struct ApplyRecorder: Sendable {
                 }
                 if !isWon { self.refuse(conflict, partition, index) }
             }
+        case .remoteBatch(let batch) where batch.source == partition.region:
+            // Loaded: no client has written them.
+            for winner in batch.winners { self.turn[winner.key] = winner.record.stamp }
         case .remoteBatch(let batch):
             for winner in batch.winners {
                 self.apply(winner.key, winner.record, false, partition, index, store)
@@ -104,7 +107,7 @@ struct ApplyRecorder: Sendable {
             self.newest = max(self.newest, partition.newest)
             for entry in command.entries { self.turn[entry.key] = .some(entry.record?.stamp) }
         case .handover, .cursorMoved, .tombstonesKept, .indexStarted, .indexMoved, .indexDropped,
-            .indexBatch, .streamChanged, .readerMoved, .readerGone:
+            .indexBatch, .streamChanged, .readerMoved, .readerGone, .archive:
             break
         }
     }

@@ -34,6 +34,7 @@ enum Command: Equatable {
     case handover(HandoverCommand)
     /// In an heir: records of a parent.
     case inherited(InheritCommand)
+    case archive(ArchiveCommand)
 
     enum Kind: UInt8 {
         case write = 1
@@ -58,11 +59,37 @@ enum Command: Equatable {
         case readerGone = 18
         case handover = 19
         case inherited = 20
+        /// Since format 14.
+        case archive = 21
+        /// A moment, and then the payload of a command that changes items.
+        case dated = 22
+    }
+
+    private static let dateBytes = 9
+
+    /// The payload as an archived partition has it.
+    static func dated(_ payload: [UInt8], _ moment: WallTime) -> [UInt8] {
+        self.payload(.dated, reserving: Self.dateBytes + payload.count) { writer in
+            writer.u64(moment.nanoseconds)
+            writer.raw(payload)
+        }
+    }
+
+    static func moment(of payload: [UInt8]) -> WallTime? {
+        guard payload.count > Self.dateBytes, payload[0] == Kind.dated.rawValue else { return nil }
+        let time = payload.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: 1, as: UInt64.self) }
+        return WallTime(nanoseconds: UInt64(littleEndian: time))
+    }
+
+    /// That of a payload's command, whether it is dated or not.
+    static func kind(of payload: [UInt8]) -> Kind? {
+        let isDated = payload.count > Self.dateBytes && payload[0] == Kind.dated.rawValue
+        return (isDated ? payload[Self.dateBytes] : payload.first).flatMap(Kind.init(rawValue:))
     }
 
     /// Whether a payload changes items, without reading it.
     static func changesItems(_ payload: [UInt8]) -> Bool {
-        switch payload.first.flatMap(Kind.init(rawValue:)) {
+        switch self.kind(of: payload) {
         case .write, .remoteBatch, .indexedWrite, .indexedRemoteBatch, .streamedWrite,
             .streamedRemoteBatch, .transaction:
             true
@@ -109,6 +136,7 @@ enum Command: Equatable {
         case .readerGone(let reader): Self.payload(.readerGone) { $0.varint(reader) }
         case .handover(let command): Self.payload(.handover, command.encode)
         case .inherited(let command): Self.payload(.inherited, reserving: 1_024, command.encode)
+        case .archive(let command): Self.payload(.archive, command.encode)
         }
     }
 
@@ -125,7 +153,8 @@ enum Command: Equatable {
 
     init(_ payload: [UInt8]) throws(StoreError) {
         do throws(DecodingError) {
-            var reader = ByteReader(payload)
+            let start = Self.moment(of: payload) == nil ? 0 : Self.dateBytes
+            var reader = ByteReader(payload, in: start..<payload.count)
             guard let kind = Kind(rawValue: try reader.u8()) else {
                 throw DecodingError(offset: 0)
             }
@@ -155,6 +184,8 @@ enum Command: Equatable {
             case .readerGone: self = .readerGone(try reader.varint())
             case .handover: self = .handover(try HandoverCommand(from: &reader))
             case .inherited: self = .inherited(try InheritCommand(from: &reader))
+            case .archive: self = .archive(try ArchiveCommand(from: &reader))
+            case .dated: throw DecodingError(offset: start)
             }
             guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
         } catch {

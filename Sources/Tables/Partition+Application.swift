@@ -91,6 +91,13 @@ extension Partition {
             self.dirty.insert(.readers)
         case .handover(let command): self.apply(command, at: index, store)
         case .inherited(let command): try self.apply(command, at: index, store)
+        case .archive(let command):
+            self.archiving.follow(command, at: index)
+            self.dirty.insert(.archiving)
+        }
+        if let moment = Command.moment(of: payload) {
+            self.archiving.note(moment)
+            self.dirty.insert(.archiving)
         }
         self.appliedIndex = index
         self.dirty.insert(.core)

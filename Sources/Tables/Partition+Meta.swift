@@ -35,6 +35,13 @@ extension Partition {
         if self.dirty.contains(.succession) {
             store.put(.meta, PartitionKeys.meta(self.id, .succession), self.encodedSuccession)
         }
+        if self.dirty.contains(.archiving) {
+            // With the range, for whoever reads a copy of the store without a catalog.
+            var writer = ByteWriter(reserving: 64)
+            self.range.encode(into: &writer)
+            self.archiving.encode(into: &writer)
+            store.put(.meta, PartitionKeys.meta(self.id, .archiving), writer.bytes)
+        }
         self.persistIndexMeta(into: store)
         while let (bucket, sum) = self.digest.takeDirty() {
             let bytes = withUnsafeBytes(of: sum.littleEndian) { Array($0) }
@@ -108,6 +115,9 @@ extension Partition {
         case PartitionKeys.Kind.streams.rawValue: self.streams = try StreamShards(from: &reader)
         case PartitionKeys.Kind.readers.rawValue: self.readers = try ReaderPlaces(from: &reader)
         case PartitionKeys.Kind.succession.rawValue: try self.restoreSuccession(from: &reader)
+        case PartitionKeys.Kind.archiving.rawValue:
+            _ = try KeyRange(from: &reader)
+            self.archiving = try Archiving(from: &reader)
         default:
             guard kind >= PartitionKeys.Kind.digest.rawValue else {
                 throw DecodingError(offset: 0)

@@ -12,7 +12,7 @@ public struct CommittedChange: Equatable, Sendable {
     ///
     /// - Throws: `corrupt` when it cannot be read.
     public static func all(in payload: [UInt8]) throws(StoreError) -> [CommittedChange] {
-        switch payload.first.flatMap(Command.Kind.init(rawValue:)) {
+        switch Command.kind(of: payload) {
         case .write, .indexedWrite, .streamedWrite, .transaction: break
         default: return []
         }

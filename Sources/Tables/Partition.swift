@@ -85,6 +85,7 @@ public struct Partition: Sendable {
     public internal(set) var handover: Handover?
     /// Of an heir, until it opens.
     var portions: [Portion] = []
+    public internal(set) var archiving = Archiving()
 
     var dirty: Dirty = []
     /// A mistake to be found; only simulations set it.
@@ -106,6 +107,7 @@ public struct Partition: Sendable {
     public internal(set) var proposedStage = Stage.open
     public internal(set) var proposedHandover: Handover?
     var proposedPortions: [Portion] = []
+    public internal(set) var proposedArchiving = Archiving()
     var tokenClaims = TokenClaims()
     var removals = Removals()
     /// Sizes of item collections, by the partition key's prefix.
@@ -131,6 +133,7 @@ public struct Partition: Sendable {
         static let streams = Dirty(rawValue: 64)
         static let readers = Dirty(rawValue: 128)
         static let succession = Dirty(rawValue: 256)
+        static let archiving = Dirty(rawValue: 512)
     }
 
     /// A partition without items.
@@ -174,6 +177,7 @@ public struct Partition: Sendable {
         self.proposedStage = self.stage
         self.proposedHandover = self.handover
         self.proposedPortions = self.portions
+        self.proposedArchiving = self.archiving
         self.proposedTotals = self.totals
         self.proposesTombstones = self.keepsTombstones
         self.proposedInbound = self.inbound
@@ -211,6 +215,7 @@ public struct Partition: Sendable {
         if let fence = proposal.fence { self.proposedFences.advance(to: fence) }
         if let command = proposal.handover { self.proposed(command, at: index) }
         if let portion = proposal.inherited { self.proposedPortions.advance(to: portion) }
+        if let command = proposal.archive { self.proposedArchiving.follow(command, at: index) }
         if let started = proposal.startedIndex {
             self.proposedIndexes.append(started)
             self.refreshIndexKeyNames()
@@ -286,7 +291,7 @@ public struct Partition: Sendable {
             self.cover(command.tokens.notes, at: index)
         case .handover, .cursorMoved, .tombstonesKept, .localLoss, .indexStarted, .indexMoved,
             .indexDropped,
-            .streamChanged, .readerMoved, .readerGone:
+            .streamChanged, .readerMoved, .readerGone, .archive:
             break
         }
     }
@@ -342,6 +347,9 @@ public struct Proposal: Equatable, Sendable {
     let transaction: TransactionCommand?
     let handover: HandoverCommand?
     let inherited: Portion?
+    var archive: ArchiveCommand?
+    /// Of a part of a transaction: when its home partition decided.
+    var decidedAt: WallTime?
 
     /// Whether it concerns the partition's streams alone, and none of its items.
     public var isOfStreams: Bool { Command.isOfStreams(self.payload) }

@@ -18,6 +18,8 @@ public enum PartitionKeys {
         case readers = 0x08
         /// Of a parent or an heir.
         case succession = 0x09
+        /// Since format 14.
+        case archiving = 0x0A
         /// Plus the number of the bucket, up to 0x7F.
         case digest = 0x40
     }
@@ -74,7 +76,7 @@ public enum PartitionKeys {
     }
 
     /// The item key inside a stored key.
-    static func itemKey(_ key: UnsafeRawBufferPointer) -> ItemKey {
+    public static func itemKey(_ key: UnsafeRawBufferPointer) -> ItemKey {
         ItemKey(trusted: Array(UnsafeRawBufferPointer(rebasing: key[8...])))
     }
 

@@ -42,13 +42,8 @@ public struct SnapshotID: Hashable, Sendable {
     public init(_ number: UInt64) { self.number = number }
 }
 
-/// Where a node keeps everything that must outlive its process.
-///
-/// Writes collect in one pending batch, which the host commits once per loop turn, so that a turn
-/// costs one write (and at most one sync) however many partitions moved. Reads and scans see only
-/// what was committed: whoever needs its own pending writes keeps them in memory until then. Within
-/// the batch the order of calls holds: a later put wins over an earlier deletion of its range.
-public protocol Store: AnyObject {
+/// What can be read of a store, or of a copy of one.
+public protocol ReadableStore: AnyObject {
     /// The committed value of a key, or nil.
     func get(_ space: Space, _ key: [UInt8]) throws(StoreError) -> [UInt8]?
 
@@ -69,7 +64,15 @@ public protocol Store: AnyObject {
         reverse: Bool,
         _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
     ) throws(StoreError)
+}
 
+/// Where a node keeps everything that must outlive its process.
+///
+/// Writes collect in one pending batch, which the host commits once per loop turn, so that a turn
+/// costs one write (and at most one sync) however many partitions moved. Reads and scans see only
+/// what was committed: whoever needs its own pending writes keeps them in memory until then. Within
+/// the batch the order of calls holds: a later put wins over an earlier deletion of its range.
+public protocol Store: ReadableStore {
     /// Adds to the pending batch: the value of a key.
     func put(_ space: Space, _ key: consuming [UInt8], _ value: consuming [UInt8])
 

@@ -18,6 +18,8 @@ struct Legacy: Equatable, Sendable {
     var catalog: UInt64
     /// Its log entries, and those of its ancestors.
     var entries: UInt64
+    /// Of one that is archived.
+    var archiving: Archiving?
 
     func encode(into writer: inout ByteWriter) {
         self.newest.encode(into: &writer)
@@ -63,7 +65,10 @@ struct Portion: Equatable, Sendable {
         writer.partition(self.parent)
         self.range.encode(into: &writer)
         writer.varint(self.upTo)
-        writer.optional(self.legacy) { $1.encode(into: &$0) }
+        // Nothing, a legacy, or since format 14 one of a partition that is archived.
+        writer.u8(self.legacy == nil ? 0 : self.legacy?.archiving == nil ? 1 : 2)
+        self.legacy?.encode(into: &writer)
+        self.legacy?.archiving?.encode(into: &writer)
     }
 }
 
@@ -72,9 +77,12 @@ extension Portion {
         self.init(
             parent: try reader.partition(),
             range: try KeyRange(from: &reader),
-            upTo: try reader.varint(),
-            legacy: try reader.bool() ? try Legacy(from: &reader) : nil
+            upTo: try reader.varint()
         )
+        let kind = try reader.u8()
+        guard kind <= 2 else { throw DecodingError(offset: reader.offset - 1) }
+        if kind > 0 { self.legacy = try Legacy(from: &reader) }
+        if kind > 1 { self.legacy?.archiving = try Archiving(from: &reader) }
     }
 }
 

@@ -162,7 +162,8 @@ extension Partition {
             shard: self.streams.all.last { $0.end == handover.closedAt },
             readers: self.readers,
             catalog: self.streams.catalog,
-            entries: self.streams.offset + collector.read
+            entries: self.streams.offset + collector.read,
+            archiving: self.archiving.id == nil ? nil : self.archiving
         )
         return bequest
     }

@@ -189,6 +189,13 @@ extension Partition {
             )
         }
         self.inheritStreams(portions, at: index)
+        let archived = portions.compactMap { portion in
+            portion.legacy?.archiving.map { (portion.parent, $0) }
+        }
+        if !archived.isEmpty {
+            self.archiving = Archiving(inheriting: archived, at: index)
+            self.dirty.insert(.archiving)
+        }
         self.dirty.formUnion([.inbound, .fences, .outbound, .indexes, .streams, .readers])
         if self.isLeading { self.proposeFromApplied() }
         self.refreshIndexKeyNames()

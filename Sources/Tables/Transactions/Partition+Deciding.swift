@@ -42,13 +42,15 @@ extension Partition {
     ///
     /// With a note this is the decision: the home partition takes it, once, and only while it has
     /// the transaction's marks. Stamps, counts and what indexes need are those of this moment.
-    /// `writes` is how many items the transaction changes, if that is known by now.
+    /// `writes` is how many items the transaction changes, if that is known by now. In an archive
+    /// all its parts count from `decidedAt`, so that no restore has half of it.
     ///
     /// - Throws: what the store answered.
     public func evaluate(
         committing id: TransactionID,
         writes: UInt8?,
         _ note: CommitNote?,
+        decidedAt: WallTime? = nil,
         _ clocks: inout Clocks,
         _ store: any Store
     ) throws(StoreError) -> MarksEvaluated {
@@ -79,6 +81,7 @@ extension Partition {
             }
         }
         if !changes.command.lifted.isEmpty { proposals.append(changes.takeCommand().proposal) }
+        for place in proposals.indices { proposals[place].decidedAt = decidedAt }
         return .proposals(proposals, stamps)
     }
 

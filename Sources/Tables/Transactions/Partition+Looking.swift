@@ -71,7 +71,7 @@ extension Partition {
         /// Nil when there is nothing that may go at once.
         public var proposal: Proposal?
         /// Committed transactions of which other partitions may still have marks.
-        public var committed: [(id: TransactionID, others: [PartitionID])] = []
+        public var committed: [(id: TransactionID, decision: TransactionDecision)] = []
         /// Where to continue; nil at the end.
         public var next: [UInt8]?
     }
@@ -110,7 +110,7 @@ extension Partition {
                         if decision.others.isEmpty {
                             command.notes.append(.init(key: key, value: nil))
                         } else {
-                            found.committed.append((id, decision.others))
+                            found.committed.append((id, decision))
                         }
                     }
                 }
