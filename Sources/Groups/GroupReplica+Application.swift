@@ -17,7 +17,7 @@ extension GroupReplica {
         guard self.partition!.proposedStage == .open || self.partition!.admits(proposal) else {
             throw .notLeader(hint: nil)
         }
-        let index = try self.raft.propose(proposal.payload)
+        let index = try self.raft.propose(self.partition!.payload(of: proposal, turn.clocks))
         self.partition!.proposed(proposal, at: index.value)
         turn.schedule.markDirty(self)
         return index
@@ -167,5 +167,6 @@ extension GroupReplica {
         self.openIndexes(&turn)
         self.openStreams(&turn)
         self.openHandover(&turn)
+        self.openArchive(&turn)
     }
 }

@@ -179,9 +179,10 @@ extension GroupReplica {
         return true
     }
 
-    /// Whether other regions or indexes take in what is committed here.
+    /// Whether other regions, indexes or an archive take in what is committed here.
     public var hasFollowers: Bool {
         !self.feed.regions.isEmpty || self.partition?.indexes.isEmpty == false
+            || self.feed.archive != nil
     }
 
     /// The last part: what must be committed with the turn, and what the next one has to do.

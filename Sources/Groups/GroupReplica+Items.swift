@@ -58,6 +58,17 @@ extension GroupReplica {
         return try decide(&self.partition!)
     }
 
+    /// Decides a part of a restore or of an import; nil when it comes too late.
+    public func evaluate(
+        loading items: [(key: ItemKey, item: Item)],
+        _ turn: inout Turn
+    ) throws(StoreError) -> Proposal? {
+        func decide(_ partition: inout Partition) throws(StoreError) -> Proposal? {
+            try partition.evaluate(loading: items, &turn.clocks, turn.store)
+        }
+        return try decide(&self.partition!)
+    }
+
     /// Decides changes for this partition of an index.
     public func evaluate(_ batch: IndexBatch, _ turn: Turn) throws(StoreError) -> BatchEvaluated {
         try self.partition!.evaluate(batch, turn.store)

@@ -24,10 +24,18 @@ extension GroupReplica {
         committing id: TransactionID,
         writes: UInt8?,
         _ note: CommitNote?,
+        decidedAt: WallTime?,
         _ turn: inout Turn
     ) throws(StoreError) -> MarksEvaluated {
         func decide(_ partition: inout Partition) throws(StoreError) -> MarksEvaluated {
-            try partition.evaluate(committing: id, writes: writes, note, &turn.clocks, turn.store)
+            try partition.evaluate(
+                committing: id,
+                writes: writes,
+                note,
+                decidedAt: decidedAt,
+                &turn.clocks,
+                turn.store
+            )
         }
         return try decide(&self.partition!)
     }
@@ -135,7 +143,7 @@ extension GroupReplica {
     /// - Returns: committed transactions that other partitions must be asked about first.
     public func forgetTransactions(
         _ turn: inout Turn
-    ) -> [(id: TransactionID, others: [PartitionID])] {
+    ) -> [(id: TransactionID, decision: TransactionDecision)] {
         guard self.serves, self.records.nextAt <= turn.now, self.partition != nil else {
             return []
         }

@@ -19,6 +19,8 @@ public struct GroupSettings: Sendable {
     public var expiryPeriod: Nanoseconds = .seconds(60)
     /// When a stream's shards give way to others, and are forgotten.
     public var shards = Partition.ShardLimits()
+    /// Bytes of log that a partition keeps for a vault that does not take them.
+    public var unarchivedBytesMax = GroupLimits.unarchivedBytesMax
     /// Whether every deletion by a sweep leaves a ``SweepRecord``.
     public var recordsSweeps = false
     /// A mistake to be found; only simulations set it.
@@ -55,6 +57,12 @@ public enum GroupLimits {
     public static let shardPageLogBytes = 4 << 20
     /// And in each step of a search for a time.
     public static let shardProbeLogBytes = 64 << 10
+    /// A block for the vault is written once there are so many entries, and ends with these bytes.
+    public static let archiveBlockEntries: UInt64 = 512
+    public static let archiveBlockBytes = 1 << 20
+    /// A file of the vault is followed by the next; only whole files are given up.
+    public static let archiveFileBytes = 8 << 20
+    public static let unarchivedBytesMax: UInt64 = 256 << 20
 }
 
 /// When replicas try again.
@@ -90,6 +98,13 @@ public enum GroupTiming {
     public static let markPatience: Nanoseconds = .seconds(2)
     /// How often a partition's records of transactions are gone through; each pass goes in slices.
     public static let recordSweep: Nanoseconds = .seconds(60)
+    /// How often an archive's watermark is raised while items change, and while none does.
+    public static let archiveBusy: Nanoseconds = .seconds(1)
+    public static let archiveIdle: Nanoseconds = .seconds(10)
+    /// A block that the vault did not take is written again after this.
+    public static let archiveRetry: Nanoseconds = .milliseconds(100)
+    /// A file of the vault grows for so long at most.
+    public static let archiveFile: Nanoseconds = .seconds(3_600)
     /// How long a sender and a receiver of a snapshot wait for each other.
     public static let snapshotPatience: Nanoseconds = .seconds(10)
 }

@@ -155,6 +155,8 @@ public enum GroupOutput {
     case ship(Shipment)
     /// Part of a batch for another partition of the region.
     case feed(FeedOrigin, FeedBatch, PartitionID)
+    /// A block for the vault.
+    indirect case archive(ArchiveWrite)
     /// The partition has come a step further with its heirs.
     case progressed
 }

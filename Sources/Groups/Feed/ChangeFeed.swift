@@ -7,9 +7,9 @@ import Tables
 ///
 /// The log is the only source of a partition's changes. A reader has a cursor on it, perhaps a
 /// backfill of what was there before it came, and batches under way; the log is kept from the
-/// lowest cursor on. There are three kinds: other regions, which take in whole windows of changes;
-/// global indexes, which take one batch at a time in every partition that it concerns; and the
-/// partition's heirs, which do the same.
+/// lowest cursor on. There are four kinds: other regions, which take in whole windows of changes;
+/// global indexes, which take one batch at a time in every partition that it concerns; the
+/// partition's heirs, which do the same; and its archive.
 struct ChangeFeed {
     /// One for each other region of the table.
     var regions: [RegionReader] = []
@@ -17,10 +17,14 @@ struct ChangeFeed {
     var indexes: [IndexReader] = []
     /// While the partition is being split or merged.
     var heirs: HeirReader?
+    /// While the table is archived.
+    var archive: ArchiveReader?
     /// What was applied lately, so that readers seldom read the log back from the store.
     private(set) var recent = RecentChanges()
 
-    var isFollowed: Bool { !self.regions.isEmpty || !self.indexes.isEmpty || self.heirs != nil }
+    var isFollowed: Bool {
+        !self.regions.isEmpty || !self.indexes.isEmpty || self.heirs != nil || self.archive != nil
+    }
     /// Also what was kept for the last that followed has to go.
     var takesIn: Bool { self.isFollowed || self.recent.count > 0 }
 
@@ -29,6 +33,7 @@ struct ChangeFeed {
         self.regions = []
         self.indexes = []
         self.heirs = nil
+        self.archive = nil
         self.recent.removeAll()
     }
 
@@ -69,7 +74,7 @@ struct ChangeFeed {
         guard let first = self.recent.first else { return }
         var read = self.regions.reduce(UInt64.max) { min($0, $1.stream.read.index) }
         read = self.indexes.reduce(read) { min($0, $1.read) }
-        read = min(read, self.heirs?.read ?? .max)
+        read = min(read, self.heirs?.read ?? .max, self.archive?.stored ?? .max)
         let isRead = read >= first.index ? read - first.index + 1 : 0
         self.recent.removeFirst(Int(min(UInt64(self.recent.count), isRead)))
         self.recent.trim()
@@ -88,6 +93,7 @@ struct ChangeFeed {
         if let handover = partition.handover, !kin.isRetired {
             lowest = min(lowest ?? .max, handover.cursor ?? handover.start)
         }
+        if let cursor = partition.unarchivedAfter { lowest = min(lowest ?? .max, cursor) }
         // Also of regions that this node's copy of the catalog does not name yet.
         for outbound in partition.outbound where !outbound.isForgotten {
             lowest = min(lowest ?? .max, outbound.cursor.index)

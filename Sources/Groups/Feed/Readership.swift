@@ -46,6 +46,18 @@ public struct Readership: Equatable, Sendable {
         }
     }
 
+    /// Where the table's changes are kept for restores.
+    public struct Archive: Equatable, Sendable {
+        public var id: UInt64
+        /// The table is being deleted, which waits until the vault has all.
+        public var isEnding: Bool
+
+        public init(id: UInt64, isEnding: Bool) {
+            self.id = id
+            self.isEnding = isEnding
+        }
+    }
+
     /// The table's name, by which its replication is paused.
     public var table = ""
     public var isGlobal = false
@@ -57,6 +69,7 @@ public struct Readership: Equatable, Sendable {
     public var stream: Partition.WantedStream?
     /// Readers of streams that keep their places here.
     public var triggers: [UInt64] = []
+    public var archive: Archive?
     /// The table was deleted: only its streams can still be read.
     public var isSealed = false
     /// The catalog that says so: a reader that is younger is only unknown to it.
