@@ -18,7 +18,7 @@ public struct CatalogRounds {
 
     /// Something in a state that passes by itself.
     struct Passing: Hashable {
-        enum Part: UInt8, CaseIterable { case table, index, timeToLive, capacity }
+        enum Part: UInt8, CaseIterable { case table, index, timeToLive, capacity, archive }
 
         var id: TableID
         var part: Part
@@ -134,14 +134,49 @@ public struct CatalogRounds {
     /// That of an index lasts twice as long: the service gives it its room while the table is
     /// UPDATING, and fills it after that.
     mutating func isDue(_ id: TableID, _ part: Passing.Part) -> Bool {
-        guard self.delay > 0 else { return true }
-        let delay = part == .index ? 2 * self.delay : self.delay
+        let delay =
+            part == .archive ? Self.archivePatience : part == .index ? 2 * self.delay : self.delay
+        guard delay > 0 else { return true }
         let passing = Passing(id: id, part: part)
         guard let since = self.passingSince[passing] else {
             self.passingSince[passing] = self.now
             return false
         }
         return self.now.since(since) >= delay
+    }
+
+    /// A vault that takes nothing keeps a table from being deleted for so long.
+    private static let archivePatience: Nanoseconds = .seconds(10)
+
+    /// Whether a table that is being deleted has been so for long enough, and is archived.
+    private mutating func mayGo(_ table: TableRecord, _ catalog: Catalog) -> Bool {
+        let isDue = self.isDue(table.id, .table)
+        guard table.awaitsArchive(in: self.region) else { return isDue }
+        let isArchived = self.isReported(.archived, of: table, by: catalog.writers(of: table.id))
+        return (isArchived || self.isDue(table.id, .archive)) && isDue
+    }
+
+    /// Whether a table has all that it is to be filled with, in its indexes too.
+    private func isLoaded(_ table: TableRecord, _ catalog: Catalog) -> Bool {
+        guard let load = table.options.load else { return true }
+        return load.isFilled
+            && self.isReported(.indexed, of: table, by: catalog.partitions(of: table.id))
+    }
+
+    private func isReported(
+        _ progress: PartitionReport.Progress,
+        of table: TableRecord,
+        by partitions: [PlacedPartition]
+    ) -> Bool {
+        partitions.allSatisfy { partition in
+            let report = PartitionReport(
+                progress,
+                partition.id,
+                in: self.region,
+                at: table.createdAt
+            )
+            return self.reports[table.id]?.contains(report) == true
+        }
     }
 
     private mutating func hasPassed(_ id: TableID, _ part: Passing.Part) {
@@ -154,6 +189,10 @@ public struct CatalogRounds {
         if table.global?.status(of: self.region) != .deleting {
             // What was reported of a departure that did not come about counts for no later one.
             self.reports[table.id]?.removeAll { $0.progress == .passedOn }
+        }
+        if !table.awaitsArchive(in: self.region) {
+            self.reports[table.id]?.removeAll { $0.progress == .archived }
+            self.hasPassed(table.id, .archive)
         }
         if !table.awaitsShards {
             self.reports[table.id]?.removeAll {
@@ -197,15 +236,16 @@ public struct CatalogRounds {
     /// Moves one table on, by one change at most.
     public mutating func next(_ table: TableRecord, _ catalog: Catalog) -> [Step] {
         if table.status == .deleting, !table.isGlobal {
-            return self.isDue(table.id, .table) ? [.propose(self.removal(of: table))] : []
+            return self.mayGo(table, catalog) ? [.propose(self.removal(of: table))] : []
         }
         let lost = self.unfounded(of: table, catalog)
         guard lost.isEmpty else {
             return [.propose(.placeAnew(table.id, lost: lost, version: table.version))]
         }
         var next = table
-        if table.status == .creating, self.isMade(table, catalog) {
+        if table.status == .creating, self.isMade(table, catalog), self.isLoaded(table, catalog) {
             next.status = .active
+            next.options.load = nil
             for place in next.options.globals.indices
             where next.options.globals[place].status == .creating {
                 next.options.globals[place].status = .active
@@ -245,7 +285,7 @@ public struct CatalogRounds {
             }
         case .leave:
             return steps
-                + (self.isDue(table.id, .table) ? [.propose(self.removal(of: table))] : [])
+                + (self.mayGo(table, catalog) ? [.propose(self.removal(of: table))] : [])
         case .change(let changed): next.global = changed
         }
         if next != table { steps.append(.propose(self.change(table, to: next))) }

@@ -14,6 +14,8 @@ public struct PartitionReport: Equatable, Sendable {
         case exported
         /// The same for the table's stream.
         case streamed
+        /// Of the reporting region itself, which deletes the table: the vault has all of it.
+        case archived
     }
 
     public var progress: Progress

@@ -228,6 +228,7 @@ extension TableRecord {
         shared.options.policy = nil
         shared.options.triggers = []
         shared.options.kinesis = []
+        shared.options.archive = nil
         shared.options.restore([])
         for holder in self.holders { shared[holder].state = self[holder].state.shared }
         shared.lapsed = nil
@@ -251,6 +252,7 @@ extension TableRecord {
 extension TableOptions {
     /// The indexes of a table that is made with them.
     mutating func beginAnew() {
+        self.load?.isFilled = false
         self.globals.removeAll { $0.status == .deleting }
         for place in self.globals.indices {
             self.globals[place].id = TableID(0)

@@ -28,6 +28,10 @@ public struct TableOptions: Equatable, Sendable {
     public var triggers: [Trigger] = []
     /// Of this region; one of them is active at most.
     public var kinesis: [KinesisDestination] = []
+    /// Of this region.
+    public var archive: TableArchive?
+    /// Until it serves.
+    public var load: TableLoad?
     /// Streams that were switched off in this region, the last at the end.
     public private(set) var formerStreams: [FormerStream] = []
 

@@ -8,11 +8,13 @@ extension TableRecord {
     private static let plainKind: UInt8 = 5
     /// Since format 12: the states of the capacities follow, the table's first.
     private static let capacityKind: UInt8 = 6
+    /// Since format 14: its archive and its load follow those.
+    private static let backupKind: UInt8 = 7
 
     public func encode(into writer: inout ByteWriter) {
         let states = [self.options.capacity] + self.options.globals.map(\.capacity)
-        let isPlain = states.allSatisfy(\.isEmpty)
-        writer.u8(isPlain ? Self.plainKind : Self.capacityKind)
+        let isPlain = states.allSatisfy(\.isEmpty) && !self.usesBackups
+        writer.u8(self.usesBackups ? Self.backupKind : isPlain ? Self.plainKind : Self.capacityKind)
         writer.varint(self.id.number)
         writer.varint(self.version)
         writer.string(self.name)
@@ -25,11 +27,12 @@ extension TableRecord {
         writer.optional(self.lapsed) { $1.encode(into: &$0) }
         self.options.encode(into: &writer)
         for state in states where !isPlain { state.encode(into: &writer) }
+        if self.usesBackups { self.options.encodeBackups(into: &writer) }
     }
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
         let kind = try reader.u8()
-        guard kind == Self.plainKind || kind == Self.capacityKind else {
+        guard (Self.plainKind...Self.backupKind).contains(kind) else {
             throw DecodingError(offset: reader.offset)
         }
         let id = TableID(try reader.varint())
@@ -58,11 +61,12 @@ extension TableRecord {
         )
         self.version = version
         self.lapsed = lapsed
-        guard kind == Self.capacityKind else { return }
+        guard kind >= Self.capacityKind else { return }
         self.options.capacity = try CapacityState(decoding: &reader)
         for place in self.options.globals.indices {
             self.options.globals[place].capacity = try CapacityState(decoding: &reader)
         }
+        if kind == Self.backupKind { try self.options.restoreBackups(from: &reader) }
     }
 
     public var encoded: [UInt8] {

@@ -19,6 +19,8 @@ public indirect enum Operation: Equatable, Sendable {
     /// Decided by the leader of the region's catalog.
     case table(TableOperation)
     case stream(StreamOperation)
+    /// A part of a restore or of an import.
+    case load(LoadItemsRequest)
     /// What every node answers alike, whatever there is.
     case answered(OperationResponse)
 
@@ -26,7 +28,7 @@ public indirect enum Operation: Equatable, Sendable {
     public var isRead: Bool {
         switch self {
         case .getItem, .query, .scan, .batchGetItem, .transactGetItems, .stream, .answered: true
-        case .write, .batchWriteItem, .transactWriteItems: false
+        case .write, .batchWriteItem, .transactWriteItems, .load: false
         case .statement(let operation): operation.isRead
         case .table(let operation): operation.isRead
         }
@@ -50,7 +52,8 @@ public indirect enum Operation: Equatable, Sendable {
         case .statement(.point(var point)):
             point.tellsVersions = true
             return .statement(.point(point))
-        case .statement, .query, .scan, .batchGetItem, .batchWriteItem, .table, .stream, .answered:
+        case .statement, .query, .scan, .batchGetItem, .batchWriteItem, .table, .stream, .load,
+            .answered:
             return self
         }
     }

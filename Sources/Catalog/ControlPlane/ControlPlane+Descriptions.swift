@@ -13,10 +13,8 @@ extension ControlPlane {
             createdAt: table.createdAt,
             schema: table.schema
         )
-        description.id = ResourceID(
-            of: "\(self.regionName)/\(table.name)/\(table.id.number)",
-            seed: table.createdAt.nanoseconds
-        )
+        description.id = table.resourceID(in: self.regionName)
+        description.restore = table.options.load?.restore
         description.billingMode = table.settings.billingMode
         description.payPerRequestSince = table.settings.payPerRequestSince
         description.stream = table.settings.stream

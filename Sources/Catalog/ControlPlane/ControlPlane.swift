@@ -64,6 +64,7 @@ public struct ControlPlane {
         case .option(let option): return try self.decide(option)
         case .trigger(let trigger): return try self.decide(trigger)
         case .listStreams(let request): return .answer(self.streams(request))
+        case .archive(let operation): return try self.decide(operation)
         }
     }
 
@@ -86,7 +87,9 @@ public struct ControlPlane {
         return .propose(.changeTable(stamped), table: table.name, answer: answer)
     }
 
-    private func create(_ request: CreateTableRequest) throws(ServiceError) -> Decision {
+    func create(_ request: CreateTableRequest, load: TableLoad? = nil) throws(ServiceError)
+        -> Decision
+    {
         if let present = self.catalog.table(named: request.table) {
             let status = self.description(of: present).status
             throw status == .creating
@@ -111,7 +114,7 @@ public struct ControlPlane {
             tableClass: request.tableClass,
             isDeletionProtected: request.isDeletionProtected
         )
-        let record = TableRecord(
+        var record = TableRecord(
             id: TableID(0),
             name: request.table,
             schema: request.schema,
@@ -121,6 +124,7 @@ public struct ControlPlane {
             status: .creating,
             options: TableOptions(request)
         )
+        record.options.load = load
         try self.checkQuotas(of: record, from: nil)
         return .propose(.createTable(record), table: request.table)
     }
@@ -137,7 +141,7 @@ public struct ControlPlane {
         if table.isGlobal {
             // Another region must know that this one leaves before the local copy goes.
             next.global?.mark(self.catalog.region, .deleting)
-        } else if self.rounds.delay > 0 {
+        } else if self.rounds.delay > 0 || table.options.archive?.isContinuous == true {
             next.status = .deleting
         } else {
             return .propose(self.rounds.removal(of: table), table: table.name)

@@ -34,6 +34,7 @@ extension JSONWriter {
         }
         if let encryption = table.encryption { self.write(encryption, table) }
         if let stream = table.stream { self.write(stream) }
+        if let restore = table.restore { self.write(restore) }
         if let latest = table.stream ?? table.formerStream {
             let label = Timestamp.label(latest.enabledAt)
             self.member("LatestStreamLabel", label)
@@ -84,6 +85,15 @@ extension JSONWriter {
         self.beginObject()
         self.member("TableClass", Choices.tableClass.name(of: tableClass))
         if let time { self.member("LastUpdateDateTime", number: Timestamp.seconds(time)) }
+        self.endObject()
+    }
+
+    private mutating func write(_ restore: RestoreSummary) {
+        self.beginObject("RestoreSummary")
+        if let backup = restore.backup { self.member("SourceBackupArn", backup) }
+        if let table = restore.table { self.member("SourceTableArn", table) }
+        self.member("RestoreDateTime", number: Timestamp.seconds(restore.moment))
+        self.member("RestoreInProgress", true)
         self.endObject()
     }
 

@@ -81,6 +81,8 @@ public struct TableDescription: Equatable, Sendable {
     public var isWarming = false
     public var encryption: Encryption?
     public var policyRevision: UInt64?
+    /// While it is being restored.
+    public var restore: RestoreSummary?
 
     public init(
         table: String,

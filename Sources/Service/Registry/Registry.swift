@@ -88,8 +88,13 @@ public enum Registry {
     /// Those that are here.
     public static let all = Self.areas.flatMap(\.present)
 
-    /// `X-Amz-Target` of each, and of what only the cluster itself asks.
-    private static let targets = (Self.all + [.noteAutoScaling]).map {
+    /// What only the cluster itself asks.
+    private static let own: [ServiceOperation] = [
+        .noteAutoScaling, .orderArchive, .listArchives, .beginLoad, .loadItems, .endLoad,
+    ]
+
+    /// `X-Amz-Target` of each.
+    private static let targets = (Self.all + Self.own).map {
         (text: Array($0.target.utf8), operation: $0)
     }
 

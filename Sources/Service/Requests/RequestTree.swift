@@ -1,4 +1,5 @@
 import HTTP
+import Primitives
 
 /// The members of a request on tables in tree form; their types and the model's constraints are
 /// checked before anybody asks.
@@ -22,6 +23,12 @@ struct RequestTree {
     /// A whole number; a fraction is cut off, as in the service.
     func integer(_ name: String) -> Int? {
         self.member(name)?.numberText.map { RequestNumber.floor(Array($0.utf8)) }
+    }
+
+    /// A time in seconds since 1970, to the millisecond; its bounds are checked.
+    func milliseconds(_ name: String) -> WallTime {
+        let seconds = self.member(name)?.numberText.flatMap { Double($0) } ?? 0
+        return WallTime(nanoseconds: .milliseconds(UInt64((max(0, seconds) * 1_000).rounded())))
     }
 
     func structure(_ name: String) -> RequestTree? {

@@ -104,6 +104,10 @@ enum SharedShapes {
             DisableScaleIn boolean, ScaleInCooldown integer, ScaleOutCooldown integer
             TargetValue! anything
         }
+        RestoreSummary {
+            SourceBackupArn string(1..1024), SourceTableArn string(1..1024)
+            RestoreDateTime! long(0..10000000000)
+        }
         AutoScalingNote {
             RegionName! string(1..64), IndexName name, IsOfWrites! boolean
             PolicyName! string(1..256), MinimumUnits! long(0..), MaximumUnits! long(0..)

@@ -32,32 +32,34 @@ extension ServiceOperation {
     public static let createTable = ServiceOperation(
         "CreateTable",
         "no vector indexes",
-        members: """
-            KeySchema! [KeySchemaElement](1..2)
-            AttributeDefinitions! [AttributeDefinition]
-            TableName string
-            BillingMode \(Choices.billingMode.alternatives)
-            ProvisionedThroughput
-            GlobalSecondaryIndexes [GlobalSecondaryIndex]
-            LocalSecondaryIndexes [LocalSecondaryIndex]
-            StreamSpecification
-            SSESpecification
-            TableClass string
-            DeletionProtectionEnabled boolean
-            OnDemandThroughput
-            WarmThroughput
-            GlobalTableSettingsReplicationMode ENABLED|DISABLED|ENABLED_WITH_OVERRIDES
-            Tags [Tag]
-            ResourcePolicy string
-            GlobalTableSourceArn string(1..1024)
-            VectorIndexes anything
-            """,
+        members: CreateTableRequest.members,
         isPartial: true
     ) { (tree) throws(ServiceError) in .table(.create(try CreateTableRequest(tree))) }
 }
 
 extension CreateTableRequest {
-    fileprivate init(_ tree: RequestTree) throws(ServiceError) {
+    static let members = """
+        KeySchema! [KeySchemaElement](1..2)
+        AttributeDefinitions! [AttributeDefinition]
+        TableName string
+        BillingMode \(Choices.billingMode.alternatives)
+        ProvisionedThroughput
+        GlobalSecondaryIndexes [GlobalSecondaryIndex]
+        LocalSecondaryIndexes [LocalSecondaryIndex]
+        StreamSpecification
+        SSESpecification
+        TableClass string
+        DeletionProtectionEnabled boolean
+        OnDemandThroughput
+        WarmThroughput
+        GlobalTableSettingsReplicationMode ENABLED|DISABLED|ENABLED_WITH_OVERRIDES
+        Tags [Tag]
+        ResourcePolicy string
+        GlobalTableSourceArn string(1..1024)
+        VectorIndexes anything
+        """
+
+    init(_ tree: RequestTree) throws(ServiceError) {
         let settings = TableSettingsParameters(tree)
         let attributes = NamedType.all(tree) ?? []
         let keys = KeyElement.all(tree)

@@ -8,6 +8,7 @@ public enum TableOperation: Equatable, Sendable {
     case option(TableOptionOperation)
     case trigger(TriggerOperation)
     case listStreams(ListStreamsRequest)
+    case archive(ArchiveOperation)
 
     /// Nothing changes by it.
     public var isRead: Bool {
@@ -16,6 +17,7 @@ public enum TableOperation: Equatable, Sendable {
         case .create, .update, .delete: false
         case .option(let operation): operation.isRead
         case .trigger(let operation): operation.isRead
+        case .archive(let operation): operation == .list
         }
     }
 }
