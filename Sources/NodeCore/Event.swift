@@ -39,6 +39,7 @@ public enum Event: Sendable {
     /// Every node was dead before any of those that run now was started: nobody leads, and nobody
     /// counts on a promise of this node's former process.
     case startedTogether
+    indirect case archive(ArchiveEvent)
 }
 
 /// Who waits for the outcome of an operation.
@@ -81,6 +82,8 @@ public enum Effect: Sendable {
     indirect case call(FunctionCall)
     /// Nobody waits any more for how that call goes.
     case endCall(UInt64)
+    /// Append a block to a file of the vault, and tell by ``ArchiveEvent`` how it went.
+    indirect case archive(ArchiveWrite)
     /// What should never be, for the log: another node sent what this one cannot take.
     case complaint(String)
     /// A probe came back.

@@ -49,6 +49,7 @@ extension Node {
                 self.settle(group)
             }
         case .rollShards(let shards): self.groups.rollShards(shards, &self.turn)
+        case .archive(let event): ArchiveDesk.take(event, self.catalog, self.groups, &self.turn)
         }
     }
 

@@ -44,6 +44,8 @@ public struct Node {
     var early: [EarlyMessage] = []
     /// The catalog was replaced by a snapshot, and the partitions here do not know it yet.
     var catalogJumped = false
+    /// Since the start a table here was archived or loaded: logs have entries of format 14.
+    public internal(set) var usesBackups = false
     /// Groups that this turn has erased; until it is committed the store still shows them.
     var erased: [PartitionID] = []
 

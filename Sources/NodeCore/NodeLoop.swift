@@ -14,7 +14,7 @@ public struct NodeLoop: ~Copyable {
     /// A turn waits for its commit.
     public private(set) var isStalled = false
     /// What happened during the stall and comes no second time: streams that opened or broke, the
-    /// last of each node, how calls of functions ended, and later layouts and settings.
+    /// last of each node, how calls and writes of blocks ended, and later layouts and settings.
     private var missed: [Event] = []
 
     public init(_ node: consuming Node) { self.node = node }
@@ -36,7 +36,7 @@ public struct NodeLoop: ~Copyable {
                 self.missed.removeAll { $0.isHeard(node) }
                 self.missed.append(event)
                 return true
-            case .answered, .layout, .settings:
+            case .answered, .layout, .settings, .archive(.written):
                 self.missed.append(event)
                 return true
             default: return false
@@ -71,6 +71,11 @@ public struct NodeLoop: ~Copyable {
         if self.node.triggers.hasCalls { self.withdrawCalls(now: now) }
         swap(&self.effects, &performed)
         self.effects.clear()
+    }
+
+    /// How far the replicas here are with an archive; nil when it is of no table known here.
+    public func report(onArchive id: UInt64) -> ArchiveReport? {
+        ArchiveDesk.report(on: id, self.node.catalog, self.node.groups)
     }
 
     /// Whether a call may begin now: its partition has no other leader, who would have told newer

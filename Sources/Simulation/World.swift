@@ -373,6 +373,7 @@ final class World {
             let (place, delay) = self.functions.begin(call, on: machine)
             self.agenda.plan(.functionEnds, place, at: self.now + delay)
         case .complaint(let text): self.refusals.append("\(self.name(machine.index)): \(text)")
+        case .archive: break
         case .endCall(let id): self.functions.abandon(id, on: machine.index)
         case .probed: break
         }

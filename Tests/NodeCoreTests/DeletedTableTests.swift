@@ -141,7 +141,11 @@ import Testing
         let cluster = self.cluster(partitions: 4)
         let (request, coordinator, value) = try self.transaction(cluster)
         cluster.filter = { message, _, _ in
-            if case .work(_, _, .transaction(.commit(_, _, nil))) = message { false } else { true }
+            if case .work(_, _, .transaction(.commit(_, _, nil, _))) = message {
+                false
+            } else {
+                true
+            }
         }
         var outcome: Outcome?
         cluster.ask(request, of: coordinator) { outcome = $0 }
@@ -164,7 +168,11 @@ import Testing
         let cluster = self.cluster(partitions: 4)
         let (request, coordinator, _) = try self.transaction(cluster)
         cluster.filter = { message, _, _ in
-            if case .work(_, _, .transaction(.commit(_, _, nil))) = message { false } else { true }
+            if case .work(_, _, .transaction(.commit(_, _, nil, _))) = message {
+                false
+            } else {
+                true
+            }
         }
         var outcome: Outcome?
         cluster.ask(request, of: coordinator) { outcome = $0 }

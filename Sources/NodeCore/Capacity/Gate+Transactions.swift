@@ -41,7 +41,7 @@ extension Gate {
         switch work {
         case .prepare(let share): return self.prepare(share, group, catalog, &turn)
         case .look(let keys, tellsItems: true): return self.look(at: keys, group, catalog, &turn)
-        case .commit(let id, _, _):
+        case .commit(let id, _, _, _):
             self.chargeGlobalIndexes(self.prepared.remove(id, in: group.id), catalog, now: turn.now)
         case .cancel(let id): _ = self.prepared.remove(id, in: group.id)
         default: break

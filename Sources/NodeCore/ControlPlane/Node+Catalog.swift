@@ -149,6 +149,7 @@ extension Node {
             break
         case .created(let id):
             guard let table = self.catalog.table(id) else { return }
+            if table.usesBackups { self.usesBackups = true }
             self.replicaMade(of: table)
             self.foundPartitions(of: id)
             for index in table.options.globals {

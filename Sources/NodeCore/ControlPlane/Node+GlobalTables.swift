@@ -206,6 +206,9 @@ extension Node {
     mutating func reconcile() {
         self.reportProgress()
         self.reportIndexes()
+        for report in ArchiveDesk.reports(self.catalog, self.groups, self.turn) {
+            self.tellCatalog(report)
+        }
         let reports = SuccessionDesk.reports(self.catalog, self.groups, self.triggers, &self.turn)
         for report in reports { self.tellCatalog(.lineage(report)) }
         guard self.leadsCatalog(now: self.turn.now) else { return }

@@ -112,6 +112,8 @@ extension Node {
             self.carryOut(group)
             self.feedIndexes(group)
             guard group.isHosted else { return }
+            group.feedArchive(&self.turn)
+            self.carryOut(group)
         }
         group.endFlush(&self.turn)
     }
@@ -142,6 +144,7 @@ extension Node {
                     break
                 }
                 self.tellCatalog(.lineage(report))
+            case .archive(let write): self.outbox.add(.archive(write))
             case .ship(let shipment): self.ship(shipment, of: group)
             case .feed(let origin, let batch, let partition):
                 self.send(batch, origin, to: partition, of: group)
@@ -172,6 +175,7 @@ extension Node {
             self.groups.keepStreams(bytesMax: self.settings.streamBytesMax, &self.turn)
         }
         for case let group? in self.groups.slots { group.tickIndexes(&self.turn) }
+        if self.usesBackups { ArchiveDesk.tick(self.groups, &self.turn) }
     }
 
     /// Drops old tombstones that no late write can contradict any more.

@@ -72,6 +72,7 @@ extension Node {
             group.expect(self.readership(of: home))
             group.expect(Kin(of: group.id, self.catalog))
         }
+        if group.isArchived { self.usesBackups = true }
         self.groups.insert(group, &self.turn)
         return group
     }
@@ -339,6 +340,9 @@ extension Node {
             // Also where no stream shows the changes, or not all of them.
             readers.stream = .init(readers.stream?.id ?? StreamID(since), [.old, .new])
         }
+        readers.archive = table.options.archive.map {
+            .init(id: $0.id, isEnding: table.awaitsArchive(in: own))
+        }
         readers.triggers = table.streamReaders.map(\.number)
         return readers
     }
@@ -358,7 +362,8 @@ extension Node {
 
     /// The catalog changed a table, or has sealed it: who follows its partitions may be others.
     mutating func tableChanged(_ id: TableID) {
-        guard self.catalog.streamedTable(id) != nil else { return }
+        guard let table = self.catalog.streamedTable(id) else { return }
+        if table.usesBackups { self.usesBackups = true }
         let readers = self.readership(of: id)
         for partition in self.catalog.groups(of: id) {
             guard let group = self.groups[partition.id] else { continue }

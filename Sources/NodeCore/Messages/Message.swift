@@ -88,6 +88,28 @@ extension Message {
         }
     }
 
+    /// As a node before format 14 can read it: not told when transactions were committed.
+    ///
+    /// Nil for what never tells that.
+    public var undated: Message? {
+        func undated(_ decided: [DecidedTransaction]) -> [DecidedTransaction] {
+            decided.map {
+                DecidedTransaction($0.id, isCommitted: $0.isCommitted, writes: $0.writes)
+            }
+        }
+        return switch self {
+        case .work(let call, let partition, .transaction(.commit(let id, let writes, let note, _))):
+            .work(call: call, partition, .transaction(.commit(id, writes: writes, note)))
+        case .work(let call, let partition, .transaction(.carryOut(let decided))):
+            .work(call: call, partition, .transaction(.carryOut(undated(decided))))
+        case .workDone(let call, .transaction(.committed(let stamps, _))):
+            .workDone(call: call, .transaction(.committed(stamps)))
+        case .workDone(let call, .transaction(.settled(let decided))):
+            .workDone(call: call, .transaction(.settled(undated(decided))))
+        default: nil
+        }
+    }
+
     /// Says, instead of items that `node` read, that it did not: it names itself, so whoever asked
     /// does so again, and there.
     public func withoutItems(of node: NodeID) -> Message {

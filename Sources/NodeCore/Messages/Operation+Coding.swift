@@ -19,7 +19,7 @@ extension Operation {
         case .write(let write): !write.isEncodable
         case .getItem(let request): request.attributesToGet != nil
         case .query(let request): !request.isEncodable
-        case .table, .stream: true
+        case .table, .stream, .load: true
         // The node that was asked gives out parts of these.
         case .scan, .batchGetItem, .batchWriteItem, .transactGetItems, .transactWriteItems,
             .statement:

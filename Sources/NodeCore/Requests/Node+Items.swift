@@ -232,6 +232,43 @@ extension Node {
         return ItemCollectionSize(key: key, bytes: bytes)
     }
 
+    /// Has the leader of a partition take in a part of a restore or of an import.
+    mutating func routeLoad(
+        _ request: LoadItemsRequest,
+        _ operation: Operation,
+        _ origin: Origin,
+        _ retryUntil: Instant
+    ) {
+        do throws(ServiceError) {
+            guard let table = self.catalog.table(named: request.table.name), table.isBeingLoaded,
+                table.resourceID(in: self.settings.regionName).text == request.table.id,
+                let share = try LoadShare(request, table, self.catalog.map)
+            else { return self.confirmMissing(operation, origin, retryUntil) }
+            guard let group = self.writable(share.partition.id),
+                table.options.globals.allSatisfy({ group.partition?.maintains($0.id) == true })
+            else {
+                let node = self.workNode(for: share.partition)
+                return self.send(operation, origin, to: node, retryUntil: retryUntil)
+            }
+            let proposal: Proposal?
+            do throws(StoreError) {
+                proposal = try group.evaluate(loading: share.items, &self.turn)
+            } catch {
+                throw self.unreadable(error)
+            }
+            guard let proposal else { throw .requestedResourceNotFound }
+            let placing = self.catalog.placing(of: table.id)
+            let answer = OperationResponse.loaded(share.items.count, placing: placing)
+            self.wait(
+                for: try self.propose(proposal, group),
+                in: group,
+                .answer(origin, answer, nil)
+            )
+        } catch {
+            self.fail(origin, error)
+        }
+    }
+
     /// Proposes what a replica decided.
     mutating func propose(
         _ proposal: Proposal,

@@ -45,6 +45,7 @@ extension Node {
                 self.send(operation, origin, to: self.catalogLeader, retryUntil: retryUntil)
             }
         case .stream(let request): self.routeStream(request, operation, origin, retryUntil)
+        case .load(let request): self.routeLoad(request, operation, origin, retryUntil)
         case .answered(let response): self.succeed(origin, response)
         }
     }

@@ -77,7 +77,9 @@ struct SuccessionDesk {
 
     private static func remains(of group: GroupReplica, _ turn: inout Turn) -> LineageReport.Remains
     {
-        guard group.shards.isEmpty, let partition = group.partition else { return .more }
+        guard group.shards.isEmpty, let partition = group.partition,
+            partition.unarchivedAfter == nil
+        else { return .more }
         do throws(StoreError) {
             if try partition.hasDecisions(turn.store) { return .more }
         } catch {

@@ -16,8 +16,8 @@ extension GroupReplica {
         do throws(WorkFailure) {
             switch work {
             case .prepare(let work): return try self.prepare(work, throttle, &turn)
-            case .commit(let id, let writes, let note):
-                return try self.commit(id, writes, note, &turn)
+            case .commit(let id, let writes, let note, let decidedAt):
+                return try self.commit(id, writes, note, decidedAt, &turn)
             case .cancel(let id):
                 let last = try self.cancel(id, isOnRecord: false, &turn)
                 return self.reply(.cancelled, after: last, turn)
@@ -155,23 +155,29 @@ extension GroupReplica {
         _ id: TransactionID,
         _ writes: UInt8?,
         _ note: CommitNote?,
+        _ decidedAt: WallTime?,
         _ turn: inout Turn
     ) throws(WorkFailure) -> WorkReply {
         let bug = turn.settings.bug
         let kept = bug == .decisionUnsaved ? nil : note
-        if case .proposals(let proposals, let stamps) = try self.decide(id, writes, kept, &turn) {
-            return self.reply(.committed(stamps), after: try self.propose(proposals, &turn), turn)
+        var at = note == nil ? nil : turn.clocks.exact
+        let left = try self.decide(id, writes, kept, at ?? decidedAt, &turn)
+        if case .proposals(let proposals, let stamps) = left {
+            let last = try self.propose(proposals, &turn)
+            return self.reply(.committed(stamps, at: at), after: last, turn)
         }
         // Marks of the home partition go with the decision only; others have lifted theirs as well
         // when they found that partition's table deleted.
         if bug != .decidedTwice {
-            let isCommitted = try self.decided(on: id, turn)?.isCommitted
+            let decision = try self.decided(on: id, turn)
+            let isCommitted = decision?.isCommitted
+            at = decision?.at.wall
             let isLifted = isCommitted == false && bug != .liftedTakenForDone
             if isLifted || isCommitted != true && note != nil {
                 return self.reply(.cancelled, turn)
             }
         }
-        return self.reply(.committed([]), turn)
+        return self.reply(.committed([], at: at), turn)
     }
 
     /// - Returns: the entry that lifts the marks; nil when there were none.
@@ -195,7 +201,8 @@ extension GroupReplica {
         let settled = DecidedTransaction(
             id,
             isCommitted: decision?.isCommitted ?? false,
-            writes: decision?.writes
+            writes: decision?.writes,
+            at: decision?.isCommitted == true ? decision?.at.wall : nil
         )
         if decision == nil {
             last = try self.cancel(id, isOnRecord: true, &turn) ?? last
@@ -216,7 +223,13 @@ extension GroupReplica {
                 last = try self.cancel(transaction.id, isOnRecord: false, &turn) ?? last
                 continue
             }
-            let left = try self.decide(transaction.id, transaction.writes, nil, &turn)
+            let left = try self.decide(
+                transaction.id,
+                transaction.writes,
+                nil,
+                transaction.at,
+                &turn
+            )
             if case .proposals(let proposals, _) = left {
                 last = try self.propose(proposals, &turn) ?? last
             }
@@ -228,10 +241,17 @@ extension GroupReplica {
         _ id: TransactionID,
         _ writes: UInt8?,
         _ note: CommitNote?,
+        _ decidedAt: WallTime?,
         _ turn: inout Turn
     ) throws(WorkFailure) -> MarksEvaluated {
         do throws(StoreError) {
-            return try self.evaluate(committing: id, writes: writes, note, &turn)
+            return try self.evaluate(
+                committing: id,
+                writes: writes,
+                note,
+                decidedAt: decidedAt,
+                &turn
+            )
         } catch {
             throw .store(error)
         }

@@ -90,6 +90,7 @@ struct TransactWriteCoordinator {
     private var followsAnother = false
     /// The decision was sent and not answered: it may stand.
     private var mayBeDecided = false
+    private var decidedAt: WallTime?
     /// What the request repeats.
     private(set) var repeated: TokenRecord?
     private(set) var answer: Answer?
@@ -274,7 +275,12 @@ struct TransactWriteCoordinator {
                 )
             )
         case .committing:
-            .commit(self.id, writes: self.repeated == nil ? self.changeCount : nil, nil)
+            .commit(
+                self.id,
+                writes: self.repeated == nil ? self.changeCount : nil,
+                nil,
+                decidedAt: self.decidedAt ?? self.repeated?.at.wall
+            )
         case .cancelling: .cancel(self.id)
         case .checkingToken, .over: preconditionFailure("no partition has work to do")
         }
@@ -421,7 +427,8 @@ struct TransactWriteCoordinator {
 
     private mutating func takeDecision(_ result: WorkResult, _ part: Int, _ bug: Bug?) {
         switch result {
-        case .transaction(.committed(let stamps)):
+        case .transaction(.committed(let stamps, let decidedAt)):
+            self.decidedAt = decidedAt
             self.note(stamps, of: part)
             self.parts[part].progress = .done
             if bug == .successBeforeCommits { self.finish(self.success()) }
@@ -437,7 +444,7 @@ struct TransactWriteCoordinator {
 
     private mutating func takeFinished(_ result: WorkResult, _ part: Int) {
         switch result {
-        case .transaction(.committed(let stamps)):
+        case .transaction(.committed(let stamps, _)):
             self.note(stamps, of: part)
             self.parts[part].progress = .done
         case .transaction(.cancelled):

@@ -51,16 +51,18 @@ struct TransactionUpkeep {
 
     /// Makes sure that committed transactions have no marks left in other partitions.
     init(
-        forgetting committed: [(id: TransactionID, others: [PartitionID])],
+        forgetting committed: [(id: TransactionID, decision: TransactionDecision)],
         at home: PartitionID,
         deadline: Instant
     ) {
         self.errand = .forget(committed.map(\.id))
         self.deadline = deadline
         self.home = home
-        self.parts = Set(committed.flatMap(\.others)).sorted().map { partition in
-            let own = committed.filter { $0.others.contains(partition) }
-            let decided = own.map { DecidedTransaction($0.id, isCommitted: true) }
+        self.parts = Set(committed.flatMap(\.decision.others)).sorted().map { partition in
+            let own = committed.filter { $0.decision.others.contains(partition) }
+            let decided = own.map {
+                DecidedTransaction($0.id, isCommitted: true, at: $0.decision.at.wall)
+            }
             return Part(partition: partition, work: .carryOut(decided))
         }
     }

@@ -10,8 +10,8 @@ extension TransactionWork {
         case .prepare(let work):
             writer.u8(1)
             work.encode(into: &writer)
-        case .commit(let id, let writes, let note):
-            writer.u8(2)
+        case .commit(let id, let writes, let note, let decidedAt):
+            writer.kind(2, or: 11, at: decidedAt)
             id.encode(into: &writer)
             writer.optional(writes) { $0.u8($1) }
             writer.optional(note) { $1.encode(into: &$0) }
@@ -48,13 +48,15 @@ extension TransactionWork {
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        switch try reader.u8() {
+        let kind = try reader.u8()
+        switch kind {
         case 1: self = .prepare(try PrepareWork(decoding: &reader))
-        case 2:
+        case 2, 11:
+            let decidedAt = kind == 11 ? try reader.time() : nil
             let id = try TransactionID(from: &reader)
             let writes = try reader.bool() ? try reader.u8() : nil
             let note = try reader.bool() ? try CommitNote(decoding: &reader) : nil
-            self = .commit(id, writes: writes, note)
+            self = .commit(id, writes: writes, note, decidedAt: decidedAt)
         case 3: self = .cancel(try TransactionID(from: &reader))
         case 4: self = .settle(try reader.transactions())
         case 5: self = .forget(try reader.transactions())
@@ -156,8 +158,8 @@ extension TransactionResult {
             writer.u8(4)
             writer.block(record.encoded())
             writer.bool(isRunning)
-        case .committed(let stamps):
-            writer.u8(5)
+        case .committed(let stamps, let decidedAt):
+            writer.kind(5, or: 12, at: decidedAt)
             writer.varint(UInt64(stamps.count))
             for stamp in stamps { writer.optional(stamp) { $1.encode(into: &$0) } }
         case .cancelled: writer.u8(6)
@@ -177,7 +179,8 @@ extension TransactionResult {
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        switch try reader.u8() {
+        let kind = try reader.u8()
+        switch kind {
         case 1: self = .prepared(try reader.answers())
         case 2: self = .refused(try reader.answers())
         case 3: self = .tooLarge
@@ -187,12 +190,13 @@ extension TransactionResult {
                 throw DecodingError(offset: start)
             }
             self = .tokenUsed(record, isRunning: try reader.bool())
-        case 5:
+        case 5, 12:
+            let decidedAt = kind == 12 ? try reader.time() : nil
             var stamps: [Stamp?] = []
             for _ in 0..<(try reader.count()) {
                 stamps.append(try reader.bool() ? try Stamp(from: &reader) : nil)
             }
-            self = .committed(stamps)
+            self = .committed(stamps, at: decidedAt)
         case 6: self = .cancelled
         case 7:
             var sights: [ItemSight?] = []
@@ -291,11 +295,17 @@ extension ByteWriter {
         for id in ids { id.encode(into: &self) }
     }
 
+    /// A kind; or the one that, since format 14, also tells when a transaction was committed.
+    fileprivate mutating func kind(_ plain: UInt8, or dated: UInt8, at time: WallTime?) {
+        self.u8(time == nil ? plain : dated)
+        if let time { self.u64(time.nanoseconds) }
+    }
+
     fileprivate mutating func decided(_ transactions: [DecidedTransaction]) {
         self.varint(UInt64(transactions.count))
         for transaction in transactions {
             transaction.id.encode(into: &self)
-            self.bool(transaction.isCommitted)
+            self.kind(transaction.isCommitted ? 1 : 0, or: 2, at: transaction.at)
             self.optional(transaction.writes) { $0.u8($1) }
         }
     }
@@ -319,9 +329,11 @@ extension ByteReader {
         var transactions: [DecidedTransaction] = []
         for _ in 0..<(try self.count()) {
             let id = try TransactionID(from: &self)
-            let isCommitted = try self.bool()
+            let kind = try self.u8()
+            guard kind <= 2 else { throw DecodingError(offset: self.offset - 1) }
+            let time = kind == 2 ? try self.time() : nil
             let writes = try self.bool() ? try self.u8() : nil
-            transactions.append(.init(id, isCommitted: isCommitted, writes: writes))
+            transactions.append(.init(id, isCommitted: kind > 0, writes: writes, at: time))
         }
         return transactions
     }

@@ -9,8 +9,9 @@ public enum TransactionWork: Equatable, Sendable {
     /// Judge the actions, then mark their keys, or carry all of it out where this is the whole.
     case prepare(PrepareWork)
     /// Carry out what it has marked. With a note, for the home partition, it is the decision.
-    /// `writes` are the items that the transaction changed, where that is known by now.
-    case commit(TransactionID, writes: UInt8?, CommitNote?)
+    /// `writes` are the items that the transaction changed, where that is known by now; archives
+    /// go by when it was decided.
+    case commit(TransactionID, writes: UInt8?, CommitNote?, decidedAt: WallTime? = nil)
     /// Lift the marks: one of the partitions refused.
     case cancel(TransactionID)
     /// Somebody has old marks: what was decided? Where nothing was, it is cancelled now.
@@ -35,8 +36,11 @@ public struct DecidedTransaction: Equatable, Sendable {
     public var isCommitted: Bool
     /// How many items it changed, where that is known.
     public var writes: UInt8?
+    /// When it was committed, where that is known.
+    public var at: WallTime?
 
-    public init(_ id: TransactionID, isCommitted: Bool, writes: UInt8? = nil) {
+    public init(_ id: TransactionID, isCommitted: Bool, writes: UInt8? = nil, at: WallTime? = nil) {
+        self.at = at
         self.id = id
         self.isCommitted = isCommitted
         self.writes = writes
@@ -81,8 +85,8 @@ public enum TransactionResult: Equatable, Sendable {
     case refused([ActionAnswer])
     case tooLarge
     case tokenUsed(TokenRecord, isRunning: Bool)
-    /// With the stamps that the writes were given.
-    case committed([Stamp?])
+    /// With the stamps that the writes were given; the home partition tells when it decided.
+    case committed([Stamp?], at: WallTime? = nil)
     /// It is decided that the transaction does not happen; or its marks are lifted.
     case cancelled
     /// What was asked for is so now, whoever did it.

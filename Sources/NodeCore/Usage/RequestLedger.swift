@@ -104,7 +104,7 @@ public struct RequestLedger: Sendable {
         case .stream(.records(let iterator, _)):
             let place = self.place(.getRecords, "", PartitionID(iterator.partition))
             self.rows[place].count(ending, took)
-        case .stream, .table, .answered: break
+        case .stream, .table, .load, .answered: break
         }
     }
 
