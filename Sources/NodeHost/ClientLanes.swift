@@ -42,7 +42,8 @@ final class ClientLanes {
         case .statement(.one(let request)): request.isRead ? self.statements : self.items
         case .query, .statement, .stream: self.queries
         case .scan: self.scans
-        case .batchGetItem, .batchWriteItem, .transactGetItems, .transactWriteItems: self.batches
+        case .batchGetItem, .batchWriteItem, .transactGetItems, .transactWriteItems, .load:
+            self.batches
         }
     }
 

@@ -21,12 +21,18 @@ public struct FormatTerms {
             let age = other.newest > self.own.newest ? "a newer" : "an older"
             return "it is \(age) Atoll that \(other.text); this one \(self.own.text)"
         }
-        guard other.written > self.own.written else { return nil }
-        guard self.raise(other.written) else {
+        guard self.write(other.written) else {
             return "the data directory cannot be marked with its format \(other.written)"
         }
-        self.own.written = other.written
         return nil
+    }
+
+    /// The node may hold what is of a format from now on; false when its directory cannot say so.
+    mutating func write(_ format: UInt16) -> Bool {
+        guard format > self.own.written else { return true }
+        guard self.raise(format) else { return false }
+        self.own.written = format
+        return true
     }
 
     /// The format that was agreed on by what a dialled node has answered so far.

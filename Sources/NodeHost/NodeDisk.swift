@@ -7,7 +7,7 @@ import Tables
 struct NodeDisk {
     let storage: NodeStorage
     /// Nil of a node that has no incarnation, and so no disk.
-    private let items: RocksStore?
+    let items: RocksStore?
     private let files: JournalDirectory?
     private var path: String?
     private var start: StartNumber?

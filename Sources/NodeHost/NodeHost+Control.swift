@@ -39,7 +39,7 @@ extension NodeHost {
                 "no such page; there are status, lag, changes, conflicts, transactions, streams, "
                     + "triggers, digest, arrivals, copies, ring, links, clock, replication, "
                     + "partitions, usage, resources, survey, reshape, shards, reload, relief, "
-                    + "probe, load and finals"
+                    + "archive, copy, probe, load and finals"
             )
         }
     }
@@ -56,6 +56,8 @@ extension NodeHost {
         case "survey": self.survey(request, body)
         case "reshape": self.reshape(request, body)
         case "shards": self.rollShards(request, body)
+        case "archive": self.tellArchive(request, body)
+        case "copy": self.copyStore(request, body)
         case "reload": self.reload(request)
         case "probe": self.probe(request, body)
         case "load": self.load(request, body)

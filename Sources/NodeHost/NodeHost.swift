@@ -58,6 +58,8 @@ public final class NodeHost {
     @exclusivity(unchecked) var arrivals = ArrivalTable()
     @exclusivity(unchecked) var peerClocks = PeerClocks()
     @exclusivity(unchecked) var usagePages = UsagePages()
+    /// Somebody waits for a copy of the store.
+    var isCopying = false
     let startedAt: UInt64
     /// Why the node cannot go on.
     private var failure: NodeHostError?
@@ -233,7 +235,10 @@ public final class NodeHost {
                 self.turns.node.hearing(now: Instant(nanoseconds: self.loop.now))
             },
             onOperation: { [unowned self] operation, id in
-                self.take(.operation(operation, .client(id)))
+                guard let refusal = self.refusal(of: operation) else {
+                    return self.take(.operation(operation, .client(id)))
+                }
+                self.turns.add(.answer(.client(id), .failure(refusal)))
             },
             onControl: { [unowned self] request in self.control(request) }
         )
@@ -339,6 +344,8 @@ public final class NodeHost {
         }
         self.take(.tick)
         self.tellClock()
+        // From then on no earlier binary can go on with these data, nor beside this node.
+        if self.turns.node.usesBackups { self.network.write(Formats.backups) }
     }
 
     private func receive(_ message: Message, from sender: NodeID, now: Instant) {
@@ -487,6 +494,7 @@ public final class NodeHost {
             preconditionFailure("answered inside the core")
         case .call(let call): self.functions.call(call)
         case .endCall(let call): self.functions.end(call)
+        case .archive(let block): self.archive(block)
         case .handOver(let id, let operation, let node, let call):
             guard let request = operation.encoded() ?? self.front.handOver(id) else { return }
             self.network.send(.operation(call: call, request: request), to: node, sentAt: sentAt)

@@ -27,6 +27,8 @@ public struct NodeOptions: Sendable {
     public var charter: String?
     /// Where functions are defined by name.
     public var functions: String?
+    /// Where archives and backups are kept.
+    public var vault: String?
     /// Data that count fewer starts and stops are a copy that was put back.
     public var lastStart: UInt32 = 0
     /// Names this binary in reports.

@@ -171,6 +171,9 @@ public final class PeerNetwork {
             return
         }
         var message = message
+        if let undated = message.undated, self.format(with: node) ?? 0 < Formats.backups {
+            message = undated
+        }
         if connection.pendingBytes > Self.itemsBytesMax {
             message = message.withoutItems(of: self.selfID)
         }
@@ -277,12 +280,20 @@ public final class PeerNetwork {
             return false
         }
         stream.connection.write(FrameFormat.answer(self.terms.own))
-        guard self.terms.own != before else { return true }
-        // Those that may not read what this node holds from now on get another hello.
+        if self.terms.own != before { self.greetAgain() }
+        return true
+    }
+
+    /// The node has begun to write a later format by itself.
+    func write(_ format: UInt16) {
+        if format > self.terms.own.written, self.terms.write(format) { self.greetAgain() }
+    }
+
+    /// Those that may not read what this node holds from now on get another hello.
+    private func greetAgain() {
         for stream in self.outgoing where self.terms.agreed(by: stream.answer) == nil {
             stream.connection?.abort()
         }
-        return true
     }
 
     private func received(_ frame: ReceivedFrame, from stream: InboundStream) {

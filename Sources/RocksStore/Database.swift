@@ -7,7 +7,8 @@ import Tables
 final class Database {
     let options: RocksOptions
     let pointer: OpaquePointer
-    private var compaction: Compaction?
+    private var compaction: LongCall?
+    private(set) var checkpoint: LongCall?
 
     init(_ path: String, _ settings: RocksSettings, create: Bool) throws(StoreError) {
         let options = try RocksOptions(settings, create: create)
@@ -25,6 +26,7 @@ final class Database {
     }
 
     deinit {
+        self.checkpoint?.wait()
         // Cancelling flushes only the memtable that is written to: it would drop the flush of one
         // that a compaction has just set aside. What cannot be written is in the journal.
         try? self.flush(waits: true)
@@ -42,9 +44,21 @@ final class Database {
 
     /// Begins to write all tables anew, without what was deleted; false while that is under way.
     func compact() -> Bool {
-        guard self.compaction?.isOver ?? true else { return false }
+        guard self.compaction == nil || self.compaction?.outcome != nil else { return false }
         self.compaction?.wait()
-        self.compaction = Compaction(self.pointer)
+        self.compaction = LongCall { [pointer] in rocksdb_compact_range(pointer, nil, 0, nil, 0) }
+        return true
+    }
+
+    /// Begins to flush, and to link all tables into a new directory; false while that is under way.
+    func beginCheckpoint(_ path: String) -> Bool {
+        guard self.checkpoint == nil || self.checkpoint?.outcome != nil else { return false }
+        self.checkpoint?.wait()
+        self.checkpoint = LongCall { [pointer] () throws(StoreError) in
+            let maker = try attempt { rocksdb_checkpoint_object_create(pointer, $0) }
+            defer { rocksdb_checkpoint_object_destroy(maker) }
+            try attempt { rocksdb_checkpoint_create(maker, path, 0, $0) }
+        }
         return true
     }
 

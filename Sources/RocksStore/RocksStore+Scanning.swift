@@ -145,7 +145,7 @@ private final class Overlay {
     }
 }
 
-private func walk(
+func walk(
     _ iterator: OpaquePointer?,
     reverse: Bool,
     _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool

@@ -21,6 +21,7 @@ enum NodeCommand {
         options.recording = command.value("--recording")
         options.charter = command.value("--charter")
         options.functions = command.value("--functions")
+        options.vault = command.value("--vault")
         options.traces = try command.traces()
         options.lastStart = command.value("--last-start").flatMap { UInt32($0) } ?? 0
         if let text = command.value("--replication") {

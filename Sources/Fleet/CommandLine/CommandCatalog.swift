@@ -426,11 +426,16 @@ public enum CommandCatalog {
         --traces ADDRESS: as for "atoll up"
         --functions DIR: where functions of triggers are defined by name
         --together: all nodes were dead: elect at once, and replicate only when told to
+        --vault DIR: where archives and backups are kept
         --last-start N: refuse data that count fewer starts and stops
         --die-with-parent: end when standard input closes
         \(offset)
         $ atoll node --topology t.yaml --node us-east-1-a --data /tmp/a --bootstrap # one node by \
         hand
+
+        (job): copy, restore, export or import a table ("atoll up" starts it)
+        FILE: what is to be done, as JSON
+        $ atoll job order.json # prints its progress and its result as lines of JSON
 
         (terminal-guardian): give a terminal back when "atoll top" was killed
         --modes DIGITS: how it was found

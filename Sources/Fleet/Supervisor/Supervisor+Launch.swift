@@ -140,6 +140,9 @@ extension Supervisor {
                 arguments += self.options.traces?.nodeWords ?? []
             }
             if isTogether { arguments.append("--together") }
+            if self.programs.program(of: node.name).formats.newest >= Formats.backups {
+                arguments += ["--vault", self.directory.vault]
+            }
             node.revision = self.revision
             arguments += self.recordingWords
             // Of faults it hears once it answers.

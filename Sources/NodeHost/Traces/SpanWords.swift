@@ -66,7 +66,7 @@ extension Operation {
         case .transactGetItems(let request): request.gets.map(\.table)
         case .transactWriteItems(let request): request.actions.map(\.table)
         case .statement(let statement): statement.tables
-        case .table, .stream, .answered: []
+        case .table, .stream, .load, .answered: []
         }
     }
 }

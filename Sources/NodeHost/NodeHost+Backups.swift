@@ -1,0 +1,94 @@
+import EventLoop
+import Groups
+import HTTP
+import NodeCore
+import Primitives
+import RocksStore
+import Service
+import Tables
+import Topology
+
+/// The node's part in backups: blocks for the vault, copies of its store, and word of how far it is.
+extension NodeHost {
+    private static let copyPoll: Nanoseconds = .milliseconds(5)
+
+    private var vault: VaultWriter {
+        let region = self.topology.region(self.member.region).name
+        return VaultWriter(
+            folder: self.options.vault.map { "\($0)/\(region)" },
+            isSynced: self.isSynced
+        )
+    }
+
+    func archive(_ block: ArchiveWrite) {
+        let failure = self.vault.append(block)
+        let partition = block.file.partition
+        self.take(.archive(.written(partition, sequence: block.sequence, failure: failure)))
+    }
+
+    /// Has leaders here bring an archive up to a moment, and tells what a copy would have.
+    func tellArchive(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
+        guard let archive = body["archive"]?.uint64, let moment = body["moment"]?.uint64,
+            let report = self.turns.report(onArchive: archive)
+        else { return self.refuse(request, 404, "no table here has that archive") }
+        self.take(.archive(.wanted(archive: archive, WallTime(nanoseconds: moment))))
+        let held = report.partitions.filter { report.held[$0]?.nanoseconds ?? 0 >= moment }
+        self.reply(
+            request,
+            [
+                "node": .string(self.member.name),
+                "version": .integer(self.turns.node.catalogVersion),
+                "partitions": .array(report.partitions.map { .integer($0.number) }),
+                "held": .array(held.map { .integer($0.number) }),
+                "failure": report.failure.map { .string($0) } ?? .null,
+            ]
+        )
+    }
+
+    /// Copies the store into the vault, and answers once that is done.
+    func copyStore(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
+        guard let archive = body["archive"]?.uint64, let copy = body["copy"]?.uint64 else {
+            return self.refuse(request, 400, "'archive' and 'copy' are needed")
+        }
+        guard let path = self.vault.path(ofCopy: copy, of: archive, by: self.member.name) else {
+            return self.refuse(request, 500, VaultWriter.absent)
+        }
+        do throws(StoreError) {
+            guard !self.isCopying, let store = self.disk.items, try store.beginCopy(to: path) else {
+                return self.refuse(request, 409, "the node has no store, or is copying it")
+            }
+            self.isCopying = true
+            self.awaitCopy(request, store)
+        } catch {
+            self.refuse(request, 500, error.message)
+        }
+    }
+
+    private func awaitCopy(_ request: ClientFront.ControlRequest, _ store: RocksStore) {
+        guard let outcome = store.copyOutcome else {
+            self.loop.timer(afterNanoseconds: Self.copyPoll) { [unowned self] in
+                self.awaitCopy(request, store)
+            }
+            return
+        }
+        self.isCopying = false
+        switch outcome {
+        case .success: self.reply(request, ["ok": true])
+        case .failure(let error): self.refuse(request, 500, error.message)
+        }
+    }
+
+    /// Why a table cannot be archived or loaded yet: a node of the region could not read its log.
+    func refusal(of operation: Service.Operation) -> ServiceError? {
+        guard case .table(.archive(let order)) = operation, order != .list else { return nil }
+        let older = self.topology.presentNodes.first { node in
+            node.region == self.member.region
+                && self.network.format(with: node.id).map { $0 < Formats.backups } == true
+        }
+        return older.map {
+            .validation(
+                "Node \($0.name) runs an Atoll that has no backups; finish with: atoll upgrade"
+            )
+        }
+    }
+}

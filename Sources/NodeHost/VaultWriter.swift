@@ -1,0 +1,46 @@
+import Glibc
+import Groups
+import Tables
+
+/// What a node writes into its region's part of the vault.
+///
+/// It makes no archive's folder: a leader that has not heard of an archive's end would leave one
+/// behind that nobody knows of.
+struct VaultWriter {
+    /// Nil for a node that was told of none.
+    let folder: String?
+    let isSynced: Bool
+
+    static let absent = "the node was started without --vault"
+
+    func path(ofCopy copy: UInt64, of archive: UInt64, by node: String) -> String? {
+        self.folder.map { "\($0)/archives/\(archive)/copies/\(copy)/\(node)" }
+    }
+
+    /// Appends a block; returns why it could not.
+    func append(_ block: ArchiveWrite) -> String? {
+        guard let folder = self.folder.map({ "\($0)/archives/\(block.archive)/log" }) else {
+            return Self.absent
+        }
+        let path = folder + "/" + block.file.text
+        func failure() -> String { "cannot write \(path): \(String(cString: strerror(errno)))" }
+        let flags = O_WRONLY | O_APPEND | O_CLOEXEC | (block.isFirst ? O_CREAT | O_TRUNC : 0)
+        let file = open(path, flags, 0o644)
+        guard file >= 0 else { return failure() }
+        defer { close(file) }
+        // What a write that is cut short leaves there.
+        errno = ENOSPC
+        guard write(file, block.bytes, block.bytes.count) == block.bytes.count else {
+            return failure()
+        }
+        guard self.isSynced else { return nil }
+        return fdatasync(file) == 0 && (!block.isFirst || Self.sync(folder)) ? nil : failure()
+    }
+
+    private static func sync(_ folder: String) -> Bool {
+        let directory = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard directory >= 0 else { return false }
+        defer { close(directory) }
+        return fsync(directory) == 0
+    }
+}

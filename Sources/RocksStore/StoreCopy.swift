@@ -1,0 +1,95 @@
+import CRocksDB
+public import Primitives
+public import Tables
+
+extension RocksStore {
+    /// Begins a copy of what is committed, in a directory that is not there yet: hard links to the
+    /// tables, which take no space while the store has the same.
+    ///
+    /// - Returns: false while another one is being made.
+    public func beginCopy(to path: String) throws(StoreError) -> Bool {
+        try self.writeOut()
+        return try self.opened().beginCheckpoint(path)
+    }
+
+    /// Of the copy that was begun last; nil until it has ended.
+    public var copyOutcome: Result<Void, StoreError>? { self.database?.checkpoint?.outcome }
+}
+
+/// A copy of a node's items, opened to be read; any number of processes may do so at once.
+public final class StoreCopy: ReadableStore {
+    private let options: RocksOptions
+    private let database: OpaquePointer
+
+    public init(_ path: String) throws(StoreError) {
+        let options = try RocksOptions(RocksSettings(), create: false)
+        let opened = try attempt { rocksdb_open_for_read_only(options.all, path, 0, $0) }
+        guard let opened else { throw .io("\(path): RocksDB returned no database") }
+        self.options = options
+        self.database = opened
+    }
+
+    deinit { rocksdb_close(self.database) }
+
+    /// Lets go of the tables that hold no item of these partitions.
+    ///
+    /// A copy has all that its node had, and would keep other tables on the disk for as long as it
+    /// is kept itself. Young tables, and those that have a little of both, stay.
+    public static func prune(_ path: String, to partitions: [PartitionID]) throws(StoreError) {
+        let options = try RocksOptions(RocksSettings(), create: false)
+        rocksdb_options_set_disable_auto_compactions(options.all, 1)
+        let database = try attempt { rocksdb_open(options.all, path, $0) }
+        defer { withExtendedLifetime(options) { rocksdb_close(database) } }
+        let kept = partitions.sorted()
+        let starts = [[]] + kept.map(PartitionKeys.end)
+        let ends = kept.map { StoredKey(.item, PartitionKeys.prefix($0)).bytes } + [[0xFF]]
+        for (start, end) in zip(starts, ends) {
+            try StoredKey(.item, start).bytes.withUnsafeChars { (start) throws(StoreError) in
+                try end.withUnsafeChars { (end) throws(StoreError) in
+                    try attempt {
+                        rocksdb_delete_file_in_range(
+                            database,
+                            start.baseAddress,
+                            start.count,
+                            end.baseAddress,
+                            end.count,
+                            $0
+                        )
+                    }
+                }
+            }
+        }
+    }
+
+    public func get(_ space: Space, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
+        var found: [UInt8]?
+        try self.scan(space, from: key, to: key + [0], reverse: false) { _, value in
+            found = Array(value)
+            return false
+        }
+        return found
+    }
+
+    public func scan(
+        _ space: Space,
+        from: [UInt8],
+        to: [UInt8]?,
+        reverse: Bool,
+        _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
+    ) throws(StoreError) {
+        let options = rocksdb_readoptions_create()
+        defer { rocksdb_readoptions_destroy(options) }
+        let upper = to.map { StoredKey(space, $0).bytes } ?? [space.rawValue + 1]
+        try StoredKey(space, from).bytes.withUnsafeChars { (lower) throws(StoreError) in
+            try upper.withUnsafeChars { (upper) throws(StoreError) in
+                rocksdb_readoptions_set_iterate_lower_bound(options, lower.baseAddress, lower.count)
+                rocksdb_readoptions_set_iterate_upper_bound(options, upper.baseAddress, upper.count)
+                let iterator = rocksdb_create_iterator(self.database, options)
+                defer { rocksdb_iter_destroy(iterator) }
+                reverse ? rocksdb_iter_seek_to_last(iterator) : rocksdb_iter_seek_to_first(iterator)
+                walk(iterator, reverse: reverse, visit)
+                try attempt { rocksdb_iter_get_error(iterator, $0) }
+            }
+        }
+    }
+}
