@@ -82,6 +82,7 @@ let package = Package(
         module("Throttling", ["Primitives"]),
         module("Tables", ["Primitives", "DataModel", "Expressions", "Replication"]),
         module("Journaling", ["Primitives", "Consensus", "Tables"]),
+        module("Archive", ["Primitives", "DataModel", "Tables"]),
         // HTTP/1.1 and JSON text.
         module("HTTP", ["Primitives", "CText"]),
         module(
@@ -179,6 +180,13 @@ let package = Package(
 
         module("Buckets", ["CCrypto", "Primitives", "EventLoop", "HTTP", "Fleet"]),
         module("Snapshots", ["EventLoop", "HTTP", "Fleet", "Primitives", "Topology"]),
+        module(
+            "Jobs",
+            [
+                "Primitives", "DataModel", "Tables", "Archive", "RocksStore", "EventLoop", "HTTP",
+                "Service", "Fleet",
+            ]
+        ),
         module("Terminal", ["EventLoop", "HTTP", "Views", "Fleet"]),
         module(
             "Shell",
@@ -211,7 +219,7 @@ let package = Package(
                 "NodeHost", "Gateway", "Recorder", "Fleet", "Laboratory", "Terminal", "Shell",
                 "Porter",
                 "Topology", "Primitives",
-                "HTTP", "Tracing",
+                "HTTP", "Tracing", "Jobs",
             ],
             exclude: ["README.md"],
             swiftSettings: settings

@@ -1,6 +1,7 @@
 import Fleet
 import Glibc
 import HTTP
+import Jobs
 import Laboratory
 import NodeHost
 import Porter
@@ -62,6 +63,7 @@ import Topology
         default:
             let code = try LaboratoryCommands.run(command, console, version: self.version)
             if let code { return code }
+            if let code = JobCommand.run(command) { return code }
             if let code = TopCommand.run(command, console) { return code }
             if let code = PorterCommands.run(command, console) { return code }
             if let code = SQLCommand.run(command, console) { return code }

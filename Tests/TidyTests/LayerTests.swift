@@ -7,7 +7,7 @@ import Testing
     static let core: Set<String> = [
         "Primitives", "DataModel", "Expressions", "PartiQL", "Placement", "Consensus",
         "Replication", "Tables", "Journaling", "Groups", "Service", "Catalog", "NodeCore", "HTTP",
-        "History", "Throttling",
+        "History", "Throttling", "Archive",
         "Checkers", "Measures", "Simulation", "Pricing", "Interchange",
         "Protocols", "Monitoring", "Backups",
         "Scaling", "FaultInjection",
@@ -25,6 +25,7 @@ import Testing
         "Throttling": ["Primitives"],
         "Tables": ["Primitives", "DataModel", "Expressions", "Replication"],
         "Journaling": ["Primitives", "Consensus", "Tables"],
+        "Archive": ["Primitives", "DataModel", "Tables"],
         "Groups": [
             "Primitives", "DataModel", "Placement", "Consensus", "Replication", "Tables",
             "Journaling",
@@ -88,6 +89,9 @@ import Testing
         "Porter": [
             "CSQLite", "Buckets", "Compression", "DataModel", "EventLoop", "Fleet", "HTTP",
             "Interchange", "Primitives", "Service", "Topology", "Glibc",
+        "Jobs": [
+            "Primitives", "DataModel", "Tables", "Archive", "RocksStore", "EventLoop", "HTTP",
+            "Service", "Fleet", "Glibc",
         ],
         "Terminal": ["EventLoop", "HTTP", "Views", "Fleet", "Glibc"],
         "Shell": [
@@ -98,7 +102,7 @@ import Testing
             "NodeHost", "Gateway", "Recorder", "Service", "Fleet", "Laboratory", "Terminal",
             "Shell", "Porter",
             "Topology", "Primitives",
-            "EventLoop", "HTTP", "Glibc", "Tracing",
+            "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs",
         ],
     ]
 

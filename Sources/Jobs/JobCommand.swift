@@ -1,0 +1,38 @@
+import EventLoop
+public import Fleet
+import Glibc
+import HTTP
+
+/// `atoll job FILE`: one long piece of work on a table, for the supervisor.
+public enum JobCommand {
+    /// Nil for another command.
+    public static func run(_ command: ParsedCommand) -> Int32? {
+        guard command.spec.name == "job" else { return nil }
+        let order = try? JSONValue(parsing: Files.read(command.positionals[0]))
+        let context = JobContext(order ?? .null)
+        // Clients come first.
+        _ = nice(10)
+        _ = raiseFileDescriptorLimit()
+        do throws(JobFailure) {
+            context.tell(["result": try self.run(context)])
+            return ExitCode.done
+        } catch {
+            let failure: JSONValue = [
+                "code": .string(error.code), "message": .string(error.message),
+                "isPassing": .bool(error.isPassing),
+            ]
+            context.tell(["failure": failure])
+            return ExitCode.failed
+        }
+    }
+
+    private static func run(_ context: JobContext) throws(JobFailure) -> JSONValue {
+        switch try context.order.required("kind", \.string) {
+        case "copy": try CopyJob.run(context)
+        case "tend": try TendJob.run(context)
+        case "restore": try RestoreJob.run(context)
+        case "verify": try RestoreJob.verify(context)
+        case let kind: throw JobFailure("BadOrder", "there is no job '\(kind)'")
+        }
+    }
+}

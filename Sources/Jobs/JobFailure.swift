@@ -1,0 +1,42 @@
+import Archive
+import Fleet
+import Primitives
+
+/// Why a job has ended without its result.
+public struct JobFailure: Error, Equatable, Sendable {
+    /// A word for programs, such as `Damaged`.
+    public var code: String
+    public var message: String
+    /// The same job may succeed later.
+    public var isPassing: Bool
+
+    public init(_ code: String, _ message: String, isPassing: Bool = false) {
+        self.code = code
+        self.message = message
+        self.isPassing = isPassing
+    }
+
+    init(_ error: FileError) { self.init("FileError", error.description) }
+
+    init(_ error: ArchiveError) {
+        switch error {
+        case .tooEarly(let earliest):
+            self.init("TooEarly", "the oldest copy is of \(Timestamp.label(earliest))Z")
+        case .unreached(let latest):
+            let end = latest.map { "ends at \(Timestamp.label($0))Z" } ?? "has no whole copy"
+            self.init("Unreached", "the archive \(end)", isPassing: true)
+        case .damaged(let text): self.init("Damaged", "the vault is damaged: \(text)")
+        case .io(let text): self.init("FileError", text)
+        }
+    }
+
+    static func catching<Value>(_ work: () throws(ArchiveError) -> Value) throws(JobFailure)
+        -> Value
+    {
+        do { return try work() } catch { throw JobFailure(error) }
+    }
+
+    static func catchingFiles(_ work: () throws(FileError) -> Void) throws(JobFailure) {
+        do { try work() } catch { throw JobFailure(error) }
+    }
+}

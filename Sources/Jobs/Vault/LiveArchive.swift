@@ -1,0 +1,127 @@
+import Archive
+import DataModel
+import Fleet
+import HTTP
+import Primitives
+import RocksStore
+import Tables
+
+/// An archive that nodes may be writing: they are asked to bring it up to a moment, and for copies.
+struct LiveArchive {
+    let folder: VaultFolder
+    private let id: UInt64
+    private let region: String
+    private let context: JobContext
+
+    /// Of an order, or of its source.
+    init(_ order: JSONValue, _ context: JobContext) throws(JobFailure) {
+        self.folder = VaultFolder(try order.required("folder", \.string))
+        self.id = try order.required("archive", \.uint64)
+        self.region = try order.required("region", \.string)
+        self.context = context
+    }
+
+    /// What the nodes say that know the archive, whose leaders now hurry to a moment.
+    private func urge(to moment: WallTime) -> [(port: UInt16, json: JSONValue)] {
+        let body: JSONValue = [
+            "archive": .integer(self.id), "moment": .integer(moment.nanoseconds),
+        ]
+        return self.context.postToAll("archive", body, in: self.region)
+    }
+
+    /// Waits until the vault has what `isEnough` wants, or for so long.
+    ///
+    /// - Returns: what the vault has then, and what keeps leaders from writing to it.
+    func reach(
+        _ moment: WallTime,
+        for patience: Nanoseconds = JobContext.patience,
+        until isEnough: (Timeline) -> Bool
+    ) throws(JobFailure) -> (timeline: Timeline, trouble: String?) {
+        var timeline = try self.folder.timeline()
+        var trouble: String?
+        _ = try self.context.retry(for: patience) { () throws(JobFailure) -> Void? in
+            if isEnough(timeline) { return () }
+            trouble = self.urge(to: moment).compactMap { $0.json["failure"]?.string }.first
+            timeline = try self.folder.timeline()
+            return isEnough(timeline) ? () : nil
+        }
+        return (timeline, trouble)
+    }
+
+    // MARK: Copies
+
+    /// Has the table copied with all that was written before now, and waits until the logs have
+    /// brought every part of the copy to one moment.
+    ///
+    /// Whoever asks has the copy kept, or removes it.
+    func copy(_ schema: KeySchema) throws(JobFailure) -> PointInTime {
+        try JobFailure.catchingFiles(self.folder.create)
+        let start = self.context.wall
+        var trouble = "not all partitions have a leader; see: atoll status"
+        let made = try self.context.retry { () throws(JobFailure) in
+            try self.attemptCopy(since: start, schema, &trouble)
+        }
+        guard let copy = made else {
+            throw JobFailure("Unavailable", "the table was not copied: \(trouble)", isPassing: true)
+        }
+        let (timeline, failure) = try self.reach(copy.moment) { $0.reach(of: copy) != nil }
+        guard let table = timeline.table(of: copy) else {
+            try? self.folder.remove(copy: copy.id)
+            let text = "the logs have not reached the vault: \(failure ?? trouble)"
+            throw JobFailure("Unavailable", text, isPassing: true)
+        }
+        return table
+    }
+
+    /// Makes a copy one of the archive's own, from which restores begin.
+    func keep(_ copy: TableCopy) throws(JobFailure) {
+        try JobFailure.catchingFiles { () throws(FileError) in
+            try Files.write(copy.encoded, to: self.folder.manifest(ofCopy: copy.id))
+        }
+    }
+
+    private func attemptCopy(
+        since start: WallTime,
+        _ schema: KeySchema,
+        _ trouble: inout String
+    ) throws(JobFailure) -> TableCopy? {
+        func partitions(_ json: JSONValue?) -> [PartitionID] {
+            (json?.array ?? []).compactMap(\.uint64).map { PartitionID($0) }
+        }
+        let nodes = self.urge(to: start)
+        let newest = nodes.max { $0.json["version"]?.uint64 ?? 0 < $1.json["version"]?.uint64 ?? 0 }
+        let wanted = partitions(newest?.json["partitions"])
+        guard !wanted.isEmpty,
+            let chosen = TableCopy.sources(
+                of: wanted,
+                among: nodes.map { partitions($0.json["held"]) }
+            )
+        else { return nil }
+        let id = self.context.wall.nanoseconds
+        let path = self.folder.path(ofCopy: id)
+        try JobFailure.catchingFiles { () throws(FileError) in try Files.createDirectory(path) }
+        var copy: TableCopy?
+        defer { if copy == nil { try? self.folder.remove(copy: id) } }
+        let order: JSONValue = ["archive": .integer(self.id), "copy": .integer(id)]
+        for place in chosen {
+            let answer = self.context.post("copy", order, nodes[place].port, milliseconds: 20_000)
+            guard answer?.status == 200 else {
+                trouble = answer?.json["error"]?.string ?? trouble
+                return nil
+            }
+        }
+        var stores: [(name: String, store: any ReadableStore)] = []
+        for name in chosen.compactMap({ nodes[$0].json["node"]?.string }) {
+            do throws(StoreError) {
+                try StoreCopy.prune(path + "/" + name, to: wanted)
+                stores.append((name, try StoreCopy(path + "/" + name)))
+            } catch {
+                throw JobFailure(ArchiveError(error))
+            }
+        }
+        copy = try JobFailure.catching { () throws(ArchiveError) in
+            try TableCopy(id, of: wanted, schema, archive: self.id, in: stores)
+        }
+        return copy
+    }
+}

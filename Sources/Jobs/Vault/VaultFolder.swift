@@ -1,0 +1,135 @@
+import Archive
+import Fleet
+import Glibc
+import Primitives
+import RocksStore
+import Tables
+
+/// The folder of one archive or of one backup.
+///
+/// ```
+/// log/12-4096-3.log     blocks of a partition's log, which its leader appends
+/// copies/ID/NODE/       a copy of a node's store
+/// copies/ID/manifest    which partition lies where; without it the copy is unfinished
+/// ```
+final class VaultFolder: Vault {
+    let path: String
+    /// What was read last: blocks are read one after the other, and most are short.
+    private var chunk: (file: ArchiveFile, range: Range<Int>, bytes: [UInt8])?
+    private var opened: (path: String, store: StoreCopy)?
+
+    private static let chunkBytes = 64 << 10
+
+    init(_ path: String) { self.path = path }
+
+    func path(of file: ArchiveFile) -> String { "\(self.path)/log/\(file.text)" }
+    func path(ofCopy id: UInt64) -> String { "\(self.path)/copies/\(id)" }
+    func manifest(ofCopy id: UInt64) -> String { self.path(ofCopy: id) + "/manifest" }
+
+    /// Finished or not.
+    var copyIDs: [UInt64] { Files.names(in: self.path + "/copies").compactMap { UInt64($0) } }
+
+    func timeline() throws(JobFailure) -> Timeline {
+        self.chunk = nil
+        return try JobFailure.catching { () throws(ArchiveError) in try Timeline(self) }
+    }
+
+    // MARK: Reading
+
+    func logs() -> [(file: ArchiveFile, bytes: Int)] {
+        Files.names(in: self.path + "/log").compactMap { ArchiveFile($0) }
+            .map { ($0, Files.size(self.path(of: $0))) }
+    }
+
+    func read(_ file: ArchiveFile, _ range: Range<Int>) throws(ArchiveError) -> [UInt8] {
+        if self.chunk?.file != file || self.chunk?.range.contains(range) != true {
+            let path = self.path(of: file)
+            let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+            if descriptor < 0, errno == ENOENT { return [] }
+            defer { close(descriptor) }
+            var bytes = [UInt8](repeating: 0, count: max(range.count, Self.chunkBytes))
+            let count =
+                descriptor < 0 ? -1 : pread(descriptor, &bytes, bytes.count, range.lowerBound)
+            guard count >= 0 else {
+                throw .io("cannot read \(path): \(String(cString: strerror(errno)))")
+            }
+            bytes.removeLast(bytes.count - count)
+            self.chunk = (file, range.lowerBound..<range.lowerBound + count, bytes)
+        }
+        guard let chunk = self.chunk else { return [] }
+        return Array(
+            chunk.bytes.dropFirst(range.lowerBound - chunk.range.lowerBound).prefix(range.count)
+        )
+    }
+
+    func copies() -> [[UInt8]] {
+        self.copyIDs.compactMap { try? Files.read(self.manifest(ofCopy: $0)) }
+    }
+
+    func store(_ name: String, of copy: UInt64) throws(ArchiveError) -> any ReadableStore {
+        // A vault may have come with a stranger's snapshot.
+        guard !name.contains("/"), name != ".." else { throw .damaged("a copy is called \(name)") }
+        let path = self.path(ofCopy: copy) + "/" + name
+        if let opened = self.opened, opened.path == path { return opened.store }
+        do throws(StoreError) {
+            let store = try StoreCopy(path)
+            self.opened = (path, store)
+            return store
+        } catch {
+            // A file that is missing is no damage to RocksDB.
+            throw .damaged("\(path): \(error.message)")
+        }
+    }
+
+    /// Of all its files; one that has several names counts once.
+    var bytes: Int {
+        var sizes: [String: Int] = [:]
+        func add(_ path: String) {
+            if Files.isDirectory(path) {
+                for name in Files.names(in: path) { add(path + "/" + name) }
+            } else if let inode = Files.inode(path) {
+                sizes[inode] = Files.size(path)
+            }
+        }
+        add(self.path)
+        return sizes.values.reduce(0, +)
+    }
+
+    // MARK: Changing
+
+    func create() throws(FileError) {
+        try Files.createDirectory(self.path + "/log")
+        try Files.createDirectory(self.path + "/copies")
+    }
+
+    /// The manifest goes first: half a copy is none.
+    func remove(copy id: UInt64) throws(FileError) {
+        try Files.remove(self.manifest(ofCopy: id))
+        try Files.remove(self.path(ofCopy: id))
+    }
+
+    /// Makes this folder hold a table of another one, by hard links, in place of all that it had.
+    func link(_ table: PointInTime, of source: VaultFolder) throws(FileError) {
+        try Files.remove(self.path)
+        try self.create()
+        for file in table.files { try Files.link(source.path(of: file), to: self.path(of: file)) }
+        let id = table.copy.id
+        for store in Set(table.copy.parts.map(\.store)) {
+            let (from, to) = (
+                source.path(ofCopy: id) + "/" + store, self.path(ofCopy: id) + "/" + store
+            )
+            try Files.createDirectory(to)
+            for name in Files.names(in: from) {
+                try Files.link("\(from)/\(name)", to: "\(to)/\(name)")
+            }
+        }
+        try Files.write(table.copy.encoded, to: self.manifest(ofCopy: id))
+    }
+}
+
+extension Files {
+    fileprivate static func link(_ path: String, to target: String) throws(FileError) {
+        guard Glibc.link(path, target) != 0 else { return }
+        try self.write(try self.read(path), to: target)
+    }
+}
