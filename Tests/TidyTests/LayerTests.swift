@@ -89,6 +89,7 @@ import Testing
         "Porter": [
             "CSQLite", "Buckets", "Compression", "DataModel", "EventLoop", "Fleet", "HTTP",
             "Interchange", "Primitives", "Service", "Topology", "Glibc",
+        ],
         "Jobs": [
             "Primitives", "DataModel", "Tables", "Archive", "RocksStore", "EventLoop", "HTTP",
             "Service", "Fleet", "Glibc",
