@@ -1,6 +1,7 @@
 import Catalog
 import NodeCore
 import Primitives
+import Service
 import TestSupport
 import Testing
 
@@ -38,6 +39,31 @@ import Testing
         }
     }
 
+    @Test("a node before format 14 is told of transactions what it always was") func undated()
+        throws
+    {
+        let earlier = try GoldenBytes("messages").lines(of: Formats.backups - 1)
+        let samples = MessageSamples.all.filter { $0.undated != nil }
+        #expect(samples.count { !earlier.contains(CodecTests.encoded($0)) } >= 4)
+        for sample in samples.compactMap(\.undated) {
+            #expect(try CodecTests.message(CodecTests.encoded(sample)).tellsNoDecisionTime)
+        }
+    }
+
+    @Test func tablesThatAreArchivedOrLoaded() throws {
+        var (archived, loaded) = (CatalogSamples.provisioned, CatalogSamples.provisioned)
+        archived.options.archive = TableArchive(id: 1 << 50, isContinuous: true)
+        let summary = RestoreSummary(backup: "b", table: nil, moment: WallTime(seconds: 9))
+        loaded.options.load = TableLoad(job: "j", restore: summary)
+        let commands = [CatalogCommand.changeTable(archived), .createTable(loaded)]
+        let samples = commands.map(\.encoded)
+        #expect(try samples.map { try CatalogCommand(decoding: $0) } == commands)
+        #expect(
+            try GoldenBytes("backup-commands").differences(samples, from: Formats.backups) == []
+        )
+        #expect(!archived.shared.usesBackups, "other regions may run an earlier binary")
+    }
+
     /// Every copy places partitions by itself, so where they go is part of the format.
     @Test("the same commands make the same catalog") func catalog() throws {
         var catalog = CatalogSamples.catalog(nodes: 5)
@@ -51,6 +77,20 @@ import Testing
         #expect(try golden.differences(kept, from: self.own.written) == [])
         for format in self.own.oldest...self.own.written {
             for bytes in try golden.lines(of: format) { try catalog.restore(bytes) }
+        }
+    }
+}
+
+extension Message {
+    fileprivate var tellsNoDecisionTime: Bool {
+        switch self {
+        case .work(_, _, .transaction(.commit(_, _, _, let time))),
+            .workDone(_, .transaction(.committed(_, let time))):
+            time == nil
+        case .work(_, _, .transaction(.carryOut(let decided))),
+            .workDone(_, .transaction(.settled(let decided))):
+            decided.allSatisfy { $0.at == nil }
+        default: false
         }
     }
 }

@@ -46,6 +46,11 @@ enum TransactionSamples {
         DecidedTransaction(Self.id, isCommitted: false),
     ]
 
+    private static let time = WallTime(nanoseconds: 1 << 60)
+    private static let dated =
+        [DecidedTransaction(Self.id, isCommitted: true, writes: 7, at: Self.time)]
+        + Self.decided.dropFirst()
+
     private static let work: [TransactionWork] = [
         .prepare(
             PrepareWork(
@@ -69,6 +74,7 @@ enum TransactionSamples {
         .look(keys: [[UInt8](repeating: 7, count: 12)], tellsItems: true),
         .claimToken(Self.use, Self.id), .releaseToken(Self.use, Self.id),
         .noteToken(Self.use, Self.id),
+        .commit(Self.id, writes: nil, nil, decidedAt: Self.time), .carryOut(Self.dated),
     ]
 
     private static let answer: ActionAnswer = {
@@ -96,6 +102,7 @@ enum TransactionSamples {
         .tokenUsed(Self.record, isRunning: false),
         .committed([nil, Self.stamp]), .committed([]), .cancelled, .done,
         .settled(Self.decided), .settled([]),
+        .committed([], at: Self.time), .settled(Self.dated),
         .oversized,
         .sights([
             nil, ItemSight(image: [0], version: .stamped(Self.stamp)),

@@ -94,6 +94,32 @@ import Testing
         }
     }
 
+    @Test("so do those of a partition that is archived, and its blocks") func archived() throws {
+        var rig = Rig(region: 0, id: 60, mode: .wall)
+        rig.wall = 1 << 32
+        rig.append(try #require(rig.partition.proposal(archive: 7, catalog: 3, rig.clocks)))
+        let write = try rig.partition.evaluate(Rig.put("a", 1, 1), &rig.clocks, rig.store)
+        guard case .proposal(let proposal, _) = write else {
+            Issue.record("the write made no entry")
+            return
+        }
+        let dated = rig.partition.payload(of: proposal, rig.clocks)
+        let raised = rig.partition.proposal(.reached(WallTime(nanoseconds: 2 << 32), cursor: 1))
+        var partition = Rig(region: 0, id: 60, mode: .wall).partition
+        let entries = rig.log + [dated, raised.payload]
+        var block = ArchiveBlock(of: partition, after: 0, watermark: WallTime(nanoseconds: 0))
+        for (index, entry) in zip((1 as UInt64)..., entries) {
+            try partition.apply(entry, at: index, rig.store)
+            try block.take(entry, at: index)
+        }
+        partition.persistMeta(into: rig.store)
+        try rig.store.commit(turn: 1)
+        var copied = ByteWriter()
+        try #require(try CopiedPartition(partition.id, in: rig.store)).encode(into: &copied)
+        let samples = entries + [block.encoded, copied.bytes]
+        #expect(try GoldenBytes("archive").differences(samples, from: Formats.backups) == [])
+    }
+
     @Test("what is of a later format is called so, and not corrupt") func later() throws {
         var rig = Rig()
         #expect(throws: StoreError.later("a log entry of kind 200")) {
