@@ -137,7 +137,7 @@ let package = Package(
             [
                 "Primitives", "DataModel", "Consensus", "Replication", "Tables", "Journaling",
                 "Groups", "NodeCore", "HTTP", "History", "Checkers", "Service", "Catalog",
-                "Placement",
+                "Placement", "Archive",
             ]
         ),
 

@@ -93,6 +93,7 @@ public enum LaboratoryCommands {
             --wild: also up to ten regions, any number of copies, large items, ambushes, reboots
             --splits: partitions are split and merged in every seed, not only in some
             --throttles: capacity runs out in every seed, not only in some
+            --backups: tables are archived and restored in every seed, not only in some
             --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
             --keep-going: do not stop at a seed that is wrong
             --check WHAT: all (default), history (no invariants), none
@@ -130,6 +131,7 @@ public enum LaboratoryCommands {
             --wild: also up to ten regions, any number of copies, large items, ambushes, reboots
             --splits: partitions are split and merged in every seed, not only in some
             --throttles: capacity runs out in every seed, not only in some
+            --backups: tables are archived and restored in every seed, not only in some
             --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
             --check WHAT: all (default), history: go on when an invariant is broken
             --bug NAME: with one of the zoo's bugs in the core

@@ -103,6 +103,10 @@ struct SimOptions: Sendable {
             self.given.throttles = true
             self.words.append("--throttles")
         }
+        if command.has("--backups") {
+            self.given.archives = true
+            self.words.append("--backups")
+        }
         if let text = self.repeated("--situation", command) {
             guard let situation = Situation(rawValue: text) else {
                 let names = Situation.allCases.map(\.rawValue).joined(separator: ", ")

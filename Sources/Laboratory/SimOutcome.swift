@@ -51,6 +51,7 @@ struct SimOutcome {
             "conflicts": .integer(self.report.conflicts),
             "transfers": .integer(self.report.transfers), "audits": .integer(self.report.audits),
             "splits": .integer(self.report.splits), "merges": .integer(self.report.merges),
+ "moments": .integer(self.report.moments), "restores": .integer(self.report.restores.count),
             "residentBytes": .integer(ProcessUsage.current().residentBytes),
             "traceHash": .string(TraceLine.hex(self.report.traceHash)),
             "failures": .array(self.report.failures.map { .string($0.text) }),

@@ -24,7 +24,9 @@ struct VaultWriter {
         }
         let path = folder + "/" + block.file.text
         func failure() -> String { "cannot write \(path): \(String(cString: strerror(errno)))" }
-        let flags = O_WRONLY | O_APPEND | O_CLOEXEC | (block.isFirst ? O_CREAT | O_TRUNC : 0)
+        // A backup may have another name for what an earlier attempt has left there.
+        if block.isFirst { unlink(path) }
+        let flags = O_WRONLY | O_APPEND | O_CLOEXEC | (block.isFirst ? O_CREAT | O_EXCL : 0)
         let file = open(path, flags, 0o644)
         guard file >= 0 else { return failure() }
         defer { close(file) }

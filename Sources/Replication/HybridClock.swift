@@ -29,7 +29,7 @@ public struct HybridClock: Equatable, Sendable {
     /// It orders no writes: conflicts are explained by it, and records age by it.
     private(set) public var exactZero: UInt64?
     /// From when on that holds.
-    private var exactSince = Instant.zero
+    private(set) public var exactSince = Instant.zero
     /// The greatest time issued or observed, in wall mode since the wall clock was last set back;
     /// every later stamp exceeds it.
     private(set) public var last: UInt64 = 0

@@ -93,6 +93,9 @@ public struct Account {
             lines.append("  partitions are split and merged, every \(Self.milliseconds(pause))")
         }
         if let capacity = self.scenario.capacity { lines.append("  capacity   \(capacity.text)") }
+        if let backups = self.scenario.backups {
+            lines.append("  backups    are made and restored; \(backups.failedPercent) % of appends fail")
+        }
         let table = self.scenario.workload.table
         if !table.isPlain {
             var parts = table.indexes.map { "index \($0.kind.rawValue)" }

@@ -26,6 +26,8 @@ struct Agenda {
         case milestone
         /// Call `a` of a function ends.
         case functionEnds
+        /// Append `a` to the vault ends.
+        case appended
     }
 
     struct Entry: Comparable {

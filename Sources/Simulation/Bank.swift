@@ -342,22 +342,12 @@ final class Bank {
         guard case .success(.transactGetItems(let response), _) = answer else { return }
         self.audits += 1
         self.seen = Array(response.items.prefix(self.seen.count))
-        if response.items.suffix(Self.tables.count).allSatisfy({ $0 != nil }) {
-            self.fault = "money: the key of the vault is in both tables"
+        let items = response.items.compactMap { $0 }
+        if let fault = self.fault(of: items) {
+            self.fault = "money: \(fault)"
             return
         }
-        var sum = Sum()
-        for item in response.items {
-            sum.balance += Self.number(Names.balance, of: item)
-            sum.transfers += Self.number(Names.transfers, of: item)
-            sum.greetings += Self.number(Names.greetings, of: item)
-        }
-        guard sum.balance == self.total, sum.transfers % 2 == 0 else {
-            self.fault =
-                "money: all accounts, read at once, hold \(sum.balance) of \(self.total), after "
-                + "\(sum.transfers) halves of transfers"
-            return
-        }
+        let sum = Self.sum(of: items)
         guard isLast else { return }
         if !self.transfers.allows(sum.transfers / 2) {
             self.fault =
@@ -368,6 +358,27 @@ final class Bank {
                 "money: \(sum.greetings) greetings are in the accounts, \(self.greetings.done) "
                 + "succeeded, \(self.greetings.open) are unknown"
         }
+    }
+
+    /// What is wrong with all that the tables held at one time.
+    func fault(of items: [Item]) -> String? {
+        if items.count(where: { $0 == Self.vault }) > 1 {
+            return "the key of the vault is in both tables"
+        }
+        let sum = Self.sum(of: items)
+        guard sum.balance != self.total || sum.transfers % 2 != 0 else { return nil }
+        return "all accounts, read at once, hold \(sum.balance) of \(self.total), after "
+            + "\(sum.transfers) halves of transfers"
+    }
+
+    private static func sum(of items: [Item]) -> Sum {
+        var sum = Sum()
+        for item in items {
+            sum.balance += Self.number(Names.balance, of: item)
+            sum.transfers += Self.number(Names.transfers, of: item)
+            sum.greetings += Self.number(Names.greetings, of: item)
+        }
+        return sum
     }
 
     private var isAuditing = false

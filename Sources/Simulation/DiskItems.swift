@@ -47,6 +47,9 @@ final class DiskItems: ItemStore {
         for (key, value) in counts { self.live.write(.meta, key, value) }
     }
 
+    /// Nil where something has rotted.
+    func checkpoint() -> MemoryStore? { self.isRotten ? nil : self.live.checkpoint() }
+
     /// What lies there, sound or not: for who judges the cluster, not for its nodes.
     func eachRecord(
         _ space: Space,

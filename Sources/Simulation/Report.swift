@@ -21,6 +21,8 @@ public struct Failure: Equatable, Sendable {
         case stream
         /// A table is not what its operators and regions made of it.
         case tables
+        /// A table as the vault has it, or as it was restored, is not what it was at that moment.
+        case restore
         /// A checker of histories.
         case checker
         /// The process that ran it ended: a precondition of the core does not hold.
@@ -84,6 +86,10 @@ public struct Report: Sendable {
     /// Of partitions, as far as the regions remember them.
     public var splits = 0
     public var merges = 0
+    /// Moments that were read from the vault and judged.
+    public var moments = 0
+    /// Into new tables: those of the plan in their order, then those that were drawn.
+    public var restores: [RestoreReport] = []
     public var frames: UInt64 = 0
     public var turns: UInt64 = 0
     public var traceHash: UInt64 = 0
@@ -127,6 +133,8 @@ public enum Simulator {
         report.transfers = run.bank?.transferCount ?? 0
         (report.splits, report.merges) = run.world.successionCounts
         report.audits = run.bank?.audits ?? 0
+        report.moments = run.archivist?.judge.count ?? 0
+        report.restores = run.archivist?.reports ?? []
         report.footage = run.endFilm()
         report.unseed = run.unseed()
         report.traceHash = run.world.trace.hash ^ report.unseed

@@ -14,6 +14,8 @@ struct RequestForms {
         value: .number(DecimalNumber(1))
     )
 
+    /// Whose indexes are looked at: that of clients, or one that was restored from it.
+    var table = RequestForms.table
     let plan: TablePlan
     let keys: [Item]
     /// Items without their write's name.

@@ -15,7 +15,9 @@ extension Run {
     func recordApplied(_ machine: Machine) {
         guard let process = machine.process else { return }
         let expires = self.scenario.workload.table.timeToLive != nil
-        for record in process.loop.node.takeApplied() where record.table == RequestForms.table {
+        for record in process.loop.node.takeApplied() {
+            self.chronicle(record, in: machine.region)
+            guard record.table == RequestForms.table else { continue }
             if expires { self.watch(record, machine.region) }
             let decision: ApplyDecision
             switch record.decision {

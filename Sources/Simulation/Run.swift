@@ -39,6 +39,7 @@ final class Run: WorldObserver {
     private let churn: Churn?
     let bank: Bank?
     private let reshaper: Reshaper?
+    private(set) var archivist: Archivist?
 
     enum Phase: String { case setup, safety, liveness, agreement, done }
 
@@ -95,6 +96,11 @@ final class Run: WorldObserver {
         self.injector.remark = { [unowned self] isHeal, text, place in
             self.remark(isHeal, text, of: place)
         }
+        self.archivist = scenario.backups.map { plan in
+            Archivist(plan, scenario, self.clients, self.bank) { [unowned self] text in
+                if options.keepsHistory { self.fail(.restore, text) }
+            }
+        }
         self.injector.operate = { [unowned self] order in self.operate(order) }
     }
 
@@ -110,6 +116,7 @@ final class Run: WorldObserver {
 
     func run() {
         self.setUp()
+        self.openArchives()
         guard !self.isBroken else { return }
         self.phase = .safety
         self.clientsBegan = self.world.now
@@ -122,6 +129,7 @@ final class Run: WorldObserver {
         self.churn?.start()
         self.bank?.start()
         self.reshaper?.start()
+        self.archivist?.start()
         self.advance(by: self.scenario.duration)
         guard !self.isBroken, !self.options.endsWithFaults else { return }
         self.live()
@@ -274,6 +282,7 @@ final class Run: WorldObserver {
         self.churn?.rest()
         self.bank?.rest()
         self.reshaper?.rest()
+        self.archivist?.rest()
         let core = self.drawCore()
         self.injector.heal(core: core)
         self.repairDisks(core)
@@ -353,6 +362,7 @@ final class Run: WorldObserver {
         if let bank = self.bank, !self.wait(self.scenario.patience, until: bank.isSettled) {
             return self.fail(.liveness, "the accounts cannot be read all at once")
         }
+        self.closeArchives()
         self.readAtRest()
         // A write that nobody waits for any more may have landed meanwhile.
         guard self.waitForAgreement(all) else { return }
@@ -396,7 +406,7 @@ final class Run: WorldObserver {
 
     private var ringFault: String? {
         self.world.ringFault(
-            tablesStay: self.churn == nil && self.scenario.workload.table.indexes.isEmpty
+            tablesStay: self.churn == nil && self.archivist == nil && self.scenario.workload.table.indexes.isEmpty
                 && !self.scenario.faults.contains { $0.fault.kind == .rejoin }
         )
     }
@@ -445,6 +455,7 @@ final class Run: WorldObserver {
         case .milestone:
             if b == 0 { return self.injector.replaceDisk(self.world.machines[a]) }
             if b == Reshaper.milestone { return self.reshaper!.operate(in: a) }
+            if b == Errands.milestone { return self.archivist!.errands.due(a) }
             if b == Self.indexMilestone { return self.changeIndexes() }
             if b == Churn.milestone {
                 self.churn?.operate(a)
@@ -461,7 +472,7 @@ final class Run: WorldObserver {
             self.isChanging[a] = false
             self.changeMembership(a)
         case .tick, .turn, .synced, .retryCommit, .frame, .chunk, .dial, .flushDisk,
-            .functionEnds:
+            .functionEnds, .appended:
             preconditionFailure("the world's own")
         }
     }
@@ -564,7 +575,7 @@ final class Run: WorldObserver {
     func unseed() -> UInt64 {
         self.random.next() ^ self.clients.unseed() ^ self.world.unseed()
             ^ (self.churn?.unseed() ?? 0) ^ (self.bank?.unseed() ?? 0)
-            ^ (self.reshaper?.unseed() ?? 0)
+            ^ (self.reshaper?.unseed() ?? 0) ^ (self.archivist?.errands.random.next() ?? 0)
     }
 }
 

@@ -36,6 +36,7 @@ extension Scenario {
             $0 > region ? $0 - 1 : $0
         }
         guard !smaller.workload.regions.isEmpty else { return nil }
+        smaller.backups = self.backups?.without(region: region)
         var places: [Int?] = []
         var next = 0
         for node in nodes.indices {

@@ -25,6 +25,7 @@ extension Scenario {
         if let churn = self.churn { top["churn"] = churn.json }
         if let reshaping = self.reshaping { top["reshaping"] = reshaping.json }
         if let capacity = self.capacity { top["capacity"] = .string(capacity.text) }
+        if let backups = self.backups { top["backups"] = backups.json }
         if let bank = self.bank { top["bank"] = bank.json }
         return top
     }
@@ -60,6 +61,9 @@ extension Scenario {
                 throw ScenarioError("\"capacity\" must be like \"x0.01\"")
             }
         }
+        if let backups = json["backups"] {
+ self.backups = try BackupPlan(json: backups, regions: cluster.regions.count)
+ }
         if let bank = json["bank"] {
             self.bank = try BankPlan(json: bank, regions: cluster.regions.count)
         }

@@ -136,7 +136,7 @@ public struct Shrinker<Runner: TrialRunner> {
         self.options.checks = failure.check.map { [$0] } ?? []
         switch failure.source {
         case .invariant, .availability, .tables, .process: break
-        case .liveness, .convergence, .index, .money, .stream, .checker:
+        case .liveness, .convergence, .index, .money, .stream, .restore, .checker:
             self.options.checksInvariants = false
         }
         for endsWithFaults in [true, false] {
@@ -219,6 +219,9 @@ public struct Shrinker<Runner: TrialRunner> {
             { $0.churn?.operatorsPerRegion = 1 },
             { $0.reshaping = nil },
             { $0.capacity = nil },
+{ $0.backups = nil },
+{ $0.backups?.failedPercent = 0 },
+{ $0.backups?.appendTime = 0 },
             { $0.bank = nil },
             { $0.bank?.tellers = 2 },
             { $0.workload.table.hasSortKey = $0.workload.table.hasLocals },

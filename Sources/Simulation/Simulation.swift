@@ -26,6 +26,8 @@ public struct Scenario: Equatable, Sendable {
     public var reshaping: ReshapePlan?
     /// Tables have this part of the service's capacity while things break.
     public var capacity: CapacityScale?
+    /// Tables are archived, and restored to moments.
+    public var backups: BackupPlan?
 
     public init(seed: UInt64, plan: ClusterPlan, workload: WorkloadPlan, duration: Nanoseconds) {
         self.seed = seed

@@ -22,6 +22,8 @@ public struct Swarm: Sendable {
         public var reshapes: Bool?
         /// Whether capacity runs out; nil: in some seeds.
         public var throttles: Bool?
+        /// Whether tables are archived and restored; nil: in some seeds.
+        public var archives: Bool?
         /// Nil: one in some wild seeds, and none in others.
         public var situation: Situation?
 
@@ -119,6 +121,8 @@ public struct Swarm: Sendable {
         wild.holdChangesOverReboots(&scenario, given.faults)
         if situation == nil { scenario.reshaping = Self.reshaping(seed: seed, given) }
         if situation == nil { scenario.capacity = Self.capacity(scenario, given) }
+        if situation == nil || given.archives == true {
+ scenario.backups = Self.backups(scenario, given) }
         scenario.fitTimesAway()
         return scenario
     }

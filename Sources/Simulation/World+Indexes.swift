@@ -44,7 +44,7 @@ extension World {
     /// The first thing that is wrong with the active global indexes of a region; nil when all
     /// replicas of them hold what follows from the items.
     func globalIndexFault(_ plan: TablePlan, _ forms: RequestForms, _ region: Int) -> String? {
-        let records = self.indexRecords(of: RequestForms.table, region)
+        let records = self.indexRecords(of: forms.table, region)
         for index in plan.indexes where !index.kind.isLocal {
             let name = index.kind.rawValue
             // With the definition of this one: there may have been another of its name.
@@ -69,7 +69,7 @@ extension World {
         var known: [PartitionID: (machine: Machine, entries: Entries)] = [:]
         for machine in self.machines(in: region) {
             for place in machine.process?.loop.node.indexPlaces ?? []
-            where place.table == RequestForms.table && place.index == name {
+            where place.table == forms.table && place.index == name {
                 let (found, fault) = self.entries(on: machine, place.partition, forms)
                 if let fault { return "index \(name) on \(self.name(machine.index)): \(fault)" }
                 if let other = known[place.partition] {
@@ -122,7 +122,7 @@ extension World {
         var entries: Entries = [:]
         var led: [KeyRange] = []
         for machine in self.machines(in: region) {
-            let replicas = machine.process?.loop.node.servingReplicas(of: RequestForms.table) ?? []
+            let replicas = machine.process?.loop.node.servingReplicas(of: forms.table) ?? []
             for replica in replicas where replica.isLeader {
                 guard !led.contains(where: replica.range.overlaps) else { return nil }
                 led.append(replica.range)
@@ -186,7 +186,7 @@ extension World {
         guard !locals.isEmpty, let process = machine.process, !machine.disk.isRotten else {
             return nil
         }
-        for place in process.loop.node.partitionPlaces where place.table == RequestForms.table {
+        for place in process.loop.node.partitionPlaces where place.table == forms.table {
             let isInstalling = process.loop.node.groupViews.contains {
                 $0.id == place.partition && $0.isInstalling
             }

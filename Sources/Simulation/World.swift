@@ -58,6 +58,8 @@ final class World {
     @exclusivity(unchecked) var nextMoment = Instant(nanoseconds: .max)
     /// What triggers call.
     @exclusivity(unchecked) var functions: FunctionStage
+    /// What archives are written to.
+    @exclusivity(unchecked) var vault: VaultStage
     /// Wall-clock time that has passed beside virtual time, while the machine slept or was off.
     @exclusivity(unchecked) var timeAway: Nanoseconds = 0
     /// The most that a fault has set a wall clock off.
@@ -99,6 +101,7 @@ final class World {
         self.diskRandom = SplitMix64(seed: root.next())
         self.turnRandom = SplitMix64(seed: root.next())
         self.functions = FunctionStage(seed: root.next())
+        self.vault = VaultStage(seed: root.next())
         for member in self.layout.members {
             let index = Int(member.id.index)
             self.machines.append(
@@ -180,6 +183,8 @@ final class World {
         case .dial: self.dial(a, life: entry.b)
         case .flushDisk: self.diskFlushed(self.machines[a])
         case .functionEnds: self.functionEnded(a)
+        case .appended:
+            if let (event, machine) = self.vault.end(a, self.machines) { self.put(event, to: machine) }
         case .request, .arrival, .deadline, .retry, .health, .faultBegins, .faultEnds, .milestone:
             self.observer?.happened(entry.kind, a, entry.b)
         }
@@ -373,7 +378,9 @@ final class World {
             let (place, delay) = self.functions.begin(call, on: machine)
             self.agenda.plan(.functionEnds, place, at: self.now + delay)
         case .complaint(let text): self.refusals.append("\(self.name(machine.index)): \(text)")
-        case .archive: break
+        case .archive(let write):
+            let (number, delay) = self.vault.begin(write, on: machine)
+            self.agenda.plan(.appended, number, at: self.now + delay)
         case .endCall(let id): self.functions.abandon(id, on: machine.index)
         case .probed: break
         }

@@ -63,6 +63,7 @@ extension Swarm.Given {
         if given.faults == .swarm { given.faults = needs.faults }
         if given.reshapes == nil { given.reshapes = needs.reshapes }
         if given.throttles == nil { given.throttles = needs.throttles }
+        if given.archives == nil { given.archives = needs.archives }
         if given.rate == nil { given.rate = needs.rate }
         if given.situation == nil { given.situation = needs.situation }
         // Waits have to double until they are longer than the patience of the check.
@@ -125,9 +126,12 @@ extension Swarm.Given {
                 reshapes: true
             )
         case .throttledWriteHappens, .throttledChangesDropped: .scarce
-        case .archiveCursorEarly, .heirsForgetArchive, .partsCountApart, .watermarkPassesMarks,
-            .lateLoadOverwrites:
-            Self(tables: .plain)
+        case .archiveCursorEarly, .lateLoadOverwrites:
+            Self(tables: .plain, requests: .single, faults: [.crash]).archived
+        case .heirsForgetArchive:
+            Self(tables: .plain, requests: .single, faults: [.stall], reshapes: true).archived
+        case .partsCountApart, .watermarkPassesMarks:
+            Self(tables: .plain, requests: .transactions, faults: [.stall]).archived
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
@@ -143,6 +147,12 @@ extension Swarm.Given {
     private static var scarce: Self {
         var given = Self(tables: .plain, requests: .single, faults: [.replication])
         given.throttles = true
+        return given
+    }
+
+    private var archived: Self {
+        var given = self
+        given.archives = true
         return given
     }
 

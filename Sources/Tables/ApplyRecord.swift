@@ -20,6 +20,8 @@ public struct ApplyRecord: Equatable, Sendable {
 
     public var partition: PartitionID
     public var table: String
+    /// Tells the table from others of its name.
+    public var tableID: TableID
     /// The partition that had the key when the table was placed.
     ///
     /// Histories name it, whatever became of it: a key has one line of partitions, and they have
@@ -36,6 +38,8 @@ public struct ApplyRecord: Equatable, Sendable {
     public var decision: Decision
     /// The stamp of the version that was there before, a tombstone's too.
     public var against: Stamp?
+    /// See ``ItemRecord/hash``; zero for a version that was refused.
+    public var hash: UInt64 = 0
 }
 
 /// Makes a partition's ``ApplyRecord``s, and watches that no version replaces a newer one.
@@ -155,6 +159,7 @@ struct ApplyRecorder: Sendable {
             ApplyRecord(
                 partition: partition.id,
                 table: partition.descriptor.name,
+ tableID: partition.descriptor.id,
                 founder: self.founder(of: key.bytes),
                 index: partition.streams.offset + index,
                 key: key.bytes,
@@ -162,7 +167,8 @@ struct ApplyRecorder: Sendable {
                 isDelete: record.isTombstone,
                 stamp: record.stamp,
                 decision: .applied,
-                against: against
+                against: against,
+ hash: record.hash
             )
         )
     }
@@ -189,6 +195,7 @@ struct ApplyRecorder: Sendable {
         var record = ApplyRecord(
             partition: partition.id,
             table: partition.descriptor.name,
+ tableID: partition.descriptor.id,
             founder: self.founder(of: conflict.key),
             index: partition.streams.offset + index,
             key: conflict.key,

@@ -91,6 +91,13 @@ public final class MemoryStore: ItemStore {
         self.turns.committed = self.turns.flushed
     }
 
+    /// Another store, which has what is committed here now.
+    public func checkpoint() -> MemoryStore {
+        let copy = MemoryStore()
+        copy.tables = self.tables
+        return copy
+    }
+
     /// The keys that are committed in a space.
     public func count(_ space: Space) -> Int { self.tables[Int(space.rawValue)].count }
 

@@ -109,6 +109,7 @@ extension GroupReplica {
         )
         file.bytes += write.bytes.count
         reader.file = file
+        if turn.settings.bug == .archiveCursorEarly { reader.stored = block.header.last }
         reader.flight = .init(
             sequence: write.sequence,
             last: block.header.last,

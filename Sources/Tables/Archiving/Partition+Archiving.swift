@@ -8,7 +8,8 @@ extension Partition {
         guard self.proposedArchiving.id != nil, !proposal.changes.isEmpty,
             Command.changesItems(proposal.payload)
         else { return proposal.payload }
-        let moment = self.proposedArchiving.issue(now: clocks.exact, decidedAt: proposal.decidedAt)
+        let decidedAt = self.bug == .partsCountApart ? nil : proposal.decidedAt
+        let moment = self.proposedArchiving.issue(now: clocks.exact, decidedAt: decidedAt)
         return Command.dated(proposal.payload, moment)
     }
 
@@ -38,7 +39,7 @@ extension Partition {
         let present = self.proposedArchiving.watermark
         guard self.proposedStage == .open else { return present }
         var age: Nanoseconds = 0
-        for prepared in self.proposedMarks.transactions {
+        for prepared in self.proposedMarks.transactions where self.bug != .watermarkPassesMarks {
             guard (leadingSince...max(leadingSince, clocks.now)).contains(prepared.since) else {
                 return present
             }

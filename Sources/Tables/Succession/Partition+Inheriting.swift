@@ -192,7 +192,7 @@ extension Partition {
         let archived = portions.compactMap { portion in
             portion.legacy?.archiving.map { (portion.parent, $0) }
         }
-        if !archived.isEmpty {
+        if !archived.isEmpty, self.bug != .heirsForgetArchive {
             self.archiving = Archiving(inheriting: archived, at: index)
             self.dirty.insert(.archiving)
         }

@@ -1,0 +1,70 @@
+import NodeCore
+import Primitives
+import Service
+
+/// How the keeper of backups and its jobs wait and ask: any node of a region, and not for ever.
+final class Errands {
+    /// The `b` of its milestones; `a` is the errand's number.
+    static let milestone: UInt32 = 17
+    private static let patience: Nanoseconds = .seconds(3)
+
+    let world: World
+    var random: SplitMix64
+    private let clients: Clients
+    private var planned: [Int: () -> Void] = [:]
+    private var count = 0
+
+    init(_ world: World, _ clients: Clients, seed: UInt64) {
+        self.world = world
+        self.clients = clients
+        self.random = SplitMix64(seed: seed)
+    }
+
+    /// What a wall clock shows that is right.
+    var now: WallTime { WallTime(nanoseconds: self.world.exactTime) }
+
+    func number(below bound: Int) -> Int { Int(self.random.below(UInt64(bound))) }
+
+    func after(_ span: Nanoseconds, _ errand: @escaping () -> Void) {
+        self.count += 1
+        self.planned[self.count] = errand
+        self.world.agenda.plan(.milestone, self.count, Self.milestone, at: self.world.now + span)
+    }
+
+    func due(_ number: Int) { self.planned.removeValue(forKey: number)?() }
+
+    /// Asks once; `done` hears nil when nobody knows what came of it, or still will.
+    func ask(
+        _ operation: Service.Operation,
+        in region: Int,
+        _ done: @escaping (Result<OperationResponse, ServiceError>?) -> Void
+    ) {
+        let machines = self.world.machines(in: region)
+        var waiting = Optional(done)
+        self.after(Self.patience) { waiting.take()?(nil) }
+        let machine = machines[self.number(below: machines.count)]
+        self.clients.administer(operation, at: machine) { [unowned self] answer in
+            // Between two turns, and not at once where the node is dead.
+            self.after(.milliseconds(machine.isAlive ? 1 : 20)) {
+                switch answer {
+                case .success(let response, _): waiting.take()?(.success(response))
+                case .failure(let error) where error.kind.status == 400 && error.throttling == nil:
+                    waiting.take()?(.failure(error))
+                case .failure, .relayed, .notLeader: waiting.take()?(nil)
+                }
+            }
+        }
+    }
+
+    /// Asks until there is an answer.
+    func insist(
+        _ operation: Service.Operation,
+        in region: Int,
+        _ done: @escaping (Result<OperationResponse, ServiceError>) -> Void
+    ) {
+        self.ask(operation, in: region) { [unowned self] result in
+            if let result { return done(result) }
+            self.after(.milliseconds(30)) { [unowned self] in self.insist(operation, in: region, done) }
+        }
+    }
+}
