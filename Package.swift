@@ -264,9 +264,10 @@ let package = Package(
                 "Simulation", "NodeCore", "Groups", "Journaling", "Tables", "Replication",
                 "Consensus",
                 "Placement", "Expressions", "DataModel", "Primitives", "Service", "Catalog",
-                "TestSupport", "Throttling",
+                "TestSupport", "Throttling", "Archive",
             ]
         ),
+        tests("ArchiveTests", ["Archive", "Tables", "Replication", "DataModel", "Primitives"]),
         tests("ThrottlingTests", ["Throttling", "Primitives"]),
         tests("ProtocolsTests", ["Protocols", "HTTP"]),
         tests("MonitoringTests", ["Monitoring", "Protocols", "HTTP", "Primitives"]),

@@ -1,0 +1,52 @@
+import Primitives
+import Simulation
+import Testing
+
+@Suite("Tables are archived and restored while everything breaks") struct BackupTests {
+    private func given(_ tables: Swarm.Tables, _ requests: Swarm.Requests) -> Swarm.Given {
+        var given = SeedRuns.given(8, tables: tables, requests: requests)
+        given.archives = true
+        return given
+    }
+
+    @Test(
+        "no seed finds anything wrong",
+        arguments: zip([.full, .plain] as [Swarm.Tables], [.wide, .transactions] as [Swarm.Requests])
+    )
+    func seeds(tables: Swarm.Tables, requests: Swarm.Requests) {
+        let reports = (1...2).map { SeedRuns.expectNothingWrong($0, self.given(tables, requests)) }
+        #expect(reports.contains { $0.moments > 10 })
+    }
+
+    @Test("a restore that is planned is done, in another region too") func planned() throws {
+        var given = SeedRuns.given(3, tables: .plain, requests: .single)
+        given.plan = ClusterPlan(name: "two", regions: ["one", "other"], nodesPerRegion: 3)
+        given.faults = .none
+        var scenario = Swarm.scenario(seed: 1, given)
+        scenario.backups = BackupPlan(
+            continuousIn: [0],
+            restores: [0, .seconds(1)].map { .init(at: .seconds(2), region: 0, to: $0, into: 1) }
+        )
+        #expect(try Scenario(json: scenario.json) == scenario)
+        let report = Simulator.run(scenario, SimulationOptions())
+        #expect(report.failures == [])
+        #expect(report.restores.map { $0.ended != nil } == [true, true])
+        #expect(report.restores.map { $0.items > 0 } == [false, true])
+    }
+
+    @Test("a scenario with backups survives being written to a file") func file() throws {
+        try SeedRuns.expectSurvivesFile(1, self.given(.plain, .single))
+    }
+
+    @Test(
+        "mistakes are found",
+        arguments: [
+            .archiveCursorEarly, .heirsForgetArchive, .partsCountApart, .watermarkPassesMarks,
+            .lateLoadOverwrites,
+        ] as [Primitives.Bug]
+    )
+    func zoo(bug: Primitives.Bug) {
+        let finding = SeedRuns.find(bug, seeds: 1...100, SeedRuns.given(10))
+        #expect(finding.failure?.source == .restore, "\(bug.name) is not found")
+    }
+}
