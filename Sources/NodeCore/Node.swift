@@ -177,6 +177,7 @@ extension GroupSettings {
         self.init(region: settings.region)
         self.stampsAreHybrid = settings.stampsAreHybrid
         self.logRetained = settings.logRetained
+        self.unarchivedBytesMax = settings.unarchivedBytesMax
         self.indexBackfillRecords = settings.indexBackfillRecords
         self.pageRecords = settings.pageRecords
         self.shippedBytesMax = settings.shippedBytesMax

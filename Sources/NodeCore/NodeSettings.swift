@@ -27,6 +27,8 @@ public struct NodeSettings: Sendable {
     public var recordsWaits = false
     /// Entries kept in a log for followers that lag a little.
     public var logRetained = GroupLimits.logRetained
+    /// Bytes of log that a partition keeps for a vault that does not take them.
+    public var unarchivedBytesMax = GroupLimits.unarchivedBytesMax
     /// Bytes of a part of a snapshot.
     public var snapshotChunkBytes = NodeLimits.snapshotChunkBytes
     /// What one node sends at most to fill replicas that move, while it has clients.

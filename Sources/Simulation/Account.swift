@@ -94,7 +94,9 @@ public struct Account {
         }
         if let capacity = self.scenario.capacity { lines.append("  capacity   \(capacity.text)") }
         if let backups = self.scenario.backups {
-            lines.append("  backups    are made and restored; \(backups.failedPercent) % of appends fail")
+            lines.append(
+                "  backups    are made and restored; \(backups.failedPercent) % of appends fail"
+            )
         }
         let table = self.scenario.workload.table
         if !table.isPlain {

@@ -406,7 +406,8 @@ final class Run: WorldObserver {
 
     private var ringFault: String? {
         self.world.ringFault(
-            tablesStay: self.churn == nil && self.archivist == nil && self.scenario.workload.table.indexes.isEmpty
+            tablesStay: self.churn == nil && self.archivist == nil
+                && self.scenario.workload.table.indexes.isEmpty
                 && !self.scenario.faults.contains { $0.fault.kind == .rejoin }
         )
     }

@@ -62,8 +62,8 @@ extension Scenario {
             }
         }
         if let backups = json["backups"] {
- self.backups = try BackupPlan(json: backups, regions: cluster.regions.count)
- }
+            self.backups = try BackupPlan(json: backups, regions: cluster.regions.count)
+        }
         if let bank = json["bank"] {
             self.bank = try BankPlan(json: bank, regions: cluster.regions.count)
         }

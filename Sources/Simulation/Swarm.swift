@@ -122,7 +122,8 @@ public struct Swarm: Sendable {
         if situation == nil { scenario.reshaping = Self.reshaping(seed: seed, given) }
         if situation == nil { scenario.capacity = Self.capacity(scenario, given) }
         if situation == nil || given.archives == true {
- scenario.backups = Self.backups(scenario, given) }
+            scenario.backups = Self.backups(scenario, given)
+        }
         scenario.fitTimesAway()
         return scenario
     }

@@ -184,7 +184,9 @@ final class World {
         case .flushDisk: self.diskFlushed(self.machines[a])
         case .functionEnds: self.functionEnded(a)
         case .appended:
-            if let (event, machine) = self.vault.end(a, self.machines) { self.put(event, to: machine) }
+            if let (event, machine) = self.vault.end(a, self.machines) {
+                self.put(event, to: machine)
+            }
         case .request, .arrival, .deadline, .retry, .health, .faultBegins, .faultEnds, .milestone:
             self.observer?.happened(entry.kind, a, entry.b)
         }

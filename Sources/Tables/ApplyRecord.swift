@@ -159,7 +159,7 @@ struct ApplyRecorder: Sendable {
             ApplyRecord(
                 partition: partition.id,
                 table: partition.descriptor.name,
- tableID: partition.descriptor.id,
+                tableID: partition.descriptor.id,
                 founder: self.founder(of: key.bytes),
                 index: partition.streams.offset + index,
                 key: key.bytes,
@@ -168,7 +168,7 @@ struct ApplyRecorder: Sendable {
                 stamp: record.stamp,
                 decision: .applied,
                 against: against,
- hash: record.hash
+                hash: record.hash
             )
         )
     }
@@ -195,7 +195,7 @@ struct ApplyRecorder: Sendable {
         var record = ApplyRecord(
             partition: partition.id,
             table: partition.descriptor.name,
- tableID: partition.descriptor.id,
+            tableID: partition.descriptor.id,
             founder: self.founder(of: conflict.key),
             index: partition.streams.offset + index,
             key: conflict.key,

@@ -17,7 +17,9 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> Proposal? {
         precondition(self.isLeading, "only a leader decides")
-        guard self.proposedTotals.changes == 0 || self.bug == .lateLoadOverwrites else { return nil }
+        guard self.proposedTotals.changes == 0 || self.bug == .lateLoadOverwrites else {
+            return nil
+        }
         var winners: [RemoteCommand.Winner] = []
         winners.reserveCapacity(items.count)
         var collections: [[UInt8]: UInt64] = [:]

@@ -23,7 +23,9 @@ final class Leader {
     private var log: [[UInt8]] = []
 
     /// Unless it is an heir it is archived from the time 1 on.
-    init(_ vault: MemoryVault, id: UInt64 = 1, range: KeyRange = .whole, isHeir: Bool = false) throws {
+    init(_ vault: MemoryVault, id: UInt64 = 1, range: KeyRange = .whole, isHeir: Bool = false)
+        throws
+    {
         self.vault = vault
         self.partition = Partition(
             id: PartitionID(id),
@@ -98,7 +100,9 @@ final class Leader {
     /// Keeps a copy of all the partitions of a table.
     static func copy(_ leaders: [Leader]) throws {
         var stores: [String: MemoryStore] = [:]
-        for leader in leaders { stores["n\(leader.partition.id.number)"] = leader.store.checkpoint() }
+        for leader in leaders {
+            stores["n\(leader.partition.id.number)"] = leader.store.checkpoint()
+        }
         let copy = try TableCopy(
             (leaders[0].vault.kept.keys.max() ?? 0) + 1,
             of: leaders.map(\.partition.id),
@@ -115,7 +119,12 @@ final class Leader {
     func bequeath(to heirs: [Leader]) throws {
         try self.run(self.partition.proposal(.began(heirs[0].partition.id, catalog: 2)))
         let start = self.partition.appliedIndex
-        let items = try self.partition.copy(from: .init(), bytesMax: .max, recordsMax: .max, self.store)
+        let items = try self.partition.copy(
+            from: .init(),
+            bytesMax: .max,
+            recordsMax: .max,
+            self.store
+        )
         try self.run(try #require(self.partition.closingProposal(cursor: start, self.clocks)))
         try self.writeBlock()
         var collector = BequestCollector(self.partition.id, after: start, bytesMax: .max)

@@ -64,7 +64,8 @@ import Testing
 
     // MARK: What disks and crashes do
 
-    @Test("a file that is cut at any byte gives the moments of its whole blocks") func cut() throws {
+    @Test("a file that is cut at any byte gives the moments of its whole blocks") func cut() throws
+    {
         let file = try #require(try self.leader().file)
         let bytes = try #require(self.vault.files[file])
         let first = try #require(ArchiveBlock.lengths(bytes)).whole

@@ -79,7 +79,10 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("a table goes once the vault has its last write, or has taken nothing for long", arguments: [true, false])
+    @Test(
+        "a table goes once the vault has its last write, or has taken nothing for long",
+        arguments: [true, false]
+    )
     func deletion(isTaking: Bool) throws {
         let cluster = try self.cluster()
         if !isTaking { cluster.archives[7] = nil }

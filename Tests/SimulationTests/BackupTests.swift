@@ -11,7 +11,10 @@ import Testing
 
     @Test(
         "no seed finds anything wrong",
-        arguments: zip([.full, .plain] as [Swarm.Tables], [.wide, .transactions] as [Swarm.Requests])
+        arguments: zip(
+            [.full, .plain] as [Swarm.Tables],
+            [.wide, .transactions] as [Swarm.Requests]
+        )
     )
     func seeds(tables: Swarm.Tables, requests: Swarm.Requests) {
         let reports = (1...2).map { SeedRuns.expectNothingWrong($0, self.given(tables, requests)) }

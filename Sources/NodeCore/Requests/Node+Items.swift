@@ -240,7 +240,8 @@ extension Node {
         _ retryUntil: Instant
     ) {
         do throws(ServiceError) {
-            guard let table = self.catalog.table(named: request.table.name), table.isBeingLoaded || self.settings.bug == .lateLoadOverwrites,
+            guard let table = self.catalog.table(named: request.table.name),
+                table.isBeingLoaded || self.settings.bug == .lateLoadOverwrites,
                 table.resourceID(in: self.settings.regionName).text == request.table.id,
                 let share = try LoadShare(request, table, self.catalog.map)
             else { return self.confirmMissing(operation, origin, retryUntil) }

@@ -128,7 +128,8 @@ final class Archivist {
             if let kept = self.archives[place], let window = kept.timeline.window {
                 self.take(kept, kept.timeline, at: window.upperBound)
             }
-            for other in self.partners(of: place) where self.archives[other]?.stage ?? .over == .over {
+            for other in self.partners(of: place)
+            where self.archives[other]?.stage ?? .over == .over {
                 self.switchOn(other, isContinuous: self.errands.random.chance(3, outOf: 4))
             }
             return
@@ -140,7 +141,8 @@ final class Archivist {
         case 4...5 where !isPlanned:
             let span = 1 + self.errands.random.below(.seconds(8))
             if let text = kept.trim(keptFor: span) { self.fail("an archive \(text); \(kept.name)") }
-        case 6...9 where kept.table.name == RequestForms.table && self.drawn.count < Self.drawnRestoresMax:
+        case 6...9
+        where kept.table.name == RequestForms.table && self.drawn.count < Self.drawnRestoresMax:
             let region = self.errands.number(below: self.errands.world.plan.regions.count)
             let name = "restored-\(self.drawn.count)"
             self.drawn.append(self.restore(kept, to: self.moment(of: kept), as: name, in: region))

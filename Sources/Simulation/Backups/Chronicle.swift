@@ -136,7 +136,8 @@ struct Chronicle {
             let image = reading.items[key]
             // The place -1 is before the first version.
             let shown =
-                (image == nil ? [-1] : []) + versions.indices.filter { versions[$0].isShown(by: image) }
+                (image == nil ? [-1] : [])
+                + versions.indices.filter { versions[$0].isShown(by: image) }
             guard !shown.isEmpty else { return "has an item that nobody wrote: \(name(key))" }
             let due = versions.lastIndex { $0.latest <= reading.moment } ?? -1
             let recent = shown.filter { $0 >= due }
@@ -156,7 +157,8 @@ struct Chronicle {
             }
         }
         return present.keys.filter { absent[$0] != nil }.min().map {
-            "has a part of a transaction: w\($0) has changed \(present[$0]!), and not \(absent[$0]!)"
+            "has a part of a transaction: w\($0) has changed \(present[$0]!), and not "
+                + absent[$0]!
         }
     }
 

@@ -64,7 +64,9 @@ final class Errands {
     ) {
         self.ask(operation, in: region) { [unowned self] result in
             if let result { return done(result) }
-            self.after(.milliseconds(30)) { [unowned self] in self.insist(operation, in: region, done) }
+            self.after(.milliseconds(30)) { [unowned self] in
+                self.insist(operation, in: region, done)
+            }
         }
     }
 }

@@ -57,10 +57,16 @@ final class KeptArchive {
         errands.world.vault.archives[archive.id] = self.vault
     }
 
-    /// Memory cannot fail to be read.
-    var timeline: Timeline { try! Timeline(self.vault) }
+    var timeline: Timeline {
+        guard let timeline = try? Timeline(self.vault) else {
+            preconditionFailure("memory can be read")
+        }
+        return timeline
+    }
 
-    var name: String { "\(self.table.name) in \(self.errands.world.plan.regions[self.source.region].name)" }
+    var name: String {
+        "\(self.table.name) in \(self.errands.world.plan.regions[self.source.region].name)"
+    }
 
     // MARK: What is wanted
 

@@ -73,7 +73,9 @@ final class Restore {
                 let taken = answer["Taken"]?.int, let present = answer["Placing"]?.uint64
             else { return }
             let dies = !self.isCalm && self.errands.random.chance(1, outOf: 20)
-            guard placing ?? present == present, !dies else { return self.send(from: 0, placing: nil) }
+            guard placing ?? present == present, !dies else {
+                return self.send(from: 0, placing: nil)
+            }
             self.send(from: first + taken, placing: present)
         }
     }
@@ -106,7 +108,10 @@ final class Restore {
         }
     }
 
-    private func insist(_ operation: Service.Operation, _ done: @escaping (OperationResponse) -> Void) {
+    private func insist(
+        _ operation: Service.Operation,
+        _ done: @escaping (OperationResponse) -> Void
+    ) {
         self.errands.insist(operation, in: self.region) { result in
             switch result {
             case .success(let response): done(response)
@@ -142,9 +147,13 @@ final class Restore {
         let world = self.errands.world
         for replica in machine.process?.loop.node.servingReplicas(of: self.name) ?? [] {
             var held: [Item] = []
-            world.eachVersion(on: machine, replica.id) { if let item = $0.record.item { held.append(item) } }
+            world.eachVersion(on: machine, replica.id) {
+                if let item = $0.record.item { held.append(item) }
+            }
             let wanted = self.items.filter {
-                (try? ItemKey(self.forms.plan.schema, from: $0)).map { replica.range.contains($0.bytes) } == true
+                (try? ItemKey(self.forms.plan.schema, from: $0)).map {
+                    replica.range.contains($0.bytes)
+                } == true
             }
             guard held != wanted else { continue }
             return "\(world.name(machine.index)) has \(held.count) items of \(wanted.count), "

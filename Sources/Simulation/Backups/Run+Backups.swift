@@ -16,7 +16,9 @@ extension Run {
     func closeArchives() {
         guard let archivist = self.archivist, !self.isBroken else { return }
         archivist.close()
-        _ = self.wait(self.scenario.patience, every: .milliseconds(200)) { archivist.backlog == nil }
+        _ = self.wait(self.scenario.patience, every: .milliseconds(200)) {
+            archivist.backlog == nil
+        }
         guard !self.isBroken else { return }
         let late = self.options.keepsHistory ? archivist.judge.lateFault : nil
         if let text = late ?? archivist.backlog { self.fail(.restore, text) }
@@ -30,6 +32,11 @@ extension Run {
         if record.table == RequestForms.table {
             names = (self.keyName(record.key), self.clients.observed(record.write).name)
         }
-        archivist.judge.chronicle.applied(record, in: region, names: names, at: self.world.exactTime)
+        archivist.judge.chronicle.applied(
+            record,
+            in: region,
+            names: names,
+            at: self.world.exactTime
+        )
     }
 }

@@ -104,7 +104,8 @@ struct VaultJudge {
 
     private func bankFault(_ read: Read) -> String? {
         let other = self.reads.last {
-            Set([$0.table, read.table]) == Set(Bank.tables) && $0.reading.moment == read.reading.moment
+            Set([$0.table, read.table]) == Set(Bank.tables)
+                && $0.reading.moment == read.reading.moment
         }
         guard let other else { return nil }
         let images = Array(read.reading.items.values) + other.reading.items.values
@@ -120,14 +121,21 @@ struct VaultJudge {
         _ timeline: Timeline,
         _ kept: KeptArchive
     ) throws(ArchiveError) -> String? {
-        let same = self.reads.first { $0.reading.source == reading.source && $0.reading.moment == reading.moment }
-        guard same?.reading ?? reading == reading else { return "a moment is another table than it was" }
+        let same = self.reads.first {
+            $0.reading.source == reading.source && $0.reading.moment == reading.moment
+        }
+        guard same?.reading ?? reading == reading else {
+            return "a moment is another table than it was"
+        }
         let bytes = reading.items.values.reduce(0) { $0 + Item(trusted: $1).size }
         guard try table.totals() == (reading.items.count, bytes) else {
             return "a table in the vault has not the size that it tells"
         }
         if let former = self.former(of: reading.source), former.moment <= reading.moment,
-            let later = try? timeline.table(at: table.moment, since: .init(nanoseconds: former.moment)),
+            let later = try? timeline.table(
+                at: table.moment,
+                since: .init(nanoseconds: former.moment)
+            ),
             try Self.follow(former, to: later) != reading.items
         {
             return "the changes since a moment do not lead from its table to a later one"
@@ -172,7 +180,9 @@ struct VaultJudge {
             vault.files[file] = kind == 2 ? Array(bytes.prefix(length)) : self.flipped(bytes)
             return
         }
-        guard let id = vault.kept.keys.min(), var copy = vault.kept[id], let name = copy.stores.keys.min() else { return }
+        guard let id = vault.kept.keys.min(), var copy = vault.kept[id],
+            let name = copy.stores.keys.min()
+        else { return }
         if kind == 0 {
             copy.manifest = self.flipped(copy.manifest)
         } else {

@@ -46,7 +46,11 @@ struct VaultStage {
         if vault?.files[write.file]?.append(contentsOf: bytes) == nil {
             failure = "No such file or directory"
         }
-        let end = ArchiveEvent.written(write.file.partition, sequence: write.sequence, failure: failure)
+        let end = ArchiveEvent.written(
+            write.file.partition,
+            sequence: write.sequence,
+            failure: failure
+        )
         return isAlive ? (.archive(end), machine) : nil
     }
 }
@@ -56,7 +60,8 @@ extension World {
     ///
     /// - Returns: what the nodes say that answer, and know the archive.
     @discardableResult
-    func urge(_ archive: UInt64, in region: Int, to moment: WallTime) -> [(Machine, ArchiveReport)] {
+    func urge(_ archive: UInt64, in region: Int, to moment: WallTime) -> [(Machine, ArchiveReport)]
+    {
         self.machines(in: region).compactMap { machine in
             guard machine.turns, let report = machine.process?.loop.report(onArchive: archive)
             else { return nil }

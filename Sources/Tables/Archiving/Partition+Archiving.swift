@@ -34,13 +34,15 @@ extension Partition {
     /// How far the watermark can be raised now, by a leader that has been one since an instant.
     ///
     /// A transaction that has marks here may have been decided at any moment since they were set.
-    /// The instants of another leader's marks may be from before the machine was started.
+    /// The instants of another leader's marks may be from before the machine was started, and how
+    /// old one is from before it slept the monotonic clock does not tell.
     public func nextWatermark(_ clocks: Clocks, leadingSince: Instant) -> WallTime {
         let present = self.proposedArchiving.watermark
         guard self.proposedStage == .open else { return present }
+        let first = max(leadingSince, clocks.hybrid.exactSince)
         var age: Nanoseconds = 0
         for prepared in self.proposedMarks.transactions where self.bug != .watermarkPassesMarks {
-            guard (leadingSince...max(leadingSince, clocks.now)).contains(prepared.since) else {
+            guard (first...max(first, clocks.now)).contains(prepared.since) else {
                 return present
             }
             age = max(age, clocks.now.since(prepared.since) + 1)
