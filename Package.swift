@@ -184,7 +184,7 @@ let package = Package(
             "Jobs",
             [
                 "Primitives", "DataModel", "Tables", "Archive", "RocksStore", "EventLoop", "HTTP",
-                "Service", "Fleet",
+                "Service", "Fleet", "Interchange", "Buckets", "Compression",
             ]
         ),
         module("Terminal", ["EventLoop", "HTTP", "Views", "Fleet"]),

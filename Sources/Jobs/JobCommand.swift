@@ -32,6 +32,9 @@ public enum JobCommand {
         case "tend": try TendJob.run(context)
         case "restore": try RestoreJob.run(context)
         case "verify": try RestoreJob.verify(context)
+        case "export": try ExportJob.run(context)
+        case "import": try ImportJob.run(context)
+        case "bulk": try BulkJob.run(context)
         case let kind: throw JobFailure("BadOrder", "there is no job '\(kind)'")
         }
     }

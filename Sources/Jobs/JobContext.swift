@@ -61,7 +61,7 @@ public final class JobContext {
 
     // MARK: Nodes
 
-    private func ports(of region: String) -> [UInt16] {
+    func ports(of region: String) -> [UInt16] {
         (self.order["nodes"]?[region]?.array ?? []).compactMap {
             $0.int.flatMap(UInt16.init(exactly:))
         }

@@ -93,7 +93,7 @@ import Testing
         ],
         "Jobs": [
             "Primitives", "DataModel", "Tables", "Archive", "RocksStore", "EventLoop", "HTTP",
-            "Service", "Fleet", "Glibc",
+            "Service", "Fleet", "Interchange", "Buckets", "Compression", "Glibc",
         ],
         "Terminal": ["EventLoop", "HTTP", "Views", "Fleet", "Glibc"],
         "Shell": [

@@ -1,5 +1,5 @@
-import DataModel
 import HTTP
+import Interchange
 import Service
 
 /// The table that an order names.
@@ -30,20 +30,11 @@ struct TargetTable {
         return table
     }
 
-    func schema(_ context: JobContext) throws(JobFailure) -> KeySchema {
-        let table = try self.describe(context)
-        let keys = (table["KeySchema"]?.array ?? []).map { element in
-            let name = element["AttributeName"]
-            let defined = table["AttributeDefinitions"]?.array?.first {
-                $0["AttributeName"] == name
-            }
-            let type = defined?["AttributeType"]
-            return KeyAttribute(
-                name: Array((name?.string ?? "").utf8),
-                type: type == "N" ? .number : type == "B" ? .binary : .string
-            )
+    /// Its key, and what else it asks of items.
+    func rules(_ context: JobContext) throws(JobFailure) -> ItemRules {
+        guard let rules = ItemRules(try self.describe(context)) else {
+            throw JobFailure("BadAnswer", "a table without a key")
         }
-        guard let first = keys.first else { throw JobFailure("BadAnswer", "a table without a key") }
-        return KeySchema(partitionKey: first, sortKey: keys.dropFirst().first)
+        return rules
     }
 }

@@ -1,6 +1,7 @@
 import Archive
 import Fleet
 import HTTP
+import Interchange
 import Primitives
 
 /// Copies a table: the first copy of an archive, or a backup.
@@ -12,7 +13,7 @@ enum CopyJob {
         let table =
             isOfDeleted
             ? try self.last(in: archive.folder)
-            : try archive.copy(try TargetTable(order).schema(context))
+            : try archive.copy(try TargetTable(order).rules(context).schema)
         if let into = order["into"]?.string {
             defer { if !isOfDeleted { try? archive.folder.remove(copy: table.copy.id) } }
             try JobFailure.catchingFiles { () throws(FileError) in

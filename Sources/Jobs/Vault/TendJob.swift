@@ -1,6 +1,7 @@
 import Archive
 import Fleet
 import HTTP
+import Interchange
 import Primitives
 
 /// Tells the window of an archive; and, told for how long it is kept, makes copies and drops old.
@@ -26,7 +27,7 @@ enum TendJob {
             // Where the logs do not get on they may have a gap, or be gone.
             if timeline.wantsCopy(retention, now: now) || !isUpToDate(timeline) {
                 do throws(JobFailure) {
-                    let schema = try TargetTable(context.order).schema(context)
+                    let schema = try TargetTable(context.order).rules(context).schema
                     try archive.keep(try archive.copy(schema).copy)
                     trouble = nil
                 } catch {
