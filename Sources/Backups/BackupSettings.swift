@@ -18,11 +18,16 @@ public struct BackupSettings: Equatable, Sendable {
     }
 
     func folder(archive id: UInt64, in region: String) -> String {
-        "\(self.vault)/\(region)/archives/\(id)"
+        "\(self.folder(of: region))/archives/\(id)"
     }
 
     func folder(backup id: UInt64, in region: String) -> String {
-        "\(self.vault)/\(region)/backups/\(id)"
+        "\(self.folder(of: region))/backups/\(id)"
+    }
+
+    /// Within the vault, whatever a stranger's snapshot calls a region.
+    private func folder(of region: String) -> String {
+        self.vault + "/" + (PlainName.isOne(region) ? region : "_")
     }
 }
 

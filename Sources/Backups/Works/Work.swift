@@ -93,6 +93,10 @@ extension Work {
         self.tableID = saved["tableId"]?.string
         self.creation = saved.given("creation")
         self.order = saved["order"] ?? [:]
+        // A stranger's snapshot must not choose where a job reads and writes.
+        guard self.order["folder"] == nil, self.order["source"]?["folder"] == nil else {
+            return nil
+        }
         self.archive = saved["archive"]?.uint64
         self.backup = saved["backup"]?.uint64
         self.origin = saved["origin"]?.string
