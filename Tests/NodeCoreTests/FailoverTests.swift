@@ -258,6 +258,21 @@ import Testing
         }
     }
 
+    @Test("nodes that know that all were dead elect within a lease", arguments: [true, false])
+    func startedTogether(isKnown: Bool) {
+        let cluster = self.cluster(1)
+        cluster.run(for: .seconds(1))
+        for machine in 0..<3 { cluster.crash(machine) }
+        cluster.run(for: .milliseconds(100))
+        for machine in 0..<3 {
+            cluster.start(machine)
+            if isKnown { cluster.put(.startedTogether, to: machine) }
+        }
+        cluster.run(for: .milliseconds(400))
+        #expect(cluster.leaders(of: "music", in: 0).count == (isKnown ? 1 : 0))
+        #expect(cluster.violations == [])
+    }
+
     @Test("links of unequal speed and a leader that pauses: no two nodes answer alone at one time")
     func unequalLinks() throws {
         for seed in Seeds.first(5) {

@@ -168,6 +168,33 @@ def test_a_colleague_starts_from_the_file_and_runs_no_command_unasked(seeded, cl
     assert set(theirs.items("music", HOME)) == {*SEED, "new"}
 
 
+def test_backups_come_back_and_their_window_goes_on(seeded):
+    seeded.atoll("snapshot", "load", "seed")
+    client = seeded.client(HOME, timeout=60)
+    client.update_continuous_backups(
+        TableName="music", PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    answer = client.create_backup(TableName="music", BackupName="kept")
+    backup = answer["BackupDetails"]["BackupArn"]
+
+    def is_made():
+        details = client.describe_backup(BackupArn=backup)["BackupDescription"]["BackupDetails"]
+        return details["BackupStatus"] == "AVAILABLE"
+
+    wait_until(is_made, 60, "the backup")
+    seeded.put("music", HOME, "saved")
+    seeded.atoll("snapshot", "save", "./backed.tar.zst")
+    seeded.put("music", HOME, "undone")
+    client.delete_backup(BackupArn=backup)
+    seeded.atoll("snapshot", "load", "./backed.tar.zst")
+    seeded.put("music", HOME, "since")
+    client.restore_table_from_backup(TargetTableName="then", BackupArn=backup)
+    client.restore_table_to_point_in_time(
+        SourceTableName="music", TargetTableName="latest", UseLatestRestorableTime=True)
+    for table, more in (("then", ()), ("latest", ("saved", "since"))):
+        wait_until(lambda: seeded.status(table, HOME) == "ACTIVE", 60, table)
+        assert set(seeded.items(table, HOME)) == {*SEED, *more}
+
+
 def test_a_load_that_was_killed_is_finished_by_the_next_start(seeded):
     """Killed with half of the files in their places."""
     seeded.atoll("snapshot", "load", "seed")
