@@ -1,0 +1,201 @@
+"""`atoll backup`, `backups`, `restore`, `export` and `import`, on one cluster of two regions."""
+import csv
+import gzip
+import json
+import re
+import signal
+import sqlite3
+import subprocess
+
+import pytest
+from conftest import BINARY, Cluster, regions_text, unique, wait_until
+
+US, EU = "us-east-1", "eu-west-1"
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    cluster = Cluster(text=regions_text(US, EU, export_period="1ms"))
+    yield cluster
+    cluster.close()
+
+
+def failure(cluster, *arguments):
+    done = cluster.atoll(*arguments, check=False)
+    assert done.returncode == 1, done
+    return done.stderr
+
+
+def scan(cluster, table, region=US):
+    pages = cluster.client(region).get_paginator("scan").paginate(
+        TableName=table, ConsistentRead=True)
+    return sorted((item for page in pages for item in page["Items"]), key=lambda i: str(sorted(i.items())))
+
+
+def staged(cluster):
+    return [path for path in (cluster.cluster_directory / "buckets" / "atoll-staging").rglob("*")
+            if path.is_file()]
+
+
+def test_a_backup_comes_back_in_another_region(cluster):
+    table, name = unique("kept"), unique("before")
+    client = cluster.create_table(table)
+    client.update_time_to_live(
+        TableName=table, TimeToLiveSpecification={"Enabled": True, "AttributeName": "until"})
+    cluster.put(table, US, "a", n=1)
+    assert f"atoll restore --from {name}\n" in cluster.atoll("backup", table, "--name", name).stdout
+    cluster.put(table, US, "a", n=2)
+    assert re.search(rf"^{name} +{table} +{US} +\S+ +1 ", cluster.atoll("backups").stdout, re.M)
+
+    told = cluster.atoll("restore", "--from", name, "--into", EU).stdout
+    assert cluster.items(f"{table}-restored", EU) == {"a": {"pk": "a", "n": 1}}
+    assert re.search(r"its time to live +aws dynamodb update-time-to-live .*=until", told)
+    assert f"has a table {table}" in failure(cluster, "restore", "--from", name, "--as", table)
+    assert "has no continuous backups" in failure(cluster, "restore", table, "--to", "1s ago")
+
+    second = cluster.json("backup", table, "--name", name)
+    assert "2 backups are called" in failure(cluster, "backup", "delete", name)
+    cluster.atoll("backup", "delete", second["arn"].rsplit("/")[-1])
+    cluster.atoll("backup", "delete", name)
+    assert client.list_backups(TableName=table)["BackupSummaries"] == []
+
+
+def test_a_table_goes_back_to_a_printed_time_and_gets_its_replicas(cluster):
+    table = unique("orders")
+    cluster.create_table(table, regions=[EU])
+    windows = cluster.json("backup", "on", table, "--days", 7)["windows"]
+    assert sorted((w["region"], w["days"]) for w in windows) == [(EU, 7), (US, 7)]
+    cluster.put(table, US, "a", state="good")
+    cluster.converged(table)
+    (time,) = re.findall(r"written before (\S+)", cluster.atoll("diff", table).stdout)
+    cluster.put(table, EU, "a", state="bad")
+    cluster.converged(table)
+
+    report = cluster.json("restore", table, "--to", time, "--with-replicas")
+    assert [replica["region"] for replica in report["replicas"]] == [EU]
+    assert [left["what"] for left in report["notRestored"]] == ["continuous backups"]
+    for region in (US, EU):
+        assert cluster.get(report["table"], region, "a")["state"] == "good"
+    latest = cluster.json("restore", table, "--to", "now", "--region", EU)
+    assert cluster.get(latest["table"], EU, "a")["state"] == "bad"
+
+    assert f"{EU} has it since" in failure(cluster, "restore", table, "--to", "2 days ago")
+    assert "still to come" in failure(cluster, "restore", table, "--to", "2100-01-01")
+    assert cluster.json("backup", "off", table)["windows"] == []
+
+
+def test_before_a_conflict_whose_first_write_has_the_later_stamp(cluster):
+    table = unique("notes")
+    cluster.create_table(table, regions=[EU])
+    cluster.atoll("backup", "on", table)
+    cluster.put(table, US, "a", text="agreed")
+    cluster.converged(table)
+    try:
+        cluster.fault("partition", US, EU)
+        cluster.fault("clock", EU, "--offset", "+20s")
+        cluster.put(table, EU, "a", text="first, and stamped ahead")
+        cluster.put(table, US, "a", text="second")
+    finally:
+        cluster.heal()
+    cluster.converged(table)
+    (conflict,) = cluster.conflicts(table)
+    assert conflict["winner"]["region"] == EU
+    for region in (US, EU):
+        report = cluster.json("restore", "--before-conflict", conflict["id"], "--region", region)
+        assert report["item"]["text"] == {"S": "agreed"}
+        assert cluster.get(report["table"], region, "a")["text"] == "agreed"
+
+
+def test_exports_need_no_preparation_and_come_back_as_they_were(cluster):
+    table = unique("music")
+    client = cluster.create_table(table)
+    client.put_item(TableName=table, Item={
+        "pk": {"S": "a"}, "year": {"N": "1965"}, "name": {"S": 'I, "me"\n'}, "b": {"B": b"\xff"},
+        "set": {"NS": ["1"]}, "map": {"M": {"list": {"L": [{"NULL": True}]}}}})
+    cluster.put(table, US, "b", year=1980, name="x")
+    for place, copy in (("all.jsonl.gz", "file"), ("folder/", "folder"), ("s3://lake/a", "bucket")):
+        report = cluster.json("export", table, place)
+        cluster.atoll("import", report["path"], "--key", "pk", "--as", f"{table}-{copy}")
+        assert scan(cluster, f"{table}-{copy}") == scan(cluster, table)
+    assert len(gzip.decompress((cluster.directory / "all.jsonl.gz").read_bytes()).splitlines()) == 2
+    assert "--force" in failure(cluster, "export", table, "all.jsonl.gz")
+
+    cluster.atoll("export", table, "old.csv", "--where", "year < 1970", "--select", "name,pk")
+    with open(cluster.directory / "old.csv", newline="") as file:
+        assert list(csv.reader(file)) == [["pk", "name"], ["a", 'I, "me"\n']]
+    piped = cluster.atoll("export", table, "-", "--format", "json", "--where", "name = 'x'").stdout
+    assert json.loads(piped) == {"pk": "b", "year": 1980, "name": "x"}
+    failure(cluster, "export", table, "none.jsonl", "--where", "year <")
+    assert list(cluster.directory.glob("none*")) == [] and staged(cluster) == []
+    assert cluster.json("backups", table)["windows"] == []
+
+    (window,) = cluster.json("backup", "on", table)["windows"]
+    cluster.put(table, US, "b", year=1981)
+    since = f"{window['earliestNs'] // 1000 + 1:d}"
+    change = json.loads(cluster.atoll("export", table, "-", "--since", f"{since[:10]}.{since[10:]}").stdout)
+    assert (change["OldImage"]["year"], change["NewImage"]["year"]) == ({"N": "1980"}, {"N": "1981"})
+
+
+def test_a_database_becomes_one_table_by_an_edited_mapping(cluster):
+    with sqlite3.connect(cluster.directory / "shop.db") as database:
+        database.executescript("""
+            CREATE TABLE customers(id INTEGER PRIMARY KEY, name TEXT, password TEXT);
+            CREATE TABLE orders(id INTEGER PRIMARY KEY, customer INT NOT NULL REFERENCES customers);
+            CREATE TABLE lines(of INT REFERENCES orders, n INT, price REAL, PRIMARY KEY(of, n));
+            INSERT INTO customers VALUES (1, 'Ada', 'secret');
+            INSERT INTO orders VALUES (9, 1), (10, 1);
+            INSERT INTO lines VALUES (9, 10, 0.1), (9, 2, 5);""")
+    cluster.atoll("import", "shop.db", "--write-mapping", "shop.yaml")
+    mapping = cluster.directory / "shop.yaml"
+    mapping.write_text(mapping.read_text().replace("password: string", "password: skip"))
+    assert "there is a file" in failure(cluster, "import", "shop.db", "--write-mapping", "shop.yaml")
+    assert cluster.json("import", "shop.db", "--mapping", "shop.yaml")["items"] == 5
+
+    def query(name, value, **more):
+        return cluster.client(US).query(
+            TableName="shop", KeyConditionExpression=f"{name} = :v",
+            ExpressionAttributeValues={":v": {"S": value}}, **more)["Items"]
+
+    assert [item.get("price") for item in query("PK", "orders#9")] == [{"N": "5"}, {"N": "0.1"}, None]
+    assert set(query("PK", "customers#1")[0]) == {"PK", "SK", "entity", "id", "name"}
+    wait_until(
+        lambda: [i["id"]["N"] for i in query("GSI1PK", "customers#1", IndexName="GSI1")] == ["9", "10"],
+        what="the customer's orders in the index")
+    assert "--into shop" in failure(cluster, "import", "shop.db")
+
+
+def test_rows_are_put_into_a_table_and_what_is_refused_is_told(cluster):
+    table = unique("people")
+    cluster.create_table(table)
+    cluster.put(table, US, "1", name="old")
+    cluster.put(table, US, "stays")
+    (cluster.directory / "people.csv").write_text("pk,name\n1,Ada\n,Nobody\n2,Bo,x\n3,Cy\n3,Cy\n")
+    done = cluster.atoll("import", "people.csv", "--into", table, check=False)
+    assert done.returncode == 2, done
+    for line in ("3 of 5 rows became no item", r"pk of the key is missing +line 3",
+                 r"not 2 fields.* line 4", r"the key of an earlier row.* line 6", "2 items put"):
+        assert re.search(line, done.stdout), done.stdout
+    assert cluster.items(table, US) == {
+        "1": {"pk": "1", "name": "Ada"}, "3": {"pk": "3", "name": "Cy"}, "stays": {"pk": "stays"}}
+    assert staged(cluster) == []
+
+
+def test_ctrl_c_tells_what_goes_on(cluster):
+    table = unique("waiting")
+    cluster.create_table(table)
+    cluster.atoll("backup", "on", table)
+    # No replica is filled while its region is cut off, so the command cannot end by itself.
+    cluster.fault("partition", US, EU)
+    try:
+        process = subprocess.Popen(
+            [BINARY, "restore", table, "--to", "now", "--replica", EU], cwd=cluster.directory,
+            env=cluster.environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        assert process.stdout.readline().startswith("restoring")
+        assert process.stdout.readline().startswith(f"{table}-restored in {US}: 0 items")
+        process.send_signal(signal.SIGINT)
+        told = process.communicate(timeout=120)[1]
+    finally:
+        cluster.heal()
+    assert process.returncode == 1
+    assert f"is restored, and its replica in {EU} is not ready: interrupted" in told
+    cluster.wait_for_replica(f"{table}-restored", US, EU)
