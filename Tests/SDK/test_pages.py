@@ -1,4 +1,4 @@
-"""The README's tour, docs/CLIENTS.md and docs/SQL.md, followed one after the other as printed.
+"""The README's tour, and the pages on clients, the shell, imports and backups, followed one after the other as printed.
 
 After a change of what commands print, `REWRITE=1` puts all that this run printed into the pages,
 so that their figures fit together; shorten what is new there with lines of `…`.
@@ -14,6 +14,7 @@ from conftest import BINARY, ROOT, port_offset, wait_until
 
 README = (ROOT / "README.md").read_text()
 SQL = ROOT / "docs" / "SQL.md"
+IMPORTS, BACKUPS = ROOT / "docs" / "IMPORTS.md", ROOT / "docs" / "BACKUPS.md"
 CLIENTS = (ROOT / "docs" / "CLIENTS.md").read_text()
 
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
@@ -226,3 +227,11 @@ def test_the_programs_print_what_the_page_says(clone):
 def test_the_shell_prints_what_its_page_says(clone):
     """On the cluster that the clients' page started."""
     follow(clone, SQL, SQL.read_text())
+
+
+# Imports and backups
+
+def test_imports_and_backups_print_what_their_pages_say(clone):
+    """On the same cluster; the table of the first page is backed up on the second."""
+    follow(clone, IMPORTS, IMPORTS.read_text())
+    follow(clone, BACKUPS, BACKUPS.read_text().partition("\n## Commands\n")[2])

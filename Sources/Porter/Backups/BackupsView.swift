@@ -97,7 +97,7 @@ public struct BackupsView {
     private static func outcome(_ job: JSONValue) -> TableCell {
         guard !self.isUnderWay(job) else { return .warning(self.progress(job)) }
         guard job.text("status") != "cancelled" else { return .warning("cancelled") }
-        guard job.text("status") == "done" else { return .bad("failed: " + self.failure(job)) }
+        guard self.isDone(job) else { return .bad("failed: " + self.failure(job)) }
         let (items, refused) = self.counts(job)
         let text = "done" + (items.map { ": " + Figures.count($0, "item") } ?? "")
         guard refused > 0 else { return .good(text) }
@@ -111,6 +111,11 @@ public struct BackupsView {
 
     static func isUnderWay(_ job: JSONValue) -> Bool {
         ["waiting", "running"].contains(job.text("status"))
+    }
+
+    /// The service calls an import failed that has refused an item, and keeps its table.
+    static func isDone(_ job: JSONValue) -> Bool {
+        job.text("status") == "done" || job["result"]?["FailureCode"] == "ItemValidationError"
     }
 
     /// What a job that has ended has carried and refused.

@@ -16,6 +16,12 @@ struct RestoreCommand {
         let point = try RestorePoint(self.errand)
         let region = self.command.value("--into") ?? point.region
         let others = self.errand.regions.filter { $0 != region }
+        guard self.errand.serves(region) else {
+            throw ClusterError(
+                "\(region) does not serve, so no table can be made there",
+                hint: "Its backups are safe; restore them elsewhere: --into REGION"
+            )
+        }
         let source = try? self.errand.table(point.table, among: [region] + others)
         if source == nil, self.command.has("--with-replicas") {
             throw ClusterError(
@@ -34,8 +40,10 @@ struct RestoreCommand {
         let arn = try self.begin(point, as: name, in: region)
         let job = try self.errand.finish(arn, "restoring \(name)")
         let result = job["result"] ?? .null
+        // The latest moment of a region that is down may be long ago.
+        let reached = point.moment == nil ? " as of " + BackupsView.time(result["moment"]) : ""
         self.voice.say(
-            "\(self.voice.style.bold(name)) in \(region): \(BackupsView.amount(result)), "
+            "\(self.voice.style.bold(name)) in \(region): \(BackupsView.amount(result))\(reached), "
                 + watch.text(result["items"]?.int ?? 0)
         )
         var json: JSONValue = [

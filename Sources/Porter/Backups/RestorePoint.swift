@@ -45,7 +45,8 @@ struct RestorePoint {
         }
     }
 
-    /// The first region whose window has its moment, the preferred ones before others.
+    /// The first region whose window has its moment, the preferred ones before others, and
+    /// those that serve before those that are down.
     static func region(
         _ table: String,
         _ preferred: [String],
@@ -56,8 +57,12 @@ struct RestorePoint {
         let asked = errand.command.value("--region")
         let regions = asked.map { [$0] } ?? preferred + errand.regions
         let candidates = regions.flatMap { region in windows.filter { $0.region == region } }
-        if let window = candidates.first(where: { $0.earliest ?? .max <= moment($0.region) }) {
-            return window.region
+        var able: [String] = []
+        for window in candidates where window.earliest ?? .max <= moment(window.region) {
+            if !able.contains(window.region) { able.append(window.region) }
+        }
+        if let first = able.first {
+            return able.count == 1 ? first : able.first(where: errand.serves) ?? first
         }
         var ways = windows.map(\.text)
         if let backup = try errand.overview(table: table).list("backups").last {
@@ -81,7 +86,7 @@ struct RestorePoint {
     }
 
     var text: String {
-        let time = self.moment.map { TimeText.moment($0) } ?? "now"
+        let time = self.moment.map { TimeText.moment($0) } ?? "its latest moment"
         return "\(self.table) in \(self.region) as of \(time)"
             + (self.backup.map { " (\($0.text("name")))" } ?? "")
             + (self.conflict.map { ", before both writes of \($0.text("id"))" } ?? "")

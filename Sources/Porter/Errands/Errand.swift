@@ -98,6 +98,10 @@ struct Errand {
         }.get()
     }
 
+    func serves(_ region: String) -> Bool {
+        (try? self.send("ListTables", ["Limit": 1], in: region, patience: 10_000).get()) != nil
+    }
+
     /// Nil where the region says that there is none.
     func describe(_ name: String, in region: String) throws(ClusterError) -> Table? {
         let body: JSONValue = ["TableName": .string(name)]

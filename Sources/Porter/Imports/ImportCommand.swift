@@ -64,7 +64,7 @@ struct ImportCommand {
         }
         var refused = 0
         if let load {
-            let job = try load.run()
+            let job = try load.run(expecting: tally.rows - tally.refused)
             refused = BackupsView.counts(job).refused
             json["region"] = .string(load.region)
             json["refusedByTable"] = .integer(refused)

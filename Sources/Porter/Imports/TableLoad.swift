@@ -32,8 +32,8 @@ final class TableLoad {
     /// What the cluster still reads stays, until a later command finds it.
     func clear() { if !self.isUnderWay { self.staging.remove() } }
 
-    /// - Returns: the job, which is done.
-    func run() throws(ClusterError) -> JSONValue {
+    /// The job, when it is done and has read as many items as were staged.
+    func run(expecting count: Int) throws(ClusterError) -> JSONValue {
         try Interrupt.check()
         let arn = self.isNew ? try self.beginImport() : try self.beginBulkPut()
         self.isUnderWay = true
@@ -45,7 +45,14 @@ final class TableLoad {
             )
         }
         self.isUnderWay = false
-        guard job.text("status") != "done" else { return job }
+        guard !BackupsView.isDone(job) else {
+            let read = job["result"]?["ProcessedItemCount"]?.int ?? 0
+            guard read != count else { return job }
+            throw ClusterError(
+                "the cluster has read \(read) of \(count) items into \(self.name)",
+                hint: "See why: \(self.errand.line("backups", self.name))"
+            )
+        }
         let items = BackupsView.counts(job).items.map { Figures.count($0, "item") } ?? "some items"
         throw ClusterError(
             job.text("status") == "cancelled"

@@ -69,7 +69,10 @@ public struct Converter {
             try set(column?.name ?? Array(name.utf8), value, column?.type ?? .any)
         }
         for added in rule.added {
-            guard let text = added.template.filled(from: cells, number: number) else { continue }
+            guard let text = added.template.filled(from: cells, number: number) else {
+                guard self.schema.isKey(added.name), map[added.name] == nil else { continue }
+                throw Refusal("the key \(added.template.text) lacks a column")
+            }
             try set(added.name, .string(text), added.type)
         }
         guard map.entries.allSatisfy({ $0.value.depth <= ItemLimits.nestingMax }) else {
