@@ -183,15 +183,16 @@ def test_rows_are_put_into_a_table_and_what_is_refused_is_told(cluster):
 def test_ctrl_c_tells_what_goes_on(cluster):
     table = unique("waiting")
     cluster.create_table(table)
+    cluster.put(table, US, "a")
     cluster.atoll("backup", "on", table)
-    # No replica is filled while its region is cut off, so the command cannot end by itself.
-    cluster.fault("partition", US, EU)
+    # No replica is filled meanwhile, so the command cannot end by itself.
+    cluster.fault("pause-replication", US, EU)
     try:
         process = subprocess.Popen(
             [BINARY, "restore", table, "--to", "now", "--replica", EU], cwd=cluster.directory,
             env=cluster.environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         assert process.stdout.readline().startswith("restoring")
-        assert process.stdout.readline().startswith(f"{table}-restored in {US}: 0 items")
+        assert process.stdout.readline().startswith(f"{table}-restored in {US}: 1 item")
         process.send_signal(signal.SIGINT)
         told = process.communicate(timeout=120)[1]
     finally:

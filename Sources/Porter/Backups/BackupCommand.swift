@@ -3,6 +3,9 @@ import HTTP
 
 /// `atoll backup` with `on`, `off` and `delete`, and `atoll backups`.
 struct BackupCommand {
+    /// Nanoseconds; windows that come later are shown as they were last seen.
+    private static let refreshTimeMax: UInt64 = 5_000_000_000
+
     let errand: Errand
 
     private var command: ParsedCommand { self.errand.command }
@@ -99,9 +102,29 @@ struct BackupCommand {
         self.voice.result(["deleted": backup])
     }
 
+    /// The supervisor knows a window as of its last look, and looks when a client asks.
+    private func refresh(_ windows: [JSONValue]) {
+        let watch = Stopwatch()
+        var silent: Set<String> = []
+        for window in windows where watch.elapsed < Self.refreshTimeMax && !Interrupt.hasCome {
+            let region = window.text("region")
+            guard !silent.contains(region) else { continue }
+            let body: JSONValue = ["TableName": .string(window.text("table"))]
+            let answer = self.errand.send(
+                "DescribeContinuousBackups",
+                body,
+                in: region,
+                patience: 3_000
+            )
+            if case .failure(let denial) = answer, denial.name.isEmpty { silent.insert(region) }
+        }
+    }
+
     func list() throws(ClusterError) {
         let table = self.command.positional(0)
-        let json = try self.errand.overview(table: table, region: self.command.value("--region"))
+        let region = self.command.value("--region")
+        self.refresh(try self.errand.overview(table: table, region: region).list("windows"))
+        let json = try self.errand.overview(table: table, region: region)
         let view = BackupsView(json, self.voice.style)
         let name = table ?? "TABLE"
         self.voice.say(

@@ -144,7 +144,8 @@ struct RestoreCommand {
             do throws(ClusterError) {
                 try self.add(replica, to: name, in: region)
             } catch {
-                let later = replicas[(index + 1)...].map {
+                let begun = (try? self.errand.describe(name, in: region))?.regions ?? []
+                let later = replicas[index...].filter { !begun.contains($0) }.map {
                     "\n    " + Leftovers.replica($0, of: name, in: region, self.errand)
                 }
                 throw ClusterError(
