@@ -106,8 +106,13 @@ public final class HistoryRecorder: TrafficRecorder {
     // MARK: Requests
 
     public func admit(_ request: ArrivedRequest) {
-        guard self.file.failure == nil, let asked = request.operation,
-            let operation = try? OperationDecoder.decode(
+        guard self.file.failure == nil, let asked = request.operation else {
+            return request.proceed()
+        }
+        if let birth = RecordedBirth.load(asked, in: request.regionName) {
+            return request.proceed(as: self.begin([birth], in: request.regionName))
+        }
+        guard let operation = try? OperationDecoder.decode(
                 target: asked.target,
                 body: asked.body,
                 in: asked.bytes
@@ -243,12 +248,17 @@ public final class HistoryRecorder: TrafficRecorder {
 
     /// A request that makes or deletes tables; nil for any other.
     private func beginOfTable(_ operation: Operation, _ region: String) -> RecordedRequest? {
-        let request = RecordedRequest(self, [], self.nextID, region)
         if case .table(.delete(let table)) = operation {
+            let request = RecordedRequest(self, [], self.nextID, region)
             request.deletion = table
             return request
         }
         let births = RecordedBirth.all(in: operation, of: region)
+        return births.isEmpty ? nil : self.begin(births, in: region)
+    }
+
+    private func begin(_ births: [RecordedBirth], in region: String) -> RecordedRequest {
+        let request = RecordedRequest(self, [], self.nextID, region)
         // Where a table was deleted, all that comes now is of the next one, also when the answer
         // that it was made is lost.
         request.births = births.filter { birth in
@@ -257,7 +267,7 @@ public final class HistoryRecorder: TrafficRecorder {
             self.record(birth)
             return false
         }
-        return births.isEmpty ? nil : request
+        return request
     }
 
     // MARK: Answers
@@ -414,6 +424,7 @@ public final class HistoryRecorder: TrafficRecorder {
                     self.names.table(birth.table),
                     in: region,
                     from: birth.origin.flatMap { self.ranks[$0] },
+                    isLoaded: birth.isLoaded,
                     time: self.loop.now
                 )
             )

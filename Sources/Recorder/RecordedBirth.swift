@@ -1,3 +1,4 @@
+import HTTP
 import History
 import NodeCore
 import Service
@@ -6,8 +7,26 @@ import Service
 struct RecordedBirth: Equatable {
     var table: String
     var region: String
-    /// The region of whose table it is a replica; nil for a table that begins empty.
+    /// The region of whose table it is a replica; nil for a new table.
     var origin: String?
+    /// It begins with items.
+    var isLoaded = false
+
+    private static let loads = [
+        ServiceOperation.restoreTableFromBackup, .restoreTableToPointInTime, .importTable,
+    ].map { Array($0.target.utf8) }
+
+    /// What a restore or an import makes; nil for any other request.
+    static func load(
+        _ asked: (bytes: [UInt8], target: Range<Int>, body: Range<Int>),
+        in region: String
+    ) -> RecordedBirth? {
+        guard self.loads.contains(where: { $0.elementsEqual(asked.bytes[asked.target]) }),
+            let json = try? JSONValue(parsing: asked.bytes, in: asked.body),
+            let name = json["TargetTableName"] ?? json["TableCreationParameters"]?["TableName"]
+        else { return nil }
+        return name.string.map { RecordedBirth(table: $0, region: region, isLoaded: true) }
+    }
 
     /// What an operation makes in its own region and in others; nothing, for most.
     static func all(in operation: Operation, of region: String) -> [RecordedBirth] {
