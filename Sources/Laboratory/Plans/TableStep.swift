@@ -80,9 +80,19 @@ extension TableStep {
         guard regions.contains(self.region) else {
             throw Self.unknown("region", self.region, among: regions)
         }
+        for name in [self.table, self.other ?? self.table] where !Self.isTableName(name) {
+            throw TableStepError(
+                message: "\(PlanReader.quoted(name)) is no table's name: 3 to 255 letters, digits and _ - ."
+            )
+        }
         guard self.other != self.table else {
             throw TableStepError(message: "it names \(PlanReader.quoted(self.table)) twice")
         }
+    }
+
+    private static func isTableName(_ name: String) -> Bool {
+        (3...255).contains(name.count)
+            && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_-.".contains($0)) }
     }
 
     private static func action(_ verb: String, _ values: [String: String]) -> Action? {
