@@ -47,8 +47,8 @@ import Fleet
         let restore = stage.now - start
         self.table = Self.restored
         await stage.say(
-            "That took \(Figures.duration(restore)); on AWS, plan for hours. \(Self.restored) is a "
-                + "new table, and only Virginia has it."
+            "That took \(Figures.duration(restore)); on AWS it is minutes to hours. "
+                + "\(Self.restored) is a new table, and only Virginia has it."
         )
 
         await stage.scene("We add the replica in Ireland again.")
