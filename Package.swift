@@ -296,7 +296,7 @@ let package = Package(
             "LaboratoryTests",
             [
                 "Laboratory", "Fleet", "Checkers", "History", "Measures", "Primitives",
-                "Simulation", "Topology", "Views", "HTTP",
+                "Simulation", "Topology", "Views", "HTTP", "Porter",
             ]
         ),
         tests(

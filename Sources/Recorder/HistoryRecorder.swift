@@ -112,7 +112,8 @@ public final class HistoryRecorder: TrafficRecorder {
         if let birth = RecordedBirth.load(asked, in: request.regionName) {
             return request.proceed(as: self.begin([birth], in: request.regionName))
         }
-        guard let operation = try? OperationDecoder.decode(
+        guard
+            let operation = try? OperationDecoder.decode(
                 target: asked.target,
                 body: asked.body,
                 in: asked.bytes

@@ -1,6 +1,7 @@
 import Fleet
 import HTTP
 import Laboratory
+import Porter
 import Testing
 
 @Suite("Demonstrations") struct PictureTests {
@@ -66,7 +67,9 @@ import Testing
     @Test("what one should try next can be typed as printed", arguments: Playbill.all.map(\.name))
     func next(name: String) throws {
         let playbill = try #require(Playbill.all.first { $0.name == name })
-        let parser = ArgumentParser(commands: CommandCatalog.all + LaboratoryCommands.all)
+        let parser = ArgumentParser(
+            commands: CommandCatalog.all + LaboratoryCommands.all + PorterCommands.all
+        )
         let width = playbill.next.map(\.command.count).max() ?? 0
         for (line, purpose) in playbill.next {
             guard case .run = try parser.parse(line.split(separator: " ").map(String.init)) else {

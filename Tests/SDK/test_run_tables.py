@@ -6,6 +6,7 @@ import sys
 import pytest
 from conftest import ROOT, regions_text
 from test_history import RecordedCluster
+from test_run import run as run_in
 
 US, EU = "us-east-1", "eu-west-1"
 
@@ -103,3 +104,21 @@ def test_a_program_is_told_its_tables_and_a_failure_ends_what_follows(cluster):
     assert report["verdict"] == "broken" and figures["spoilt"] > 0 and "restore" not in figures
     assert "PointInTimeRecoveryUnavailableException" in report["steps"][3]["problem"]
     assert report["steps"][4]["from"] is None and "not taken" in report["steps"][4]["problem"]
+
+
+def test_virtual_time_has_restores_and_refuses_the_rest(tmp_path):
+    text = """
+        regions: [us-east-1]
+        load: {us-east-1: 50/s}
+        steps:
+          - {at: 0s, do: back-up atoll-load}
+          - {at: 2s, do: restore atoll-load as again to 1s}
+        expect: [restore < 2s]
+        """
+    status, report = run_in(tmp_path, text, "--seeds", "1..2")
+    assert status == 0 and int(report["steps"][1]["outcome"].split()[0]) > 5
+    outage = "  - {at: 1900ms, fault: freeze us-east-1 --for 4s}\n        expect"
+    status, report = run_in(tmp_path, text.replace("expect", outage), "--simulate")
+    assert status == 1 and report["expectations"][0]["value"] > 3.9
+    status, error = run_in(tmp_path, shipped("bad-deploy"), "--simulate")
+    assert status == 2 and '"spoil atoll-load in us-east-1" is not simulated' in error

@@ -11,6 +11,7 @@ struct SimulatedRun {
     private let load: LoadPlan
     private let cluster: ClusterPlan
     private let faults: [PlannedFault]
+    private let restores: SimulatedRestores
 
     /// How long clients go on once everything is healed.
     private static let aftermath: Nanoseconds = .seconds(3)
@@ -23,16 +24,10 @@ struct SimulatedRun {
                 hint: "Write load: {\(plan.topology.regions[0].name): 200/s} in place of program."
             )
         }
-        if let step = plan.steps.first(where: { !$0.isFault }) {
+        if let step = plan.steps.first(where: { !$0.isFault && $0.table == nil }) {
             throw ClusterError(
                 "a simulated cluster cannot run \"\(step.text)\"",
                 hint: "Leave out --simulate, or the step."
-            )
-        }
-        guard load.items != .new else {
-            throw ClusterError(
-                "a simulated load writes the same items again and again, and no new ones",
-                hint: "Leave out --simulate, or items: new."
             )
         }
         self.plan = plan
@@ -42,6 +37,8 @@ struct SimulatedRun {
         var faults: [PlannedFault] = []
         do throws(FaultError) {
             for step in plan.steps { faults += try simulated.planned(step) }
+            self.restores = try SimulatedRestores(plan, of: load.table)
+            if load.items == .new { throw .notSimulated("a load of new items is not simulated") }
         } catch {
             throw ClusterError(error.message, hint: error.hint)
         }
@@ -85,6 +82,7 @@ struct SimulatedRun {
             duration: self.plan.end + Self.aftermath
         )
         scenario.faults = self.faults
+        scenario.backups = self.restores.backups
         return scenario
     }
 
@@ -111,13 +109,20 @@ struct SimulatedRun {
                 endedAt: began + step.at + SimulatedFaults.duration(of: step)
             )
         }
+        self.restores.tell(report.restores, to: &events)
         // As the steps have them: one of them may be many faults of the simulation.
-        let outages = self.plan.steps.map { step in
+        let outages = self.plan.steps.filter(\.isFault).map { step in
             let begin = began + step.at
             let end = begin + SimulatedFaults.duration(of: step)
             return Outage(name: "", text: step.text, from: begin, until: end)
         }
-        let measures = Measures(log, history.names, outages: outages, since: began)
+        let measures = Measures(
+            log,
+            history.names,
+            outages: outages,
+            findings: events.findings,
+            since: began
+        )
         return (events, self.plan.withAlarms(measures))
     }
 }

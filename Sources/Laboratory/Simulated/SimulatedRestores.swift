@@ -1,0 +1,69 @@
+import Fleet
+import Measures
+import Primitives
+import Simulation
+import Topology
+
+/// The steps on tables that a simulation knows: backups of the load's table, and restores of it.
+///
+/// Simulated clients have one table, and what they ask is planned before the run.
+struct SimulatedRestores {
+    /// Nil without such steps.
+    private(set) var backups: BackupPlan?
+    /// For each restore: the place of its step.
+    private var places: [Int] = []
+
+    /// - Throws: what of the steps cannot be simulated.
+    init(_ plan: ExperimentPlan, of table: String) throws(FaultError) {
+        let regions = plan.topology.regions.map(\.name)
+        var backups = BackupPlan(continuousIn: [])
+        for (place, step) in plan.steps.enumerated() {
+            guard step.pause == nil || !self.places.contains(place - 1) else {
+                throw .notSimulated("in virtual time no step can wait for the end of a restore")
+            }
+            guard let work = step.table else { continue }
+            let region = regions.firstIndex(of: work.region) ?? 0
+            var moment = step.at
+            switch work.action {
+            case .backUp where work.table == table:
+                if !backups.continuousIn.contains(region) { backups.continuousIn.append(region) }
+                continue
+            case .restore(_, .time(let time)) where work.table == table: moment = time
+            case .restore(_, .latest) where work.table == table: break
+            default:
+                throw .notSimulated(
+                    "\"\(step.text)\" is not simulated: of steps on tables only back-up and restore "
+                        + "of \(table) are"
+                )
+            }
+            let isKept = plan.steps.contains {
+                $0.table?.action == .backUp && $0.table?.region == work.region && $0.at <= moment
+            }
+            guard isKept, moment <= step.at else {
+                throw FaultError(
+                    "\"\(step.text)\" goes to a moment that no backup has",
+                    hint: "Begin with {at: 0s, do: back-up \(table) in \(work.region)}."
+                )
+            }
+            backups.restores.append(
+                PlannedRestore(at: step.at, region: region, to: moment, into: region)
+            )
+            self.places.append(place)
+        }
+        if !backups.continuousIn.isEmpty { self.backups = backups }
+    }
+
+    /// Enters what became of the restores.
+    func tell(_ reports: [RestoreReport], to events: inout RunEvents) {
+        for (number, place) in self.places.enumerated() {
+            guard number < reports.count, let ended = reports[number].ended else {
+                events.steps[place].problem = "the backups did not have that moment"
+                continue
+            }
+            events.steps[place].endedAt = ended.nanoseconds
+            events.steps[place].outcome =
+                Figures.count(reports[number].items, "item") + "; reading them took no virtual time"
+            events.findings.note(.restore, ended.since(reports[number].began))
+        }
+    }
+}
