@@ -31,7 +31,8 @@ struct BackupRecord: Equatable, Sendable {
     }
 
     func status(at now: WallTime, _ settings: BackupSettings) -> String {
-        self.copy != nil && now >= self.createdAt.after(settings.delay) ? "AVAILABLE" : "CREATING"
+        self.copy != nil && settings.hasDelayPassed(since: self.createdAt, at: now)
+            ? "AVAILABLE" : "CREATING"
     }
 
     /// `BackupDetails`.

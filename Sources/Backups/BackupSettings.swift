@@ -17,6 +17,11 @@ public struct BackupSettings: Equatable, Sendable {
         self.regions = regions
     }
 
+    /// Without a delay nothing waits, not even for a clock that was set back.
+    func hasDelayPassed(since time: WallTime, at now: WallTime) -> Bool {
+        self.delay == 0 || now >= time.after(self.delay)
+    }
+
     func folder(archive id: UInt64, in region: String) -> String {
         "\(self.folder(of: region))/archives/\(id)"
     }

@@ -17,9 +17,13 @@ public struct Backups: Sendable {
     private var kept: ([ArchiveRecord], [Work], [BackupRecord])
 
     public init(_ settings: BackupSettings, saved: JSONValue? = nil) {
+        let unknown = saved == nil ? [] : settings.regions
         let saved = saved ?? [:]
         self.settings = settings
-        self.archives = ArchiveKeeper(saved.elements("archives").compactMap(ArchiveRecord.init))
+        self.archives = ArchiveKeeper(
+            saved.elements("archives").compactMap(ArchiveRecord.init),
+            unknown: unknown
+        )
         self.works = WorkQueue(saved.elements("works").compactMap(Work.init))
         self.backups = saved.elements("backups").compactMap(BackupRecord.init)
         self.lastID = min(saved["lastId"]?.uint64 ?? 0, .max / 2_000)
@@ -123,10 +127,7 @@ public struct Backups: Sendable {
         if case .work(let id) = ticket { self.works.hear(progress: progress, of: id) }
     }
 
-    /// The vault has this folder among a region's archives.
-    ///
-    /// A leader that hears late that an archive is off makes its folder anew, so the host looks
-    /// again and again.
+    /// An earlier host has left this folder among a region's archives; it goes if nobody wants it.
     public mutating func found(archive id: UInt64, in region: String) {
         if self.settings.regions.contains(region) {
             self.archives.found(id, in: region)

@@ -432,12 +432,13 @@ def test_list_tags_of_resource_gives_every_tag(readings):
     assert [len(page["Tags"]) for page in pages] == [23]
 
 
-def test_paginators_of_what_is_not_here_say_so():
+def test_paginators_of_backups_and_bulk_operations_end():
+    """Pages of more than nothing are in test_backups.py."""
     client = boto3.client("dynamodb", region_name=US)
-    for name in ("list_backups", "list_bulk_operations"):
-        with pytest.raises(ClientError) as caught:
-            client.get_paginator(name).paginate().build_full_result()
-        assert caught.value.response["Error"]["Code"] == "UnknownOperationException"
+    for name, member in (
+        ("list_backups", "BackupSummaries"), ("list_bulk_operations", "BulkOperationsSummaryList"),
+    ):
+        assert client.get_paginator(name).paginate().build_full_result() == {member: []}
 
 
 # Waiters
@@ -453,14 +454,15 @@ def test_waiters(readings):
     with pytest.raises(WaiterError, match="Max attempts exceeded"):
         client.get_waiter("table_exists").wait(
             TableName=unique("never"), WaiterConfig={"Delay": 0.01, "MaxAttempts": 3})
-    # What the others wait for is not here; they end at once and say why.
-    arn = readings.table_arn
+    # What the others wait for has not been begun; they end at once and say why.
+    arn, id = readings.table_arn, "01700000000000-aaaaaaaa"
     for waiter, asked in (
-        ("bulk_operation_completed", {"BulkOperationArn": f"{arn}/bulk-operation/0"}),
-        ("export_completed", {"ExportArn": f"{arn}/export/0"}),
-        ("import_completed", {"ImportArn": f"{arn}/import/0"}),
+        ("bulk_operation_completed",
+         {"BulkOperationArn": f"{arn.split(':table/')[0]}:bulk-operation/{id}"}),
+        ("export_completed", {"ExportArn": f"{arn}/export/{id}"}),
+        ("import_completed", {"ImportArn": f"{arn}/import/{id}"}),
     ):
-        with pytest.raises(WaiterError, match="UnknownOperationException"):
+        with pytest.raises(WaiterError, match="NotFoundException"):
             client.get_waiter(waiter).wait(**asked)
     # These features are off, and stay so.
     for waiter in ("contributor_insights_enabled", "kinesis_streaming_destination_active"):

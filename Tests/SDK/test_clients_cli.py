@@ -280,8 +280,8 @@ def test_errors_of_the_service(aws, table):
         "ValidationException", "Query",
         "Invalid KeyConditionExpression: An expression attribute value used in expression is not "
         "defined; attribute value: :p")
-    status, text = aws.fails("list-backups")
-    assert status == 255 and "(UnknownOperationException) when calling the ListBackups" in text
+    status, text = aws.fails("create-backup", "--table-name", "nowhere", "--backup-name", "evening")
+    assert status == 255 and "(TableNotFoundException) when calling the CreateBackup" in text
 
 
 def test_errors_found_before_anything_is_sent(aws, table):

@@ -30,8 +30,14 @@ OPERATIONS = [
     "TransactWriteItems", "TransactGetItems",
     "EnableKinesisStreamingDestination", "DisableKinesisStreamingDestination",
     "UpdateKinesisStreamingDestination", "ExecuteStatement", "BatchExecuteStatement",
-    "ExecuteTransaction", "UpdateTableReplicaAutoScaling",
+    "ExecuteTransaction", "UpdateTableReplicaAutoScaling", "CreateBackup",
+    "UpdateContinuousBackups",
 ]
+# No node answers these to clients.
+RELAYED = {
+    "UpdateTableReplicaAutoScaling", "DescribeContinuousBackups", "CreateBackup",
+    "UpdateContinuousBackups",
+}
 TRANSACTIONS = {
     "TransactWriteItems": ["ConditionCheck", "Put", "Delete", "Update"], "TransactGetItems": ["Get"],
 }
@@ -264,7 +270,8 @@ for control in ("CreateTable", "UpdateTable", "DeleteTable", "DescribeTable", "U
                 "DescribeTableReplicaAutoScaling", "DescribeContinuousBackups",
                 "DescribeKinesisStreamingDestination", "EnableKinesisStreamingDestination",
                 "DisableKinesisStreamingDestination", "UpdateKinesisStreamingDestination",
-                "DescribeContributorInsights", "UpdateContributorInsights"):
+                "DescribeContributorInsights", "UpdateContributorInsights", "CreateBackup",
+                "UpdateContinuousBackups"):
     DIFFERENT[control, "tableName", "null"] = NO_TABLE
 def hidden(member, rule):
     return f"Value at '{member}' failed to satisfy constraint: Member must have length {rule}"
@@ -333,9 +340,7 @@ class Asker:
 def ask(three_regions):
     node = Asker(three_regions.nodes("us-east-1")[0]["port"])
     region = Asker(three_regions.region_port("us-east-1"))
-    # No node answers that one to clients.
-    yield lambda operation, body: (
-        region if operation == "UpdateTableReplicaAutoScaling" else node)(operation, body)
+    yield lambda operation, body: (region if operation in RELAYED else node)(operation, body)
     node.connection.close()
     region.connection.close()
 

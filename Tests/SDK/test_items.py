@@ -179,8 +179,6 @@ def test_errors(table, three_regions):
         table.put_item, Item={"pk": "big", "sk": "1", "data": "x" * (400 * 1024)})
     assert (code, message) == (
         "ValidationException", "Item size has exceeded the maximum allowed size")
-    code, _ = error_of(client.create_backup, TableName=table.name, BackupName="evening")
-    assert code == "UnknownOperationException"
 
 
 def test_tables(three_regions):

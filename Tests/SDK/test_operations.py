@@ -40,14 +40,15 @@ def plain(answer):
 
 
 def test_an_operation_that_is_not_here_says_so(client):
-    for call, name in ((client.list_backups, "ListBackups"), (client.list_exports, "ListExports")):
-        code, message = error_of(call)
-        assert code == "UnknownOperationException"
-        assert message == f'{name} is not in Atoll yet; "atoll operations" lists all, and what ' \
-            "each does here"
+    code, message = error_of(
+        client.search_vectors, TableName="nowhere", IndexName="near", SearchVector=[{"N": "1"}],
+        TopK=1)
+    assert code == "UnknownOperationException"
+    assert message == 'SearchVectors is not in Atoll yet; "atoll operations" lists all, and what ' \
+        "each does here"
     # And it does.
     done = subprocess.run([BINARY, "operations"], capture_output=True, text=True, check=True)
-    assert "ListBackups" in done.stdout
+    assert "SearchVectors" in done.stdout
 
 
 def test_recovery_to_a_point_in_time_is_disabled(client, table):
@@ -122,5 +123,5 @@ def test_every_node_answers(three_regions, table):
     """Also those that do not lead the catalog."""
     for node in three_regions.nodes(US):
         client = three_regions.client(US, endpoint=three_regions.node_endpoint(node["name"]))
-        status = client.describe_continuous_backups(TableName=table)
-        assert status["ContinuousBackupsDescription"]["ContinuousBackupsStatus"] == "ENABLED"
+        status = client.describe_contributor_insights(TableName=table)
+        assert status["ContributorInsightsStatus"] == "DISABLED"

@@ -17,6 +17,7 @@ struct ArchiveKeeper: Sendable {
 
     private struct Care {
         var job: (kind: Job, beganAt: WallTime)?
+        var isStopped = false
         /// When the last job that has ended began.
         var surveyedAt = WallTime.zero
         var lookWantedAt = WallTime.zero
@@ -29,7 +30,13 @@ struct ArchiveKeeper: Sendable {
     private var cares: [UInt64: Care] = [:]
     private var orders: [String: ArchiveOrders] = [:]
 
-    init(_ records: [ArchiveRecord] = []) { self.records = records }
+    /// Of `unknown` regions an earlier host may have left archives switched on.
+    init(_ records: [ArchiveRecord], unknown: [String]) {
+        self.records = records
+        for region in unknown {
+            self.orders[region] = ArchiveOrders(region: region, isUnknown: true)
+        }
+    }
 
     subscript(id: UInt64) -> ArchiveRecord? { self.records.first { $0.id == id } }
 
@@ -49,6 +56,7 @@ struct ArchiveKeeper: Sendable {
 
     func trouble(of record: ArchiveRecord) -> String? {
         self.orders[record.region]?.trouble ?? self.cares[record.id]?.trouble
+            ?? record.survey["trouble"]?.string
     }
 
     private mutating func change(_ id: UInt64, _ body: (inout ArchiveRecord) -> Void) {
@@ -116,7 +124,8 @@ struct ArchiveKeeper: Sendable {
                 .next(for: wanted, at: now)
             if let question { chores.append(.ask(.region(region), question)) }
         }
-        // Those of regions that are down may take long, and must not keep clients waiting.
+        self.stopPruning(into: &chores)
+        // Pruning may take long, and must not keep clients waiting: it is counted apart.
         var running = self.cares.values.compactMap { $0.job.map { $0.kind == .prune } }
         for record in self.records where record.isContinuous && !copied.contains(record.id) {
             guard let job = self.dueJob(of: record, isNeeded: needed.contains(record.id), at: now),
@@ -130,6 +139,16 @@ struct ArchiveKeeper: Sendable {
                 order["bytesMax"] = .integer(settings.bytesMax)
             }
             chores.append(.run(.archive(record.id), order))
+        }
+    }
+
+    /// In a region that is down it would wait for a copy, and keep a restore from the vault.
+    private mutating func stopPruning(into chores: inout [Chore]) {
+        for record in self.records
+        where self.job(of: record.id) == .prune && self.orders[record.region]?.trouble != nil {
+            guard self.cares[record.id]?.isStopped == false else { continue }
+            self.cares[record.id]?.isStopped = true
+            chores.append(.stop(.archive(record.id)))
         }
     }
 
@@ -149,6 +168,10 @@ struct ArchiveKeeper: Sendable {
             return nil
         }
         defer { self.cares[id] = care }
+        guard !care.isStopped else {
+            care.isStopped = false
+            return nil
+        }
         care.surveyedAt = job.beganAt
         guard let result = line?["result"], line?["failure"] == nil else {
             care.failures += 1

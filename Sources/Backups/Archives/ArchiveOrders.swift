@@ -40,12 +40,17 @@ struct ArchiveOrders: Sendable {
     private var unwanted: [JSONValue] = []
     /// Folders that go once their archives are off.
     private var strays: [UInt64] = []
+    /// Nodes may have archives of which nothing else is left.
+    private var isUnknown: Bool
     private var listAt = WallTime.zero
     private var pausedUntil = WallTime.zero
     /// Why the last question came to nothing.
     private(set) var trouble: String?
 
-    init(region: String) { self.region = region }
+    init(region: String, isUnknown: Bool = false) {
+        self.region = region
+        self.isUnknown = isUnknown
+    }
 
     func isInForce(_ record: ArchiveRecord) -> Bool {
         self.standings[record.id]?.told == record.isContinuous
@@ -79,7 +84,8 @@ struct ArchiveOrders: Sendable {
             self.errand = .switchOff
             return NodeQuestion("OrderArchive", entry.only("TableName TableId"), in: self.region)
         }
-        guard now >= self.listAt, !wanted.isEmpty || !self.strays.isEmpty else { return nil }
+        let isWatched = self.isUnknown || !wanted.isEmpty || !self.strays.isEmpty
+        guard isWatched, now >= self.listAt else { return nil }
         self.errand = .list
         return NodeQuestion("ListArchives", [:], in: self.region)
     }
@@ -147,6 +153,7 @@ struct ArchiveOrders: Sendable {
         self.unwanted = list.filter { entry in
             !wanted.contains { $0.id == entry["Archive"]?.uint64 }
         }
+        self.isUnknown = !self.unwanted.isEmpty
         defer { self.strays.removeAll { !listed.contains($0) } }
         return self.strays.filter { !listed.contains($0) }.map { .abandoned($0) }
     }

@@ -25,7 +25,7 @@ struct WorkQueue: Sendable {
     /// Those that have ended since somebody asked.
     private var ended: [Work] = []
 
-    init(_ works: [Work] = []) { self.all = works }
+    init(_ works: [Work]) { self.all = works }
 
     subscript(id: UInt64) -> Work? { self.all.first { $0.id == id } }
 
@@ -111,7 +111,7 @@ struct WorkQueue: Sendable {
                 pace.isAsking = true
                 chores.append(.ask(.work(work.id), question))
             } else if Self.hasTurn(work, beside: running, archives),
-                work.kind == .backup || now >= work.startedAt.after(settings.delay)
+                work.kind == .backup || settings.hasDelayPassed(since: work.startedAt, at: now)
             {
                 running.append(work)
                 pace.isRunning = true
@@ -191,9 +191,7 @@ struct WorkQueue: Sendable {
         let region = source.text("region")
         if let record {
             source["folder"] = .string(settings.folder(archive: record.id, in: region))
-            // What the vault is known to have needs no region.
-            let isThere = record.survey["latest"]?.time ?? .zero >= source["moment"]?.time ?? .zero
-            if !record.isEnded, !isThere { source["archive"] = .integer(record.id) }
+            source["archive"] = .integer(record.id)
         } else if let backup = work.backup {
             source["folder"] = .string(settings.folder(backup: backup, in: region))
         }

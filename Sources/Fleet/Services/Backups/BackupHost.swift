@@ -20,8 +20,6 @@ import Topology
     }
 
     private static let shelfName = "backups"
-    /// Ticks between two looks for archives that nobody wants.
-    private static let sweepTicks = 10
 
     let signingName = "dynamodb"
     private let context: ServiceContext
@@ -31,7 +29,6 @@ import Topology
     private var state: Backups?
     /// Counts the pauses: what was begun before one means nothing after it.
     private var era = 0
-    private var ticks = 0
 
     init(_ context: ServiceContext, _ cluster: Surroundings) {
         self.context = context
@@ -49,8 +46,14 @@ import Topology
 
     /// Goes on from what is on the shelf.
     func resume() {
-        self.state = Backups(self.settings, saved: self.context.shelf.load(Self.shelfName))
-        self.ticks = 0
+        var state = Backups(self.settings, saved: self.context.shelf.load(Self.shelfName))
+        let vault = self.cluster.directory.vault
+        for region in Files.names(in: vault) {
+            for id in Files.names(in: "\(vault)/\(region)/archives").compactMap({ UInt64($0) }) {
+                state.found(archive: id, in: region)
+            }
+        }
+        self.state = state
     }
 
     private var settings: BackupSettings {
@@ -76,6 +79,7 @@ import Topology
         }
         var call = BackupCall(request.operation, input, in: request.region, at: self.context.now)
         let era = self.era
+        self.hearProgress()
         while let step = self.change(in: era, { $0.step(&call, at: $1) }) {
             switch step {
             case .reply(let status, let body): return ServiceReply(body, .json10, status: status)
@@ -88,27 +92,19 @@ import Topology
     }
 
     func tick(now: WallTime) {
-        let vault = self.cluster.directory.vault
-        let regions = self.ticks % Self.sweepTicks == 0 ? Files.names(in: vault) : []
-        self.ticks += 1
-        self.change(in: self.era) { state, _ in
-            for (ticket, progress) in self.runner.progress {
-                state.hear(progress: progress, of: ticket)
-            }
-            for region in regions {
-                for id in Files.names(in: "\(vault)/\(region)/archives").compactMap({ UInt64($0) })
-                {
-                    state.found(archive: id, in: region)
-                }
-            }
+        self.hearProgress()
+        self.change(in: self.era) { _, _ in }
+    }
+
+    private func hearProgress() {
+        for (ticket, progress) in self.runner.progress {
+            self.state?.hear(progress: progress, of: ticket)
         }
     }
 
     /// `GET /v1/backups`.
     func report(_ request: ControlRequest) -> ControlAnswer {
-        for (ticket, progress) in self.runner.progress {
-            self.state?.hear(progress: progress, of: ticket)
-        }
+        self.hearProgress()
         let (table, region) = (request.value("table"), request.value("region"))
         guard let report = self.state?.report(table: table, region: region, at: self.context.now)
         else { return .error(409, "the cluster is being stopped, saved or loaded") }

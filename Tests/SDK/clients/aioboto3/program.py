@@ -207,7 +207,7 @@ async def errors():
         key = {"pk": {"S": "a"}, "sk": {"N": "1"}}
         calls = [
             dynamodb.get_item(TableName="nowhere", Key=key),
-            dynamodb.list_backups(),
+            dynamodb.create_backup(TableName="nowhere", BackupName="evening"),
             dynamodb.get_item(TableName="nowhere", Key=key, ProjectionExpression="a,"),
         ]
         codes = [
@@ -216,7 +216,7 @@ async def errors():
             if isinstance(error, ClientError)
         ]
         assert codes == [
-            "ResourceNotFoundException", "UnknownOperationException", "ValidationException",
+            "ResourceNotFoundException", "TableNotFoundException", "ValidationException",
         ], codes
 
 

@@ -113,8 +113,10 @@ func TestErrorsOfTheService(t *testing.T) {
 		TableName: &name, KeyConditionExpression: aws.String("artist ="),
 	})
 	equal(t, code(err), "ValidationException")
-	_, err = client.ListBackups(ctx, &dynamodb.ListBackupsInput{})
-	equal(t, code(err), "UnknownOperationException")
+	_, err = client.CreateBackup(ctx, &dynamodb.CreateBackupInput{
+		TableName: aws.String("nowhere"), BackupName: aws.String("evening"),
+	})
+	equal(t, code(err), "TableNotFoundException")
 }
 
 // One client serves many goroutines, whose updates all count.
