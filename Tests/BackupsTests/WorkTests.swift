@@ -54,6 +54,16 @@ import Testing
         #expect(world.tables["us-east-1/orders"]?.archive == nil)
     }
 
+    @Test("what nodes of an earlier version refuse, the client is told") func refused() {
+        let world = World(days: nil)
+        world.isOld = true
+        #expect(world.backUp() == "ValidationException: too old")
+        #expect(world.keep(days: 3) == "ValidationException: too old")
+        #expect(world.reported("windows", "table") == [] && world.reported("backups", "arn") == [])
+        world.isOld = false
+        #expect(world.backUp().string?.hasPrefix("arn:") == true)
+    }
+
     @Test("wherever the host dies, no table stays CREATING and nothing is left over")
     func crashes() {
         for deeds in 1... {

@@ -26,6 +26,7 @@ final class World {
     /// By region and name, with a slash between.
     var tables: [String: Table] = [:]
     var silent: Set<String> = []
+    var isOld = false
     /// What the vault holds: folders, and the first and last moment in each.
     var folders: [String: ClosedRange<UInt64>] = [:]
     /// How long jobs of a kind take, and how the next of a kind fail.
@@ -172,6 +173,7 @@ final class World {
             return ["Archives": .array(entries)]
         case "OrderArchive":
             guard isMeant else { return absent }
+            if self.isOld { return ["__type": "a#ValidationException", "message": "too old"] }
             self.tables[key]?.archive = body["Archive"]?.uint64
             self.tables[key]?.isContinuous = body["IsContinuous"] == true
         case "BeginLoad":

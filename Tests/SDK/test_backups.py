@@ -32,7 +32,8 @@ def shared():
 @pytest.fixture
 def cluster(shared):
     yield shared
-    assert shared.heal()["left"] == []
+    if shared.json("faults")["faults"]:
+        assert shared.heal()["left"] == []
 
 
 def client_of(cluster, region=US):
@@ -172,7 +173,7 @@ def test_points_in_time_outlive_a_split_a_lost_disk_and_their_table(cluster):
     keep(cluster, table)
     states = []
     for round, mishap in enumerate([
-        lambda: cluster.atoll("partitions", "split", table, "--partition", 0, "--region", US),
+        lambda: cluster.atoll("partitions", "split", table, "--partition", 1, "--region", US),
         lambda: cluster.fault("restart", "us-east-1-a", "--wipe"),
         lambda: None,
     ]):
@@ -296,9 +297,8 @@ def test_a_rotten_byte_fails_a_restore_which_says_so(cluster):
 
 
 def test_faults_of_the_endpoint_reach_these_operations(cluster):
-    cluster.fault("endpoint", US, "errors")
-    assert error_of(cluster.client(US, retries=0).list_backups)[0] in (
-        "InternalServerError", "ServiceUnavailableException")
+    cluster.fault("endpoint", US, "--shape", "errors", "--error", 500)
+    assert error_of(cluster.client(US, retries=0).list_backups)[0] == "InternalServerError"
     assert client_of(cluster, EU).list_exports()["ExportSummaries"] == []
 
 

@@ -54,6 +54,11 @@ struct ArchiveKeeper: Sendable {
         self.orders[record.region]?.isInForce(record) == true
     }
 
+    /// Why nodes will not have it, if they have said so.
+    func refusal(of id: UInt64) -> String? {
+        self[id].flatMap { self.orders[$0.region]?.refusal(of: id) }
+    }
+
     func trouble(of record: ArchiveRecord) -> String? {
         self.orders[record.region]?.trouble ?? self.cares[record.id]?.trouble
             ?? record.survey["trouble"]?.string

@@ -28,6 +28,8 @@ struct ArchiveOrders: Sendable {
         /// Whether it is continuous there; nil before it is ordered.
         var told: Bool?
         var orderAt = WallTime.zero
+        /// Of an order that is not for now, as while a node runs an earlier version.
+        var refusal: String?
         var version: JSONValue?
         var isDescriptionDue = false
         var missingSince: WallTime?
@@ -55,6 +57,8 @@ struct ArchiveOrders: Sendable {
     func isInForce(_ record: ArchiveRecord) -> Bool {
         self.standings[record.id]?.told == record.isContinuous
     }
+
+    func refusal(of id: UInt64) -> String? { self.standings[id]?.refusal }
 
     mutating func abandon(_ id: UInt64) {
         self.standings[id] = nil
@@ -98,7 +102,11 @@ struct ArchiveOrders: Sendable {
             self.trouble = answer?.errorText ?? "\(self.region) does not answer"
             self.pausedUntil = now.after(BackupLimits.pause)
             // What one table refuses must not hold up the others.
-            if answer != nil, case .order(let id, _) = errand { self.doubt(id, at: now) }
+            if let answer, case .order(let id, _) = errand {
+                self.doubt(id, at: now)
+                let isFirm = answer.errorName == "ValidationException"
+                self.standings[id]?.refusal = isFirm ? answer.errorText : nil
+            }
             return []
         }
         self.trouble = nil
@@ -109,6 +117,7 @@ struct ArchiveOrders: Sendable {
             guard wanted.contains(where: { $0.id == id }) else { return [] }
             if answer.errorName == nil {
                 self.standings[id, default: Standing()].told = isContinuous
+                self.standings[id]?.refusal = nil
             } else {
                 self.doubt(id, at: now)
             }

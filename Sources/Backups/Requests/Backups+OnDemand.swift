@@ -11,9 +11,11 @@ extension Backups {
         call.made = id
         guard let backup = self.backups.first(where: { $0.id == id }) else {
             let failure = self.works[id]?.failure ?? [:]
-            throw failure["code"] == "TableNotFoundException"
+            let (code, message) = (failure.text("code"), failure.text("message"))
+            if code == "ValidationException" { throw .refusal(code, message) }
+            throw code.hasSuffix("NotFoundException")
                 ? .noTable(ARN.table(call.input.text("TableName")))
-                : .internalError("The backup has failed: " + failure.text("message"))
+                : .internalError("The backup has failed: " + message)
         }
         if backup.copy == nil { try call.wait(at: now) }
         return ["BackupDetails": backup.details("CREATING")]

@@ -32,7 +32,13 @@ extension Backups {
             call.made = id
         }
         let record = self.archives.live(of: table, in: call.region)
-        if let record, record.isContinuous, record.since == nil { try call.wait(at: now) }
+        if let record, record.isContinuous, record.since == nil {
+            if let text = self.archives.refusal(of: record.id) {
+                self.archives.keep(record.id, days: nil, at: now)
+                throw .refusal("ValidationException", text)
+            }
+            try call.wait(at: now)
+        }
         return Self.recovery(record, at: now)
     }
 

@@ -143,6 +143,8 @@ struct WorkQueue: Sendable {
             archives[id].map({ $0.isEnded && work.kind == .backup && !isOfDeleted }) ?? true
         {
             self.fail(work.id, "TableNotFoundException", "Table not found: \(work.table)", at: now)
+        } else if work.kind == .backup, let text = work.archive.flatMap(archives.refusal) {
+            self.fail(work.id, "ValidationException", text, at: now)
         } else {
             return false
         }

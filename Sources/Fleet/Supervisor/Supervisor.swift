@@ -205,7 +205,7 @@ public struct SupervisorOptions: Sendable {
     private func stop(phase: ClusterState.Phase) async {
         self.isStopping = true
         for fault in self.faults { fault.timer?.cancel() }
-        if self.phase == .ready { await self.services.backups.pause() }
+        if self.phase == .ready { await self.services.backups.stop() }
         let served = self.nodes.filter { $0.condition == .ready }.map(\.name)
         // In good order they would write into whatever has the directory's path now.
         let isOrderly = !self.hasLostDirectory

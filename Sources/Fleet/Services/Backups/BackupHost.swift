@@ -25,27 +25,13 @@ import Topology
     private let context: ServiceContext
     private let cluster: Surroundings
     private let runner: JobRunner
-    /// Nil while it pauses.
+    /// Nil once it has stopped.
     private var state: Backups?
-    /// Counts the pauses: what was begun before one means nothing after it.
-    private var era = 0
 
     init(_ context: ServiceContext, _ cluster: Surroundings) {
         self.context = context
         self.cluster = cluster
         self.runner = JobRunner(folder: cluster.directory.jobs, on: context.loop)
-        self.resume()
-    }
-
-    /// Ends every job and begins nothing more; all that matters is on the shelf.
-    func pause() async {
-        self.state = nil
-        self.era += 1
-        await self.runner.killAll()
-    }
-
-    /// Goes on from what is on the shelf.
-    func resume() {
         var state = Backups(self.settings, saved: self.context.shelf.load(Self.shelfName))
         let vault = self.cluster.directory.vault
         for region in Files.names(in: vault) {
@@ -54,6 +40,12 @@ import Topology
             }
         }
         self.state = state
+    }
+
+    /// Ends every job and begins nothing more; the next start goes on from what is on the shelf.
+    func stop() async {
+        self.state = nil
+        await self.runner.killAll()
     }
 
     private var settings: BackupSettings {
@@ -78,22 +70,21 @@ import Topology
             return ServiceReply(failure, .json10)
         }
         var call = BackupCall(request.operation, input, in: request.region, at: self.context.now)
-        let era = self.era
         self.hearProgress()
-        while let step = self.change(in: era, { $0.step(&call, at: $1) }) {
+        while let step = self.change({ $0.step(&call, at: $1) }) {
             switch step {
             case .reply(let status, let body): return ServiceReply(body, .json10, status: status)
             case .ask(let question): call.hear(await self.ask(question), to: question)
             case .wait: await self.context.loop.sleep(milliseconds: 10)
             }
         }
-        let message = "The cluster is being stopped, saved or loaded."
+        let message = "The cluster is stopping."
         return ServiceReply(ServiceFailure("InternalServerError", message, status: 500), .json10)
     }
 
     func tick(now: WallTime) {
         self.hearProgress()
-        self.change(in: self.era) { _, _ in }
+        self.change { _, _ in }
     }
 
     private func hearProgress() {
@@ -107,7 +98,7 @@ import Topology
         self.hearProgress()
         let (table, region) = (request.value("table"), request.value("region"))
         guard let report = self.state?.report(table: table, region: region, at: self.context.now)
-        else { return .error(409, "the cluster is being stopped, saved or loaded") }
+        else { return .error(409, "the cluster is stopping") }
         let buckets = JSONValue.string(self.cluster.directory.buckets)
         return ControlAnswer(200, report.adding(["buckets": buckets, "s3": self.s3 ?? .null]))
     }
@@ -116,11 +107,10 @@ import Topology
         await self.cluster.ask(question.operation, question.body, question.region)
     }
 
-    /// Works on the state, saves it, and begins what follows; nil after a pause.
+    /// Works on the state, saves it, and begins what follows; nil once it has stopped.
     @discardableResult
-    private func change<Output>(in era: Int, _ body: (inout Backups, WallTime) -> Output) -> Output?
-    {
-        guard era == self.era, var state = self.state.take() else { return nil }
+    private func change<Output>(_ body: (inout Backups, WallTime) -> Output) -> Output? {
+        guard var state = self.state.take() else { return nil }
         let now = self.context.now
         state.settings = self.settings
         let output = body(&state, now)
@@ -139,9 +129,8 @@ import Topology
     }
 
     private func begin(_ chore: Chore) {
-        let era = self.era
         func finish(_ ticket: Ticket, _ outcome: JSONValue?) {
-            self.change(in: era) { $0.finish(ticket, with: outcome, at: $1) }
+            self.change { $0.finish(ticket, with: outcome, at: $1) }
         }
         switch chore {
         case .remove: return
