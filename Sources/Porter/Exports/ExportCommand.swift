@@ -144,19 +144,25 @@ struct ExportCommand {
             }
         }
         if !isKept {
-            self.voice.say("\(table.name) has no continuous backups: they are on for this export")
+            self.voice.say(
+                "an export needs continuous backups: \(table.name) has them until it ends"
+            )
             try Window.set(true, table.name, in: table.region, self.errand)
         }
         _ = try Window.opened(of: table.name, in: table.region, self.errand)
         try Interrupt.check()
+        let filter = request["FilterSpecification"]?.members?.compactMap(\.value.string) ?? []
         let answer = try self.errand.ask(
             "ExportTableToPointInTime",
             request,
             in: table.region,
             hints: [
+                "ValidationException": filter.map { "It was sent as: " + $0 }.joined(
+                    separator: "\n  "
+                ),
                 "InvalidExportTimeException":
                     "See \(self.errand.line("backups")). export-period in the topology is the "
-                    + "least time that --since may span."
+                    + "least time that --since may span.",
             ]
         )
         let arn = answer["ExportDescription"]?.text("ExportArn") ?? ""

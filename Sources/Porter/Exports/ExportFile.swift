@@ -66,12 +66,13 @@ final class ExportFile {
             let stream = InputStream(data)
             while let piece = try stream.next() { try self.write(piece, progress) }
         } else {
-            let source = try JSONSource(data, format: .dynamoDBJSON)
+            let source = JSONSource(exported: data)
             let columns = format == .csv ? try Self.columns(of: source, key: key) : []
             if format == .csv {
                 try self.write(Self.record(columns.map { .string($0) }), progress)
             }
-            try Self.items(of: source) { item throws(ClusterError) in
+            try Self.items(of: source) { cells throws(ClusterError) in
+                let item = JSONValue.object(cells.map { .init($0.name, $0.value.plain) })
                 let line =
                     format == .csv
                     ? Self.record(columns.map { item[$0] ?? .null }) : item.serialized() + [0x0A]
@@ -86,13 +87,13 @@ final class ExportFile {
 
     private static func items(
         of source: JSONSource,
-        _ take: (JSONValue) throws(ClusterError) -> Void
+        _ take: (Row.Cells) throws(ClusterError) -> Void
     ) throws(ClusterError) {
         try source.read { row throws(ClusterError) in
             let cells = try row.cells.mapError {
                 ClusterError("the export is damaged: \($0.reason)", hint: $0.found)
             }.get()
-            try take(.object(cells.map { .init($0.name, $0.value.plain) }))
+            try take(cells)
             return true
         }
     }
@@ -101,8 +102,8 @@ final class ExportFile {
         -> [String]
     {
         var names: Set<String> = []
-        try self.items(of: source) { item throws(ClusterError) in
-            names.formUnion((item.members ?? []).lazy.map(\.name))
+        try self.items(of: source) { cells throws(ClusterError) in
+            names.formUnion(cells.lazy.map(\.name))
             guard names.count <= self.columnsMax else {
                 throw ClusterError(
                     "the items have more than \(self.columnsMax) different attributes",
@@ -119,7 +120,9 @@ final class ExportFile {
         let fields = values.map { value -> [UInt8] in
             let text =
                 value == .null ? [] : value.string.map { Array($0.utf8) } ?? value.serialized()
-            guard text.contains(where: "\",\r\n".utf8.contains) else { return text }
+            guard text.contains(where: { $0 == quote || $0 == 0x2C || $0 < 0x20 }) else {
+                return text
+            }
             return [quote] + text.flatMap { $0 == quote ? [$0, $0] : [$0] } + [quote]
         }
         // An empty line is no record.

@@ -16,11 +16,17 @@ final class JSONSource: Source {
         self.relations = [try Sample(self).relation(isText: false)]
     }
 
+    /// For the rows alone, of the data files of an export.
+    init(exported input: Input) {
+        self.input = input
+        self.format = .dynamoDBJSON
+    }
+
     /// Whether the first object is in DynamoDB's JSON, where each value names its type.
     static func isTyped(_ input: Input) throws(ClusterError) -> Bool {
         var first: JSONValue?
-        try self.values(input) { _, value in
-            first = try? value.get()
+        try self.records(input) { _, record in
+            first = try? record.value()
             return first == nil
         }
         if first?["Metadata"]?["WriteTimestampMicros"] != nil, first?["Keys"] != nil {
@@ -43,51 +49,74 @@ final class JSONSource: Source {
     }
 
     func read(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
-        try Self.values(self.input) { (line, value) throws(ClusterError) in
-            let cells = value.flatMap { value in
-                Result { () throws(Refusal) in try self.cells(value) }
-            }
-            return try take(Row(line: line, cells: cells))
+        try Self.records(self.input) { (line, record) throws(ClusterError) in
+            try take(
+                Row(line: line, cells: Result { () throws(Refusal) in try self.cells(record) })
+            )
         }
     }
 
-    private func cells(_ value: JSONValue) throws(Refusal) -> Row.Cells {
-        guard let members = value.members else { throw Refusal("not an object") }
-        guard self.format == .dynamoDBJSON else {
-            return try members.map { member throws(Refusal) in
-                (member.name, try AttributeValue(plain: member.value))
-            }
-        }
-        do throws(ServiceError) {
-            return try ItemJSON.read(Self.unwrapped(value).serialized()).unpacked().entries.map {
+    private func cells(_ record: Record) throws(Refusal) -> Row.Cells {
+        guard self.format == .json else {
+            return try Self.item(record).unpacked().entries.map {
                 (String(utf8: $0.name), $0.value)
             }
-        } catch {
+        }
+        guard let members = try record.value().members else { throw Refusal("not an object") }
+        return try members.map { member throws(Refusal) in
+            (member.name, try AttributeValue(plain: member.value))
+        }
+    }
+
+    private static func item(_ record: Record) throws(Refusal) -> Item {
+        // The line of an export needs no tree.
+        let start = #"{"Item":"#.utf8
+        if case .line(let bytes) = record, bytes.starts(with: start),
+            bytes.last == UInt8(ascii: "}"),
+            let item = try? ItemJSON.read(Array(bytes.dropFirst(start.count).dropLast()))
+        {
+            return item
+        }
+        let text = self.unwrapped(try record.value()).serialized()
+        do throws(ServiceError) { return try ItemJSON.read(text) } catch {
             throw Refusal("not an item in DynamoDB JSON", found: error.message)
         }
     }
 
-    private typealias Take = (_ line: Int?, Result<JSONValue, Refusal>) throws(ClusterError) -> Bool
+    private enum Record {
+        case line([UInt8])
+        case element(JSONValue)
 
-    private static func values(_ input: Input, _ take: Take) throws(ClusterError) {
+        func value() throws(Refusal) -> JSONValue {
+            switch self {
+            case .element(let value): return value
+            case .line(let bytes):
+                do { return try JSONValue(parsing: bytes) } catch {
+                    throw Refusal("not JSON", found: error.reason.rawValue)
+                }
+            }
+        }
+    }
+
+    private typealias Take = (_ line: Int?, Record) throws(ClusterError) -> Bool
+
+    private static func records(_ input: Input, _ take: Take) throws(ClusterError) {
         let stream = InputStream(input)
         var isFirst = true
         while true {
             let number = stream.line
             guard let line = try stream.restOfLine() else { return }
-            let words = line.lazy.filter { $0 > 0x20 }
-            guard let start = words.first else { continue }
-            let value = Result { () throws(JSONError) in try JSONValue(parsing: line) }
+            let signs = line.lazy.filter { $0 > 0x20 }
+            guard let start = signs.first else { continue }
             if isFirst {
-                let isScan = (try? value.get())?["Items"] != nil && (try? stream.peek()) == nil
-                if start == UInt8(ascii: "[") || words.count == 1 || isScan {
+                let isScan = (try? JSONValue(parsing: line))?["Items"]?.array != nil
+                let isAlone = try stream.peek() == nil
+                if start == UInt8(ascii: "[") || signs.count == 1 || isScan && isAlone {
                     return try self.document(input, take)
                 }
                 isFirst = false
             }
-            guard
-                try take(number, value.mapError { Refusal("not JSON", found: $0.reason.rawValue) })
-            else { return }
+            guard try take(number, .line(line)) else { return }
         }
     }
 
@@ -107,7 +136,7 @@ final class JSONSource: Source {
             throw stream.failure("not JSON: \(error.reason.rawValue)", line: line, hint: hint)
         }
         for element in value.array ?? value["Items"]?.array ?? [value] {
-            guard try take(nil, .success(element)) else { return }
+            guard try take(nil, .element(element)) else { return }
         }
     }
 }

@@ -53,13 +53,13 @@ final class TableLoad {
                 hint: "See why: \(self.errand.line("backups", self.name))"
             )
         }
-        let items = BackupsView.counts(job).items.map { Figures.count($0, "item") } ?? "some items"
+        let items = BackupsView.counts(job).items.map { ": " + Figures.count($0, "item") } ?? ""
         throw ClusterError(
             job.text("status") == "cancelled"
                 ? "the import was cancelled" : "the import has failed: " + BackupsView.failure(job),
             hint: self.isNew
                 ? "No table was made."
-                : "What was put stays: \(items). The same command again puts all."
+                : "What was put until then stays\(items). The same command again puts all."
         )
     }
 
