@@ -59,6 +59,13 @@ import Testing
 
     @Test("a moment is before both writes of a conflict, whatever their clocks said")
     func conflicts() {
+        // Its commit took a second, which only the clock's known error tells.
+        let slow = ConflictMoments([
+            "winner": ["region": "a", "time": "9000000000", "leadNs": 7_000_000_000],
+            "loser": ["region": "b", "time": "3000000000", "leadNs": 0],
+            "wrongClock": ["region": "a", "leadNs": 8_000_000_000],
+        ])
+        #expect(slow.moment(in: "a") == 995_000_000)
         #expect(
             self.moments("concurrent", a: (3000, -1), b: (2000, nil)) == "b 1995, a 2995, c 1995"
         )

@@ -29,7 +29,7 @@ def failure(cluster, *arguments):
 def scan(cluster, table, region=US):
     pages = cluster.client(region).get_paginator("scan").paginate(
         TableName=table, ConsistentRead=True)
-    return sorted((item for page in pages for item in page["Items"]), key=lambda i: str(sorted(i.items())))
+    return {item["pk"]["S"]: item for page in pages for item in page["Items"]}
 
 
 def staged(cluster):
@@ -45,7 +45,7 @@ def test_a_backup_comes_back_in_another_region(cluster):
     cluster.put(table, US, "a", n=1)
     assert f"atoll restore --from {name}\n" in cluster.atoll("backup", table, "--name", name).stdout
     cluster.put(table, US, "a", n=2)
-    assert re.search(rf"^{name} +{table} +{US} +\S+ +1 ", cluster.atoll("backups").stdout, re.M)
+    assert re.search(rf"^{name} +{table} +{US} .* 1 ", cluster.atoll("backups").stdout, re.M)
 
     told = cluster.atoll("restore", "--from", name, "--into", EU).stdout
     assert cluster.items(f"{table}-restored", EU) == {"a": {"pk": "a", "n": 1}}
@@ -67,7 +67,7 @@ def test_a_table_goes_back_to_a_printed_time_and_gets_its_replicas(cluster):
     assert sorted((w["region"], w["days"]) for w in windows) == [(EU, 7), (US, 7)]
     cluster.put(table, US, "a", state="good")
     cluster.converged(table)
-    (time,) = re.findall(r"written before (\S+)", cluster.atoll("diff", table).stdout)
+    (time,) = re.findall(r"written before (.+?) is in", cluster.atoll("diff", table).stdout)
     cluster.put(table, EU, "a", state="bad")
     cluster.converged(table)
 
@@ -131,8 +131,8 @@ def test_exports_need_no_preparation_and_come_back_as_they_were(cluster):
 
     (window,) = cluster.json("backup", "on", table)["windows"]
     cluster.put(table, US, "b", year=1981)
-    since = f"{window['earliestNs'] // 1000 + 1:d}"
-    change = json.loads(cluster.atoll("export", table, "-", "--since", f"{since[:10]}.{since[10:]}").stdout)
+    since = "%d.%06d" % divmod(window["earliestNs"] // 1000 + 1, 1_000_000)
+    change = json.loads(cluster.atoll("export", table, "-", "--since", since).stdout)
     assert (change["OldImage"]["year"], change["NewImage"]["year"]) == ({"N": "1980"}, {"N": "1981"})
 
 

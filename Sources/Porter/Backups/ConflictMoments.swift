@@ -18,13 +18,15 @@ public struct ConflictMoments {
 
     /// - Parameter conflict: as `atoll conflicts ID --json` has it.
     public init(_ conflict: JSONValue) {
-        let wrongClock = conflict["wrongClock"]?["leadNs"]?.int
+        let clock = conflict["wrongClock"] ?? .null
         self.writers = [conflict["winner"], conflict["loser"]].map { side in
+            let region = side?.text("region") ?? ""
             let stamp = side?["time"]?.string.flatMap { Int($0) } ?? 0
             // A stamp that is behind its time is before the write as it is.
-            let lead = side?["leadNs"]?.int ?? wrongClock ?? 0
-            let before = stamp - (lead > 0 ? lead + Self.commitMargin : Self.margin)
-            return (side?.text("region") ?? "", UInt64(clamping: before))
+            let lead = side?["leadNs"]?.int ?? clock["leadNs"]?.int ?? 0
+            let error = clock.text("region") == region ? clock["leadNs"]?.int ?? 0 : 0
+            let ahead = max(lead > 0 ? lead + Self.commitMargin : 0, max(0, error) + Self.margin)
+            return (region, UInt64(clamping: stamp - ahead))
         }.sorted { $0.before < $1.before }
         self.isConcurrent = conflict.text("relation") == "concurrent"
     }

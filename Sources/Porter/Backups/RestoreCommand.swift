@@ -129,6 +129,10 @@ struct RestoreCommand {
         var text = "  \(KeyText.key(key)) " + (item == nil ? "was not there yet" : "was there")
         if item != nil, !values.isEmpty { text += ", with " + values.joined(separator: " ") }
         self.voice.say(CellText.line(text))
+        if item != nil, item == conflict["winner"]?["item"] || item == conflict["loser"]?["item"] {
+            let doubt = "  one of the two wrote just that; unless it was so before, go back by --to"
+            self.voice.say(self.voice.style.yellow(doubt))
+        }
         return item ?? .null
     }
 
