@@ -126,12 +126,9 @@ extension Swarm.Given {
                 reshapes: true
             )
         case .throttledWriteHappens, .throttledChangesDropped: .scarce
-        case .archiveCursorEarly, .lateLoadOverwrites:
-            Self(tables: .plain, requests: .single, faults: [.crash]).archived
-        case .heirsForgetArchive:
-            Self(tables: .plain, requests: .single, faults: [.stall], reshapes: true).archived
-        case .partsCountApart, .watermarkPassesMarks:
-            Self(tables: .plain, requests: .transactions, faults: [.stall]).archived
+        case .archiveCursorEarly, .lateLoadOverwrites: .archived(.single, .crash)
+        case .heirsForgetArchive: .archived(.single, .stall, reshapes: true)
+        case .partsCountApart, .watermarkPassesMarks: .archived(.transactions, .stall)
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
@@ -150,8 +147,13 @@ extension Swarm.Given {
         return given
     }
 
-    private var archived: Self {
-        var given = self
+    private static func archived(
+        _ requests: Swarm.Requests,
+        _ fault: FaultKind,
+        reshapes: Bool? = nil
+    ) -> Self {
+        var given = Self(tables: .plain, requests: requests, faults: [fault], rate: 20)
+        given.reshapes = reshapes
         given.archives = true
         return given
     }

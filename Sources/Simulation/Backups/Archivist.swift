@@ -134,11 +134,12 @@ final class Archivist {
             }
             return
         }
-        let isPlanned = self.plan.restores.contains { $0.region == place }
+        // A moment that is never reached must not be forgotten with its archive or its copy.
+        let isNeeded = kept.isWaitedFor || self.plan.restores.contains { $0.region == place }
         switch self.errands.number(below: 20) {
-        case 0 where !isPlanned: kept.switchOff()
+        case 0 where !isNeeded: kept.switchOff()
         case 1...3: kept.copy()
-        case 4...5 where !isPlanned:
+        case 4...5 where !isNeeded:
             let span = 1 + self.errands.random.below(.seconds(8))
             if let text = kept.trim(keptFor: span) { self.fail("an archive \(text); \(kept.name)") }
         case 6...9

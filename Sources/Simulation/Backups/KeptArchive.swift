@@ -78,6 +78,8 @@ final class KeptArchive {
         self.wishes.append((moment, self.errands.world.now, tell))
     }
 
+    var isWaitedFor: Bool { !self.wishes.isEmpty }
+
     /// What is still waited for, in words.
     var backlog: String? {
         guard self.stage != .over else { return nil }
@@ -174,6 +176,8 @@ final class KeptArchive {
         guard let unfinished = self.unfinished else { return }
         if self.timeline.reach(of: unfinished.copy) != nil {
             self.vault.keep(unfinished.copy, unfinished.stores)
+            // The next one is to be newer in every part: older logs may be dropped now.
+            if self.copyWanted != nil { self.copyWanted = self.errands.now }
             self.unfinished = nil
         } else if self.errands.world.now.since(unfinished.madeAt) > Self.patience {
             self.unfinished = nil
