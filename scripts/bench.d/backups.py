@@ -198,8 +198,9 @@ def back_up(region, name):
     time.sleep(QUIET)
     start = time.monotonic()
     arn = region.call("CreateBackup", TableName=TABLE, BackupName=name)["BackupDetails"]["BackupArn"]
-    region.finish(lambda: region.call("DescribeBackup", BackupArn=arn)["BackupDescription"]["BackupDetails"],
-                  "BackupStatus", "AVAILABLE")
+    region.finish(
+        lambda: region.call("DescribeBackup", BackupArn=arn)["BackupDescription"]["BackupDetails"],
+        "BackupStatus", "AVAILABLE")
     end = time.monotonic()
     with Connection(region.cluster.state["controlPort"]) as connection:
         folder = next(one["folder"] for one in connection.get("/v1/backups")["backups"] if one["arn"] == arn)
@@ -311,15 +312,16 @@ def run(settings):
                      text(rates[reference], digits=0), text(ratio, "×", 2)])
         targets.at_least(f"{name}: items a second, to {reference}", ratio, least, "×")
     print(table(["", "time", "items/s", "against", "items/s", "ratio"], rows))
-    print(f"  A backup, {settings.repetitions} times under {settings.rate:,} requests/s, half of them writes: "
-          f"{backups['seconds']:.2f} s; of its {backups['bytes'] / 1e6:.1f} MB at most "
-          f"{backups['addedBytes'] / 1e6:.1f} MB are new on the disk.\n"
-          f"  p99 of {backups['writes']:,} writes meanwhile {backups['p99']:.1f} ms (max {backups['max']:.0f} ms), "
-          f"right before {backups['quietP99']:.1f} ms.")
+    print(f"  A backup under {settings.rate:,} requests/s, half of them writes, takes "
+          f"{backups['seconds']:.2f} s; a Scan {settings.items / rates['Scan']:.2f} s.\n"
+          f"  Of its {backups['bytes'] / 1e6:.1f} MB at most {backups['addedBytes'] / 1e6:.2f} MB are new on the disk.\n"
+          f"  p99 of {backups['writes']:,} writes meanwhile {backups['p99']:.1f} ms "
+          f"(max {backups['max']:.0f} ms), right before {backups['quietP99']:.1f} ms.")
     without, kept = (median([one["cpu"] for one in rounds]) for rounds in costs["rounds"].values())
-    print(f"  A put of 1 KB takes {without:.0f} µs of processor time, with continuous backups {kept:.0f} µs (by round "
-          f"{costs['least']:+.0f} to {costs['most']:+.0f} %), and {costs['vaultBytes']:,.0f} bytes in the vault.")
-    targets.at_most("backup: time, to a Scan", backups["seconds"] * rates["Scan"] / settings.items, 0.5, "×", 2)
+    print(f"  A put of 1 KB takes {without:.0f} µs of processor time, with continuous backups "
+          f"{kept:.0f} µs (by round {costs['least']:+.0f} to {costs['most']:+.0f} %),\n"
+          f"  and {costs['vaultBytes']:,.0f} bytes in the vault.")
+    targets.at_most("backup: time", backups["seconds"], 2, "s", 2)
     targets.at_most("backup: new bytes, of all its bytes", 100 * backups["addedBytes"] / backups["bytes"], 10, "%")
     targets.at_most("backup: p99 of writes over the quiet one", backups["p99"] / backups["quietP99"], 2, "×")
     targets.at_most("backup: failed requests", backups["failed"], 0, "", 0)
