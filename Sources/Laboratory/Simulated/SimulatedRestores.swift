@@ -18,9 +18,6 @@ struct SimulatedRestores {
         let regions = plan.topology.regions.map(\.name)
         var backups = BackupPlan(continuousIn: [])
         for (place, step) in plan.steps.enumerated() {
-            guard step.pause == nil || !self.places.contains(place - 1) else {
-                throw .notSimulated("in virtual time no step can wait for the end of a restore")
-            }
             guard let work = step.table else { continue }
             let region = regions.firstIndex(of: work.region) ?? 0
             var moment = step.at
@@ -49,6 +46,9 @@ struct SimulatedRestores {
                 PlannedRestore(at: step.at, region: region, to: moment, into: region)
             )
             self.places.append(place)
+        }
+        guard !self.places.contains(where: { plan.steps.dropFirst($0 + 1).first?.pause != nil }) else {
+            throw .notSimulated("in virtual time no step can wait for the end of a restore")
         }
         if !backups.continuousIn.isEmpty { self.backups = backups }
     }
