@@ -42,6 +42,18 @@ struct LoadedTablesTests {
         #expect(story.judged().results.allSatisfy { $0.verdict.counterexample == nil })
     }
 
+    @Test("one that a new replica got is not lost when it is replaced") func replaced() throws {
+        var story = Story(host: .gateway)
+        story.makeTable(isLoaded: true)
+        story.makeTable(in: 1, from: 0)
+        story.apply("a", on: "eu-west-1-a", of: 1, sequence: 1, at: HistoryStamp(8, 0))
+        story.put("b", over: "a", at: HistoryStamp(9, 0))
+        story.apply("b", on: "us-east-1-a", sequence: 2, at: HistoryStamp(9, 0))
+        story.apply("b", on: "eu-west-1-a", of: 1, sequence: 2, at: HistoryStamp(9, 0))
+        let losses = CaseFile(try Evidence(story.history), story.history.names).losses()
+        #expect(losses.writes.isEmpty && losses.strays.isEmpty)
+    }
+
     @Test("a condition may find one that has no name")
     func unnamed() {
         for isLoaded in [true, false] {

@@ -185,7 +185,7 @@ extension CaseFile {
     }
 
     /// When versions without an acknowledged write were made, but for those that a write of unknown
-    /// outcome may have made, or time to live.
+    /// outcome may have made, or time to live, and for what a table began with.
     private func strayTimes(of stamps: [HistoryStamp], _ key: Int) -> [HistoryTime] {
         guard !stamps.isEmpty else { return [] }
         var firstOpen: [RegionRank: HistoryTime] = [:]
@@ -197,6 +197,11 @@ extension CaseFile {
             )
         }
         var unseen = Set(stamps)
+        if self.loaded.has(KeyName(UInt32(key)), self.names) {
+            // Of these only the replicas tell that were added later.
+            let records = self.applied[key].map(self.decision)
+            unseen.formIntersection(records.filter { $0.region == $0.stamp.region }.map(\.stamp))
+        }
         return self.applied[key].map(self.decision).compactMap { record in
             guard unseen.remove(record.stamp) != nil, !record.isDelete, let time = record.time
             else { return nil }
