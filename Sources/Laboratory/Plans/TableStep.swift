@@ -83,7 +83,8 @@ extension TableStep {
         for name in [self.table, self.other ?? self.table] where !Self.isTableName(name) {
             throw TableStepError(
                 message:
-                    "\(PlanReader.quoted(name)) is no table's name: 3 to 255 letters, digits and _ - ."
+                    "\(PlanReader.quoted(name)) is no table's name: "
+                    + "3 to 255 letters, digits and _ - ."
             )
         }
         guard self.other != self.table else {

@@ -29,8 +29,8 @@ struct SimulatedRestores {
             case .restore(_, .latest) where work.table == table: break
             default:
                 throw .notSimulated(
-                    "\"\(step.text)\" is not simulated: of steps on tables only back-up and restore "
-                        + "of \(table) are"
+                    "\"\(step.text)\" is not simulated: of steps on tables only back-up and "
+                        + "restore of \(table) are"
                 )
             }
             let isKept = plan.steps.contains {
@@ -47,7 +47,8 @@ struct SimulatedRestores {
             )
             self.places.append(place)
         }
-        guard !self.places.contains(where: { plan.steps.dropFirst($0 + 1).first?.pause != nil }) else {
+        guard !self.places.contains(where: { plan.steps.dropFirst($0 + 1).first?.pause != nil })
+        else {
             throw .notSimulated("in virtual time no step can wait for the end of a restore")
         }
         if !backups.continuousIn.isEmpty { self.backups = backups }
