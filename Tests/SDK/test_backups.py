@@ -220,7 +220,6 @@ def test_a_global_table_comes_back_in_another_region_while_its_own_is_down(clust
     assert cluster.replicas(again, EU) == {}
     cluster.heal(down)
     cluster.add_replica(again, EU, US)
-    cluster.converged(again)
     assert cluster.items(again, US) == good
 
 
@@ -279,19 +278,26 @@ def test_a_restore_ends_though_nodes_its_job_or_the_supervisor_are_killed(cluste
 
 
 def test_a_rotten_byte_fails_a_restore_which_says_so(cluster):
-    table = filled(cluster, text=os.urandom(200).hex())
-    arn = back_up(cluster, table)
+    table = filled(cluster, 0)
+    # What does not shrink, so that it is most of the files.
+    for n in range(20):
+        cluster.put(table, US, f"k{n}", text=os.urandom(30_000).hex())
+    before, arn = cluster.items(table, US), back_up(cluster, table)
     folder = pathlib.Path(report(cluster, table)["backups"][0]["folder"])
-    files = list(folder.rglob("*.sst"))
-    assert files
-    for path in files:
-        rotten = bytearray(path.read_bytes())
-        rotten[len(rotten) // 4] ^= 0x10
-        # Not in place: a node has the same file.
-        path.unlink()
-        path.write_bytes(rotten)
-    again = restore(cluster, BackupArn=arn)
-    assert ended(cluster, again)["failure"]["code"] == "Damaged"
+    whole = {path: path.read_bytes() for path in folder.rglob("*.sst")}
+    # The files also have what is of no concern to this table; rot there changes nothing.
+    for eighth in (4, 2, 6, 1, 3, 5, 7, 0):
+        for path, content in whole.items():
+            rotten = bytearray(content)
+            rotten[len(rotten) * eighth // 8] ^= 0x10
+            # Not in place: a node has the same file.
+            path.unlink()
+            path.write_bytes(rotten)
+        again = restore(cluster, BackupArn=arn)
+        if failure := ended(cluster, again)["failure"]:
+            break
+        assert cluster.items(again, US) == before
+    assert failure and failure["code"] == "Damaged"
     assert f"the restore into {again} in {US} has failed: Damaged" in cluster.output()
     wait_until(lambda: again not in client_of(cluster).list_tables()["TableNames"], PATIENCE)
 

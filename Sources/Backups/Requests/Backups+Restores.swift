@@ -47,7 +47,9 @@ extension Backups {
         guard let record else { throw .noRecovery(name) }
         if table == nil { try self.survey(record, for: call, at: now) }
         guard let known = record.window(at: now) else { throw .noRecovery(name) }
-        let window = table == nil ? known : known.extended(to: call.beganAt)
+        // Unless it has just been looked at, the vault may have more than is known: the job tells.
+        let isFinal = table == nil && self.archives.survey(record.id, since: call.beganAt)
+        let window = isFinal ? known : known.extended(to: call.beganAt)
         let wanted = call.input["RestoreDateTime"]?.clientTime
         guard let moment = window.moment(for: wanted ?? window.upperBound) else {
             throw .refusal(

@@ -65,7 +65,7 @@ import Topology
     }
 
     func answer(_ request: ServiceCall) async -> ServiceReply {
-        guard let input = request.json else {
+        guard let input = try? JSONValue(parsing: request.body) else {
             let failure = ServiceFailure("SerializationException", "The request cannot be read.")
             return ServiceReply(failure, .json10)
         }
