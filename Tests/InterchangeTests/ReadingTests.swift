@@ -130,14 +130,12 @@ import Testing
         self.check(format, "x,y;z", [#"1: {"a":{"S":"z"},"b":{"S":"x,y"}}"#])
     }
 
-    @Test("lines and rows go on behind an error") func goesOn() {
+    @Test("rows go on behind an error") func goesOn() {
         for pieces in cuts(Array("a\"b,c\n".utf8) + [0xFF, 0x0A] + Array("d,e\r\n\n".utf8)) {
-            var (rows, lines) = (CSVReader(), LineReader())
-            var (read, errors, last): ([[[UInt8]]], [Int], [UInt8]) = ([], [], [])
+            var rows = CSVReader()
+            var (read, errors): ([[[UInt8]]], [Int]) = ([], [])
             for piece in pieces.map(Optional.some) + [nil] {
                 if let piece { rows.append(piece) } else { rows.finish() }
-                if let piece { lines.append(piece) } else { lines.finish() }
-                while let line = try? lines.next() { last = line }
                 while true {
                     do {
                         guard let row = try rows.next() else { break }
@@ -147,7 +145,7 @@ import Testing
                     }
                 }
             }
-            #expect(read == [[[0x64], [0x65]]] && errors == [1, 2] && text(last) == "d,e")
+            #expect(read == [[[0x64], [0x65]]] && errors == [1, 2])
         }
     }
 

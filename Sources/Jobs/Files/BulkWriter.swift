@@ -132,13 +132,13 @@ struct BulkWriter {
             return left.isEmpty ? [] : [writes.filter { left.contains($0.key) }]
         }
         let name = String(json["__type"]?.string?.split(separator: "#").last ?? "")
-        let message = (json["message"] ?? json["Message"])?.string ?? name
+        let message = (json["message"] ?? json["Message"])?.string ?? "HTTP \(answer.status)"
         if answer.status >= 500 || Self.passing.contains(name) { return [writes] }
         if name == "ConditionalCheckFailedException" {
             let old = Self.item(json["Item"])
             self.usage.add(old)
             self.outcomes.append((writes[0], .conditionFailed(old: old)))
-        } else if Self.refusing.contains(name) {
+        } else if Self.refusing.contains(name) || answer.status == 413 {
             // A batch does not tell which of its items it refuses.
             guard writes.count == 1 else { return writes.map { [$0] } }
             self.outcomes.append((writes[0], .refused(message)))

@@ -50,7 +50,8 @@ struct RequestWaves {
             guard !bytes.isEmpty else { return nil }
             parser.append(bytes)
             guard let response = try parser.next() else { continue }
-            return (response.status, try JSONValue(parsing: parser.bytes, in: response.body))
+            let json = try? JSONValue(parsing: parser.bytes, in: response.body)
+            return (response.status, json ?? .null)
         }
     }
 }
