@@ -79,6 +79,8 @@ import Testing
             "CREATE TABLE t(a);\nINSERT INTO t VALUES ('a;",
             "CREATE TABLE t (a int);\nCOPY t (a) FROM stdin;\n1\n2\n",
             "-- MySQL dump\nCREATE TABLE t (a int);\nINSERT INTO t VALUES (1),(2",
+            "-- MySQL dump\nCREATE TABLE t (a int);\nDELIMITER //\nCREATE PROCEDURE p() BEGIN",
+            "CREATE TABLE t(a);\nCREATE TRIGGER r AFTER INSERT ON t BEGIN SELECT 1;",
         ]
     )
     func cutOff(dump: String) { #expect(Imported.failure(dump, as: "sql").contains("cut off")) }
@@ -104,6 +106,25 @@ import Testing
                 "8: not as many values as columns",
             ]
         )
+    }
+
+    @Test("no row is passed over in silence") func passedOver() throws {
+        let mysql = """
+            -- MySQL dump
+            CREATE TABLE t (a int PRIMARY KEY);
+            DELIMITER ;
+            INSERT INTO t VALUES (1);
+            delimiter //
+            create procedure p() begin insert into t values (9); end//
+            delimiter\t;
+            INSERT INTO t VALUES (2);
+            INSERT INTO t VALUES ROW(3);
+            """
+        let imported = try Imported(mysql, as: "sql")
+        #expect(imported.items == [["a": 1], ["a": 2]])
+        #expect(imported.refusals == ["9: an INSERT without VALUES (…) is not carried out"])
+        let sqlite = "CREATE TABLE trigger(a INT PRIMARY KEY); INSERT INTO trigger VALUES (1);"
+        #expect(try Imported(sqlite, as: "sql").items == [["a": 1]])
     }
 
     @Test("what newer programs write") func newer() throws {

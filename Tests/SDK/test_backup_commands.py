@@ -117,6 +117,8 @@ def test_exports_need_no_preparation_and_come_back_as_they_were(cluster):
         report = cluster.json("export", table, place)
         cluster.atoll("import", report["path"], "--key", "pk", "--as", f"{table}-{copy}")
         assert scan(cluster, f"{table}-{copy}") == scan(cluster, table)
+    next((cluster.directory / "folder").rglob("*.json.gz")).unlink()
+    assert "is not whole" in failure(cluster, "import", "folder", "--dry-run")
     assert len(gzip.decompress((cluster.directory / "all.jsonl.gz").read_bytes()).splitlines()) == 2
     assert "--force" in failure(cluster, "export", table, "all.jsonl.gz")
 

@@ -89,7 +89,7 @@ final class DumpSource: Source {
                     }
                 }
                 guard goesOn else { return }
-            } else if cursor.takes("VALUES") {
+            } else if cursor.takes("VALUES"), cursor.rest.first == .sign("(") {
                 while let parts = cursor.list() {
                     let goesOn = try give(statement.line) { () throws(Refusal) in
                         try parts.map(Self.value)
@@ -98,7 +98,7 @@ final class DumpSource: Source {
                     if cursor.rest.first == .sign(",") { cursor.rest.removeFirst() }
                 }
             } else {
-                let refusal = Refusal("an INSERT without VALUES is not carried out")
+                let refusal = Refusal("an INSERT without VALUES (…) is not carried out")
                 guard try give(statement.line, { () throws(Refusal) in throw refusal }) else {
                     return
                 }

@@ -1,6 +1,7 @@
 import Compression
 public import Fleet
 import Glibc
+import HTTP
 
 /// What is imported: a file, the data files of an export, or what a pipe brought.
 ///
@@ -46,7 +47,24 @@ public struct Input: Sendable {
                     ? "Name one: " + exports.joined(separator: ", ") : "Name a file."
             )
         }
+        try self.checkIsWhole(export: exports[0])
         return Files.names(in: exports[0] + "/data").map { exports[0] + "/data/" + $0 }
+    }
+
+    /// Damage within a data file is found by gzip; that one is missing only the manifest tells.
+    private static func checkIsWhole(export folder: String) throws(ClusterError) {
+        let manifest = (try? Files.read(folder + "/manifest-files.json")) ?? []
+        for line in manifest.split(separator: 0x0A) {
+            let key = (try? JSONValue(parsing: Array(line)))?.text("dataFileS3Key")
+            guard let name = key?.split(separator: "/").last else { continue }
+            let path = "\(folder)/data/\(name)"
+            // Somebody may have unpacked it.
+            if Files.size(path) > 0 || Files.exists(String(path.dropLast(".gz".count))) { continue }
+            throw ClusterError(
+                "the export is not whole: \(CellText.line(path)) is missing or empty",
+                hint: "Copy it again; or import its other files one by one."
+            )
+        }
     }
 
     /// Copies what can be read only once into a file without a name, which ends with the process.

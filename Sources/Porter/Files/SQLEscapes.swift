@@ -1,10 +1,12 @@
+import HTTP
+
 /// What backslashes and hexadecimal digits stand for in dumps.
 enum SQLEscapes {
     static let backslash = UInt8(ascii: "\\")
 
     /// Nil for what is not pairs of digits.
     static func hex(_ digits: ArraySlice<UInt8>) -> [UInt8]? {
-        let values = digits.compactMap(\.hexValue)
+        let values = digits.compactMap(HTTPSyntax.hexDigit).map { UInt8($0) }
         guard values.count == digits.count, values.count.isMultiple(of: 2) else { return nil }
         return stride(from: 0, to: values.count, by: 2).map { values[$0] << 4 | values[$0 + 1] }
     }
@@ -47,7 +49,8 @@ enum SQLEscapes {
             case "U": (1, 8, 16)
             default: (0, 3, 8)
             }
-        let digits = rest.dropFirst(letters).prefix(count).prefix { $0.hexValue ?? 16 < radix }
+        let digits = rest.dropFirst(letters).prefix(count)
+            .prefix { (HTTPSyntax.hexDigit($0) ?? 16) < radix }
         guard let value = UInt32(String(utf8: digits), radix: radix) else { return nil }
         rest.removeFirst(letters + digits.count)
         guard count >= 4 else { return [UInt8(truncatingIfNeeded: value)] }

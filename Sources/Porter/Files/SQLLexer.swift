@@ -52,14 +52,31 @@ struct SQLLexer {
             }
             guard statement.starts(with: "CREATE") else { return statement }
             let words = statement.tokens.map(\.keyword)
+            let kind = words.dropFirst().first { $0 != "TEMP" && $0 != "TEMPORARY" }
             isInBody =
                 self.format == .sqliteDump
-                ? words.prefix(3).contains("TRIGGER")
+                ? kind == "TRIGGER"
                 : zip(words, words.dropFirst()).contains { $0 == "BEGIN" && $1 == "ATOMIC" }
                     && words.last != "END"
             if !isInBody { return statement }
         }
+        guard !isInBody else { throw self.cutOff }
         return nil
+    }
+
+    /// Goes from the word `DELIMITER` to behind the line that makes it a semicolon again.
+    private func skipToUsualDelimiter() throws(ClusterError) {
+        var start = "DELIMITER"
+        while let line = try self.stream.restOfLine() {
+            let signs = line.lazy.filter { $0 > 0x20 }.prefix(11)
+            if start + String(utf8: Array(signs)).uppercased() == "DELIMITER;" { return }
+            start = ""
+        }
+        throw self.stream.failure(
+            "DELIMITER is not set back",
+            line: self.statement.line,
+            hint: "It was cut off; or it lacks a line: DELIMITER ;"
+        )
     }
 
     private mutating func upToSemicolon() throws(ClusterError) -> Statement? {
@@ -79,9 +96,7 @@ struct SQLLexer {
                 // A command of psql.
                 _ = try self.stream.restOfLine()
             } else if isFirst, token.keyword == "DELIMITER" {
-                while let line = try self.stream.restOfLine(),
-                    !line.elementsEqual("DELIMITER ;".utf8)
-                {}
+                try self.skipToUsualDelimiter()
             } else {
                 self.statement.tokens.append(token)
             }

@@ -100,8 +100,4 @@ extension String {
 
 extension UInt8 {
     var isDigit: Bool { 0x30...0x39 ~= self }
-
-    var hexValue: UInt8? {
-        self.isDigit ? self - 0x30 : 0x61...0x66 ~= self | 0x20 ? (self | 0x20) - 0x57 : nil
-    }
 }

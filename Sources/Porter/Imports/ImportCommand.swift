@@ -95,8 +95,16 @@ struct ImportCommand {
         self.voice.progress("looking through \(input.name)")
         let source = try format.source(input, delimiter: delimiter?.utf8.first)
         guard source.relations.contains(where: { !$0.columns.isEmpty }) else {
+            var reason = ""
+            try source.read { row in
+                if case .failure(let refusal) = row.cells {
+                    let found = refusal.found.isEmpty ? "" : " (\(refusal.found.prefix(200)))"
+                    reason = CellText.line("; its first row: \(refusal.reason)\(found)")
+                }
+                return false
+            }
             throw ClusterError(
-                "\(input.name) has nothing to import, if it is \(format.title)",
+                "\(input.name) has nothing to import, if it is \(format.title)\(reason)",
                 hint: "--format tells what else it is."
             )
         }
