@@ -67,8 +67,7 @@ final class VaultFolder: Vault {
     }
 
     func store(_ name: String, of copy: UInt64) throws(ArchiveError) -> any ReadableStore {
-        // A vault may have come with a stranger's snapshot.
-        guard !name.contains("/"), name != ".." else { throw .damaged("a copy is called \(name)") }
+        guard Self.isName(name) else { throw .damaged("a copy is called \(name)") }
         let path = self.path(ofCopy: copy) + "/" + name
         if let opened = self.opened, opened.path == path { return opened.store }
         do throws(StoreError) {
@@ -79,6 +78,11 @@ final class VaultFolder: Vault {
             // A file that is missing is no damage to RocksDB.
             throw .damaged("\(path): \(error.message)")
         }
+    }
+
+    /// Whether it leads nowhere else: a vault may have come with a stranger's snapshot.
+    private static func isName(_ store: String) -> Bool {
+        !store.utf8.contains(UInt8(ascii: "/")) && !store.utf8.contains(0) && store != ".."
     }
 
     /// Of all its files; one that has several names counts once.
@@ -114,7 +118,8 @@ final class VaultFolder: Vault {
         try self.create()
         for file in table.files { try Files.link(source.path(of: file), to: self.path(of: file)) }
         let id = table.copy.id
-        for store in Set(table.copy.parts.map(\.store)) {
+        // Who reads the table finds that one with another name is damage.
+        for store in Set(table.copy.parts.map(\.store)) where Self.isName(store) {
             let (from, to) = (
                 source.path(ofCopy: id) + "/" + store, self.path(ofCopy: id) + "/" + store
             )
