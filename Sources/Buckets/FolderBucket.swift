@@ -19,7 +19,7 @@ struct FolderBucket: Bucket {
         let beginning = parts.removeLast()
         let above = parts.filter { !$0.isEmpty }.map { String(decoding: $0, as: UTF8.self) + "/" }
             .joined()
-        var pending = Files.names(in: try self.path(above))
+        var pending = try Self.names(in: self.path(above))
             .filter { $0.utf8.starts(with: beginning) }.map { above + $0 }
         var objects: [StoredObject] = []
         while let key = pending.popLast() {
@@ -27,13 +27,21 @@ struct FolderBucket: Bucket {
             var status = stat()
             // Links to files are followed; those to folders could lead in a circle.
             if lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
-                pending += Files.names(in: path).map { "\(key)/\($0)" }
+                pending += try Self.names(in: path).map { "\(key)/\($0)" }
             } else if stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG {
                 objects.append(Self.object(key, status))
                 guard objects.count <= StoredObject.listedMax else { throw .tooManyObjects }
             }
         }
         return objects.sorted { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) }
+    }
+
+    /// A folder that may not be read is not an empty one.
+    private static func names(in path: String) throws(BucketError) -> [String] {
+        guard access(path, R_OK | X_OK) == 0 || !Files.isDirectory(path) else {
+            throw BucketError("AccessDenied", "cannot list \(path)")
+        }
+        return Files.names(in: path)
     }
 
     private static func object(_ key: String, _ status: stat) -> StoredObject {
