@@ -125,6 +125,17 @@ import Testing
         #expect(world.folders.isEmpty && world.reported("backups", "arn") == [])
     }
 
+    @Test("off and on while the archive is pruned begins a window at once") func whilePruned() {
+        let world = World(days: 35)
+        world.durations["tend"] = .seconds(5)
+        world.pass(.seconds(62))
+        #expect(world.jobs.count == 1)
+        world.durations = [:]
+        world.keep(days: nil)
+        world.keep(days: 35)
+        #expect(self.window(world).count == 2)
+    }
+
     @Test("an archive that nodes have lost is not gone on with") func lost() {
         let world = World(days: 7)
         let first = world.tables["us-east-1/orders"]?.archive

@@ -173,6 +173,8 @@ struct ArchiveKeeper: Sendable {
             return nil
         }
         defer { self.cares[id] = care }
+        // Recovery was switched off meanwhile: a new window does not wait for the old one's pace.
+        defer { if job.kind == .prune, record.since == nil { care.dueAt = .zero } }
         guard !care.isStopped else {
             care.isStopped = false
             return nil
