@@ -136,6 +136,14 @@ import Testing
         #expect(self.window(world).count == 2)
     }
 
+    @Test("a region that leaves keeps a system backup, and no archive") func regionLeaves() {
+        let world = World(days: 7)
+        world.backups.settings.regions = [World.eu]
+        world.pass(.seconds(5))
+        #expect(world.reported("backups", "status") == ["AVAILABLE"])
+        #expect(world.folders.count == 1)
+    }
+
     @Test("an archive that nodes have lost is not gone on with") func lost() {
         let world = World(days: 7)
         let first = world.tables["us-east-1/orders"]?.archive

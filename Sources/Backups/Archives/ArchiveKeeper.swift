@@ -121,7 +121,12 @@ struct ArchiveKeeper: Sendable {
         {
             self.records.removeAll { $0.id == record.id }
             self.cares[record.id] = nil
-            self.found(record.id, in: record.region)
+            if settings.regions.contains(record.region) {
+                self.found(record.id, in: record.region)
+            } else {
+                // No node is left to say that it writes there no more.
+                chores.append(.remove(settings.folder(archive: record.id, in: record.region)))
+            }
         }
         for region in settings.regions {
             let wanted = self.live(in: region)
