@@ -144,6 +144,23 @@ import Testing
         #expect(world.folders.count == 1)
     }
 
+    @Test("more archives than can be pruned in a minute all have their turn") func turns() {
+        let world = World()
+        let wish: JSONValue = ["PointInTimeRecoveryEnabled": true]
+        for number in 0..<12 {
+            let name = "table\(number)"
+            world.create(name)
+            world.call(
+                "UpdateContinuousBackups",
+                ["TableName": .string(name), "PointInTimeRecoverySpecification": wish]
+            )
+        }
+        world.durations["tend"] = .seconds(100)
+        world.pass(.seconds(400))
+        let pruned = world.orders.filter { $0["keptFor"] != nil }.compactMap { $0["table"]?.string }
+        #expect(Set(pruned).count == 12)
+    }
+
     @Test("an archive that nodes have lost is not gone on with") func lost() {
         let world = World(days: 7)
         let first = world.tables["us-east-1/orders"]?.archive

@@ -137,10 +137,17 @@ struct ArchiveKeeper: Sendable {
         self.stopPruning(into: &chores)
         // Pruning may take long, and must not keep clients waiting: it is counted apart.
         var running = self.cares.values.compactMap { $0.job.map { $0.kind == .prune } }
+        var due: [(record: ArchiveRecord, job: Job, since: WallTime)] = []
         for record in self.records where record.isContinuous && !copied.contains(record.id) {
-            guard let job = self.dueJob(of: record, isNeeded: needed.contains(record.id), at: now),
-                running.count(where: { $0 == (job == .prune) }) < BackupLimits.jobsMax
+            guard let job = self.dueJob(of: record, isNeeded: needed.contains(record.id), at: now)
             else { continue }
+            due.append((record, job, self.cares[record.id]?.dueAt ?? .zero))
+        }
+        // When a round of all takes longer than the interval, the last must have their turn too.
+        for (record, job, _) in due.sorted(by: { $0.since < $1.since }) {
+            guard running.count(where: { $0 == (job == .prune) }) < BackupLimits.jobsMax else {
+                continue
+            }
             running.append(job == .prune)
             self.cares[record.id, default: Care()].job = (job, now)
             var order = record.order(job == .begin ? "copy" : "tend", settings)

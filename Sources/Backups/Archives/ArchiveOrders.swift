@@ -145,10 +145,13 @@ struct ArchiveOrders: Sendable {
         -> [Finding]
     {
         self.listAt = now.after(BackupLimits.pause)
-        let listed = list.compactMap { $0["Archive"]?.uint64 }
+        var listed: [UInt64: JSONValue] = [:]
+        for entry in list {
+            if let id = entry["Archive"]?.uint64 { listed[id] = entry }
+        }
         for record in wanted {
             guard var standing = self.standings[record.id], standing.told != nil else { continue }
-            if let entry = list.first(where: { $0["Archive"]?.uint64 == record.id }) {
+            if let entry = listed[record.id] {
                 standing.told = entry["IsContinuous"] == true
                 standing.isDescriptionDue = standing.version != entry["Version"]
                 standing.version = entry["Version"]
@@ -159,11 +162,10 @@ struct ArchiveOrders: Sendable {
             }
             self.standings[record.id] = standing
         }
-        self.unwanted = list.filter { entry in
-            !wanted.contains { $0.id == entry["Archive"]?.uint64 }
-        }
+        let ids = Set(wanted.map(\.id))
+        self.unwanted = list.filter { !ids.contains($0["Archive"]?.uint64 ?? 0) }
         self.isUnknown = !self.unwanted.isEmpty
-        defer { self.strays.removeAll { !listed.contains($0) } }
-        return self.strays.filter { !listed.contains($0) }.map { .abandoned($0) }
+        defer { self.strays.removeAll { listed[$0] == nil } }
+        return self.strays.filter { listed[$0] == nil }.map { .abandoned($0) }
     }
 }
