@@ -161,6 +161,15 @@ import Testing
         #expect(Set(pruned).count == 12)
     }
 
+    @Test("a full disk puts a system backup off, and does not lose it") func fullDisk() {
+        let world = World(days: 7)
+        let failure: JSONValue = ["code": "FileError", "message": "No space left on device"]
+        world.failures["copy"] = Array(repeating: failure, count: 7)
+        world.tables["us-east-1/orders"] = nil
+        world.pass(.seconds(200))
+        #expect(world.reported("backups", "status") == ["AVAILABLE"])
+    }
+
     @Test("an archive that nodes have lost is not gone on with") func lost() {
         let world = World(days: 7)
         let first = world.tables["us-east-1/orders"]?.archive

@@ -230,11 +230,20 @@ struct WorkQueue: Sendable {
         let line = line ?? ["failure": silence]
         // A bulk put that is run again meets its own writes with its conditions.
         let failuresMax = work.kind == .bulk ? 2 : BackupLimits.failuresMax
-        guard line["failure"]?["isPassing"] == true, pace.failures + 1 < failuresMax else {
+        let isPassing = line["failure"]?["isPassing"] == true
+        // The archive is all that is left of a deleted table, and goes when this work ends.
+        let isIrreplaceable =
+            work.order["isOfDeleted"] == true
+            && now < work.startedAt.after(BackupLimits.systemBackupLife)
+        let isFileError = line["failure"]?["code"] == "FileError"
+        let isRepeated =
+            isIrreplaceable
+            ? isPassing || isFileError : isPassing && pace.failures + 1 < failuresMax
+        guard isRepeated else {
             return self.end(work.id, line, at: now)
         }
         self.paces[work.id]?.failures += 1
-        self.paces[work.id]?.dueAt = now.after(BackupLimits.pause << UInt64(pace.failures))
+        self.paces[work.id]?.dueAt = now.after(BackupLimits.pause << UInt64(min(pace.failures, 6)))
     }
 
     private mutating func forget(at now: WallTime) {
