@@ -64,10 +64,17 @@ struct ArchivedLog {
 
     /// The files that lead on from an entry without a gap, as far as a moment needs them.
     func chain(after index: UInt64, until moment: WallTime) -> [File] {
+        // In one pass: five weeks are a thousand files, which each of their copies goes along.
         var chain: [File] = []
-        while chain.last.map({ $0.end.watermark < moment }) ?? true,
-            let next = self.files(after: chain.last?.end.last ?? index).first
-        {
+        var rest = self.files[...]
+        while chain.last.map({ $0.end.watermark < moment }) ?? true {
+            let position = chain.last?.end.last ?? index
+            var furthest: File?
+            while let file = rest.first, file.name.after <= position {
+                rest.removeFirst()
+                if file.end.last >= (furthest?.end.last ?? 0) { furthest = file }
+            }
+            guard let next = furthest, next.end.last > position else { break }
             chain.append(next)
         }
         return chain
