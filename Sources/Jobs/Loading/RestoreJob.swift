@@ -1,16 +1,34 @@
 import DataModel
+import Fleet
 import HTTP
 import Primitives
 
 /// Reads a table as it was: into a new one, or only to see that it can be read.
 enum RestoreJob {
     static func run(_ context: JobContext) throws(JobFailure) -> JSONValue {
-        let source = try TableAtMoment(context.order["source"] ?? .null, context)
+        var wanted = context.order["source"] ?? .null
+        let target = context.order["target"] ?? .null
+        // A run that made do with an earlier moment leaves a note of it. Loads only add: at a later
+        // one the next run would leave items in the table that were deleted in between.
+        let name = XXHash64.hash(Array(try target.required("tableId", \.string).utf8))
+        let note = try wanted.required("folder", \.string) + "/moment-\(name)"
+        if let noted = try? JSONValue(parsing: Files.read(note)) {
+            wanted["moment"] = noted["moment"]
+            wanted["orEarlier"] = false
+        }
+        let source = try TableAtMoment(wanted, context)
+        if source.moment.nanoseconds != wanted["moment"]?.uint64 {
+            let noted: JSONValue = ["moment": .integer(source.moment.nanoseconds)]
+            try JobFailure.catchingFiles { () throws(FileError) in
+                try Files.write(noted.serialized(), to: note)
+            }
+        }
         var result = JSONValue.null
-        try TableLoader.load(context.order["target"] ?? .null, context) {
+        try TableLoader.load(target, context) {
             loader throws(JobFailure) in
             result = try self.read(source, context, loader.add)
         }
+        try? Files.remove(note)
         return result
     }
 

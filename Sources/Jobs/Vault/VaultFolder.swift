@@ -11,6 +11,7 @@ import Tables
 /// log/12-4096-3.log     blocks of a partition's log, which its leader appends
 /// copies/ID/NODE/       a copy of a node's store
 /// copies/ID/manifest    which partition lies where; without it the copy is unfinished
+/// moment-N              the earlier moment that a restore under way makes do with
 /// ```
 final class VaultFolder: Vault {
     let path: String
