@@ -144,10 +144,8 @@ struct ArchiveKeeper: Sendable {
             due.append((record, job, self.cares[record.id]?.dueAt ?? .zero))
         }
         // When a round of all takes longer than the interval, the last must have their turn too.
-        for (record, job, _) in due.sorted(by: { $0.since < $1.since }) {
-            guard running.count(where: { $0 == (job == .prune) }) < BackupLimits.jobsMax else {
-                continue
-            }
+        for (record, job, _) in due.sorted(by: { $0.since < $1.since })
+        where running.count(where: { $0 == (job == .prune) }) < BackupLimits.jobsMax {
             running.append(job == .prune)
             self.cares[record.id, default: Care()].job = (job, now)
             var order = record.order(job == .begin ? "copy" : "tend", settings)
