@@ -14,7 +14,7 @@ public struct Retention: Equatable, Sendable {
     /// Logs can go only as far as the oldest copy, so there is one for each day.
     fileprivate var copyAgeMax: Nanoseconds { min(.seconds(86_400), self.keptFor / 2) }
 
-    /// A restore should not read much more log than copy, and the limit leave room for some of each.
+    /// A restore should read no more log than copy, and the limit have room for some of each.
     fileprivate func logBytesMax(behind copy: TableCopy) -> Int {
         min(self.bytesMax / 4, max(64 << 20, Int(clamping: copy.sizeBytes)))
     }

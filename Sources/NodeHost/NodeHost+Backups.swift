@@ -8,7 +8,7 @@ import Service
 import Tables
 import Topology
 
-/// The node's part in backups: blocks for the vault, copies of its store, and word of how far it is.
+/// The node's part in backups: blocks for the vault, copies of its store, and how far it is.
 extension NodeHost {
     private static let copyPoll: Nanoseconds = .milliseconds(5)
 

@@ -364,3 +364,26 @@ def test_refusals(cluster):
             wrong.append((operation, members, told))
     assert wrong == []
     assert client.list_imports()["ImportSummaryList"] == []
+
+
+def test_an_archive_that_outgrows_its_limit_gives_up_its_oldest_moments(cluster_factory):
+    cluster = cluster_factory(text=regions_text(US, partitions_per_table=1, backup_limit="1MiB"))
+    table = filled(cluster, count=1)
+    keep(cluster, table)
+    early = now()
+    for number in range(30):
+        fill(cluster, table, 1, text=f"{number:05}" * 20_000)
+    assert window(cluster, table)["EarliestRestorableDateTime"] <= early
+    (before,) = report(cluster, table)["windows"]
+    assert before["bytes"] > 3_000_000 and before["limitedBy"] == "time"
+    # Archives are looked after once a minute, and at each start.
+    cluster.stop()
+    cluster.start()
+    (after,) = wait_until(
+        lambda: [one for one in report(cluster, table)["windows"] if one["limitedBy"] == "bytes"],
+        PATIENCE, "the limit")
+    assert after["copies"] == 1 and after["bytes"] < 1 << 20
+    assert error_of(restore, cluster=cluster, SourceTableName=table, RestoreDateTime=early)[0] \
+        == "InvalidRestoreTimeException"
+    again = restore(cluster, SourceTableName=table, UseLatestRestorableTime=True)
+    assert restored(cluster, again) == cluster.items(table, US)

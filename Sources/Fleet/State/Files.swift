@@ -17,7 +17,7 @@ public enum Files {
     public static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 
     /// Whether there is nothing for certain, and not only nothing that this process can see now.
-    static func isGone(_ path: String) -> Bool {
+    public static func isGone(_ path: String) -> Bool {
         access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR)
     }
 

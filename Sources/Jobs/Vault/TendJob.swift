@@ -25,7 +25,8 @@ enum TendJob {
             let retention = Retention(keptFor: keptFor, bytesMax: bytesMax)
             first.nanoseconds = now.nanoseconds - min(now.nanoseconds, keptFor)
             // Where the logs do not get on they may have a gap, or be gone.
-            if timeline.wantsCopy(retention, now: now) || !isUpToDate(timeline) {
+            let isBehind = !isUpToDate(timeline)
+            if isBehind || timeline.wantsCopy(retention, now: now) || folder.bytes > bytesMax {
                 do throws(JobFailure) {
                     let schema = try TargetTable(context.order).rules(context).schema
                     try archive.keep(try archive.copy(schema).copy)
@@ -69,7 +70,7 @@ enum TendJob {
         var timeline = try folder.timeline()
         var dropped = timeline.copies.prefix(timeline.expiredCopies(retention, now: now)).map(\.id)
         dropped += folder.copyIDs.filter { id in
-            id < now.nanoseconds - Self.copyingMax && !timeline.copies.contains { $0.id == id }
+            id < now.nanoseconds - Self.copyingMax && Files.isGone(folder.manifest(ofCopy: id))
         }
         while true {
             try JobFailure.catchingFiles { () throws(FileError) in
