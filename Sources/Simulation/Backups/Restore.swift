@@ -96,7 +96,8 @@ final class Restore {
     }
 
     private func use() {
-        guard !self.items.isEmpty, !self.isCalm else {
+        // By raw wall clocks a client's write may lose to what was loaded.
+        guard !self.items.isEmpty, !self.isCalm, self.errands.world.plan.isHybrid else {
             self.isOver = true
             return
         }
