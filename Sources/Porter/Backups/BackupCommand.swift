@@ -89,6 +89,12 @@ struct BackupCommand {
 
     func delete() throws(ClusterError) {
         let backup = try self.errand.backup(self.command.positionals[0])
+        guard self.errand.regions.contains(backup.text("region")) else {
+            throw ClusterError(
+                "\(backup.text("region")) was removed, and only its own region deletes a backup",
+                hint: "It can still be restored, with --into REGION."
+            )
+        }
         try self.errand.ask(
             "DeleteBackup",
             ["BackupArn": .string(backup.text("arn"))],

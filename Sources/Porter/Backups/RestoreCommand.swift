@@ -17,8 +17,9 @@ struct RestoreCommand {
         let region = self.command.value("--into") ?? point.region
         let others = self.errand.regions.filter { $0 != region }
         guard self.errand.serves(region) else {
+            let state = self.errand.regions.contains(region) ? "does not serve" : "was removed"
             throw ClusterError(
-                "\(region) does not serve, so no table can be made there",
+                "\(region) \(state), so no table can be made there",
                 hint: "Its backups are safe; restore them elsewhere: --into REGION"
             )
         }

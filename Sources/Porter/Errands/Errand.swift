@@ -194,9 +194,12 @@ struct Errand {
             )
         }
         guard job.text("status") == "done" else {
+            let backups = self.line("backups")
             throw ClusterError(
                 "\(doing) has failed: \(BackupsView.failure(job))",
-                hint: "See what there is: \(self.line("backups")), \(self.line("status"))"
+                hint: job["failure"]?["code"] == "Damaged"
+                    ? "An earlier moment, another backup or another region may be whole: \(backups)"
+                    : "See what there is: \(backups), \(self.line("status"))"
             )
         }
         return job
