@@ -66,6 +66,13 @@ import Testing
             "wrongClock": ["region": "a", "leadNs": 8_000_000_000],
         ])
         #expect(slow.moment(in: "a") == 995_000_000)
+        // The loser wrote at 5000, by a clock that was behind: what came since 2000 is good.
+        let behind = ConflictMoments([
+            "winner": ["region": "a", "time": "9000000000", "leadNs": 0],
+            "loser": ["region": "b", "time": "2000000000", "leadNs": -3_000_000_000],
+            "wrongClock": ["region": "b", "leadNs": -5_000_000_000],
+        ])
+        #expect(behind.moment(in: "b") == 4_900_000_000)
         #expect(
             self.moments("concurrent", a: (3000, -1), b: (2000, nil)) == "b 1995, a 2995, c 1995"
         )
