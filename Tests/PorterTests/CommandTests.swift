@@ -48,6 +48,7 @@ import Testing
         let text = """
             {"limitBytes": 4000000, "windows": [
               {"table": "full", "region": "r", "days": 35, "limitedBy": "bytes", "bytes": 3900000},
+              {"table": "far", "region": "r", "latestNs": 1000000000, "trouble": "r is silent"},
               {"table": "new", "region": "r", "days": 1, "earliestNs": null, "bytes": null}],
              "jobs": [
               {"kind": "restore", "table": "t", "status": "failed",
@@ -60,6 +61,7 @@ import Testing
         for part in [
             "3.9 MB less than 35 days: backup-limit is 4.0 MB\n", "new r not yet ? ? ? 1 day\n",
             "failed: a checksum is wrong (Damaged)\n", "70 items, 25 %, attempt 2\n",
+            " or later ? ? r is silent\n",
         ] {
             #expect(shown.contains(part), "\(shown)")
         }

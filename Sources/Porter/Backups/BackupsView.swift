@@ -27,10 +27,13 @@ public struct BackupsView {
             conceding: [.drop("copies")]
         )
         for window in windows {
+            // The end is as of the last look, which a region in trouble may not have had since.
+            let isStale = window["trouble"]?.string != nil && window["latestNs"]?.uint64 != nil
+            let end = Self.time(window["latestNs"]) + (isStale ? " or later" : "")
             table.row([
                 .plain(window.text("table")), .plain(window.text("region")),
                 .plain(window["earliestNs"]?.uint64.map(Window.text) ?? "not yet"),
-                .plain(Self.time(window["latestNs"])), Self.count(window["copies"]),
+                .plain(end), Self.count(window["copies"]),
                 Self.size(window["bytes"]), self.retention(window),
             ])
         }
