@@ -61,6 +61,37 @@ public final class StoreCopy: ReadableStore {
         }
     }
 
+    /// Writes the items and records of some partitions into a database of their own, `path/db`.
+    ///
+    /// - Returns: false, and writes nothing, when they take more than so many bytes.
+    public func extract(
+        _ partitions: [PartitionID],
+        bytesMax: Int,
+        to path: String
+    ) throws(StoreError) -> Bool {
+        let batch = try RocksBatch()
+        var bytes = 0
+        for space in [Space.meta, .item] {
+            for partition in partitions.sorted() where bytes <= bytesMax {
+                let (start, end) = (PartitionKeys.prefix(partition), PartitionKeys.end(partition))
+                try self.scan(space, from: start, to: end, reverse: false) { key, value in
+                    batch.put(StoredKey(space, Array(key)), Array(value))
+                    bytes += key.count + value.count
+                    return bytes <= bytesMax
+                }
+            }
+        }
+        guard bytes <= bytesMax else { return false }
+        try DataDirectory.make(path)
+        let database = try Database(path, RocksSettings(), create: true)
+        let options = rocksdb_writeoptions_create()
+        defer { rocksdb_writeoptions_destroy(options) }
+        rocksdb_writeoptions_disable_WAL(options, 1)
+        try attempt { rocksdb_write(database.pointer, options, batch.pointer, $0) }
+        try database.flush(waits: true)
+        return true
+    }
+
     public func get(_ space: Space, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
         var found: [UInt8]?
         try self.scan(space, from: key, to: key + [0], reverse: false) { _, value in

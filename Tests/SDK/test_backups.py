@@ -387,3 +387,10 @@ def test_an_archive_that_outgrows_its_limit_gives_up_its_oldest_moments(cluster_
         == "InvalidRestoreTimeException"
     again = restore(cluster, SourceTableName=table, UseLatestRestorableTime=True)
     assert restored(cluster, again) == cluster.items(table, US)
+    # What else a node has does not count against a small table.
+    filled(cluster, count=25, text="x" * 300_000)
+    arn = back_up(cluster, table)
+    (backup,) = report(cluster, table)["backups"]
+    files = [path for path in pathlib.Path(backup["folder"]).glob("copies/**/*") if path.is_file()]
+    assert 100_000 < sum(path.stat().st_size for path in files) < 1 << 20
+    assert restored(cluster, restore(cluster, BackupArn=arn)) == cluster.items(table, US)

@@ -112,16 +112,39 @@ struct LiveArchive {
         }
         var stores: [(name: String, store: any ReadableStore)] = []
         for name in chosen.compactMap({ nodes[$0].json["node"]?.string }) {
-            do throws(StoreError) {
-                try StoreCopy.prune(path + "/" + name, to: wanted)
-                stores.append((name, try StoreCopy(path + "/" + name)))
-            } catch {
-                throw JobFailure(ArchiveError(error))
-            }
+            stores.append((name, try Self.narrow(path + "/" + name, to: wanted)))
         }
         copy = try JobFailure.catching { () throws(ArchiveError) in
             try TableCopy(id, of: wanted, schema, archive: self.id, in: stores)
         }
         return copy
+    }
+
+    /// Of a table that takes no more than this, a copy is written rather than linked, if its links
+    /// would mostly keep other tables on the disk.
+    private static let extractBytesMax = 8 << 20
+
+    /// Opens a copy of a node's store, with as little of other tables as is cheap to leave out.
+    private static func narrow(
+        _ path: String,
+        to partitions: [PartitionID]
+    ) throws(JobFailure) -> StoreCopy {
+        func catching<Value>(_ work: () throws(StoreError) -> Value) throws(JobFailure) -> Value {
+            do { return try work() } catch { throw JobFailure(ArchiveError(error)) }
+        }
+        let own = path + ".own"
+        let isExtracted = try catching { () throws(StoreError) in
+            try StoreCopy.prune(path, to: partitions)
+            let linked = Files.names(in: path).reduce(0) { $0 + Files.size(path + "/" + $1) }
+            let bytesMax = min(Self.extractBytesMax, (linked - (1 << 20)) / 2)
+            return try StoreCopy(path).extract(partitions, bytesMax: bytesMax, to: own)
+        }
+        try JobFailure.catchingFiles { () throws(FileError) in
+            guard isExtracted else { return }
+            try Files.remove(path)
+            try Files.move(own + "/db", to: path)
+            try Files.remove(own)
+        }
+        return try catching { () throws(StoreError) in try StoreCopy(path) }
     }
 }
