@@ -5,6 +5,7 @@ public import Primitives
 
 /// The source of a job: a table as it was, in a backup or in an archive.
 public struct TableAtMoment {
+    private let folder: VaultFolder
     private let table: PointInTime
 
     /// For so long a restore to the latest moment waits for nodes that may be down.
@@ -22,7 +23,8 @@ public struct TableAtMoment {
         var moment = WallTime(nanoseconds: try source.required("moment", \.uint64))
         let takesEarlier = source["orEarlier"] == true
         let isLive = source["archive"]?.uint64 != nil
-        var timeline = try VaultFolder(try source.required("folder", \.string)).timeline()
+        self.folder = VaultFolder(try source.required("folder", \.string))
+        var timeline = try self.folder.timeline()
         var trouble: String?
         if isLive {
             let patience = takesEarlier ? Self.patience : JobContext.patience
@@ -49,7 +51,7 @@ public struct TableAtMoment {
         _ visit: (ItemKey, Item) throws(JobFailure) -> Void
     ) throws(JobFailure) {
         var failure: JobFailure?
-        try JobFailure.catching { () throws(ArchiveError) in
+        try self.folder.reading { () throws(ArchiveError) in
             try self.table.read(part: part) { key, item in
                 do throws(JobFailure) { try visit(key, item) } catch { failure = error }
                 return failure == nil
@@ -65,7 +67,7 @@ public struct TableAtMoment {
         _ visit: (ItemKey, _ former: Item?, _ current: Item?, WallTime) throws(JobFailure) -> Void
     ) throws(JobFailure) {
         var failure: JobFailure?
-        try JobFailure.catching { () throws(ArchiveError) in
+        try self.folder.reading { () throws(ArchiveError) in
             try self.table.changes(since: since, part: part) { change in
                 do throws(JobFailure) {
                     try visit(change.key, change.former, change.current, change.moment)

@@ -25,11 +25,12 @@ enum TendJob {
             let retention = Retention(keptFor: keptFor, bytesMax: bytesMax)
             first.nanoseconds = now.nanoseconds - min(now.nanoseconds, keptFor)
             // Where the logs do not get on they may have a gap, or be gone.
-            let isBehind = !isUpToDate(timeline)
-            if isBehind || timeline.wantsCopy(retention, now: now) || folder.bytes > bytesMax {
+            let isBroken = !isUpToDate(timeline) || Files.exists(folder.damageMark)
+            if isBroken || timeline.wantsCopy(retention, now: now) || folder.bytes > bytesMax {
                 do throws(JobFailure) {
                     let schema = try TargetTable(context.order).rules(context).schema
                     try archive.keep(try archive.copy(schema).copy)
+                    try? Files.remove(folder.damageMark)
                     trouble = nil
                 } catch {
                     trouble = trouble ?? error.message

@@ -12,6 +12,7 @@ import Tables
 /// copies/ID/NODE/       a copy of a node's store
 /// copies/ID/manifest    which partition lies where; without it the copy is unfinished
 /// moment-N              the earlier moment that a restore under way makes do with
+/// damaged               a reader has met rot: the next copy is due at once
 /// ```
 final class VaultFolder: Vault {
     let path: String
@@ -26,6 +27,18 @@ final class VaultFolder: Vault {
     func path(of file: ArchiveFile) -> String { "\(self.path)/log/\(file.text)" }
     func path(ofCopy id: UInt64) -> String { "\(self.path)/copies/\(id)" }
     func manifest(ofCopy id: UInt64) -> String { self.path(ofCopy: id) + "/manifest" }
+
+    var damageMark: String { self.path + "/damaged" }
+
+    /// Reads something, and leaves a mark when that meets rot.
+    func reading(_ work: () throws(ArchiveError) -> Void) throws(JobFailure) {
+        do {
+            try work()
+        } catch {
+            if case .damaged = error { try? Files.write([], to: self.damageMark) }
+            throw JobFailure(error)
+        }
+    }
 
     /// Finished or not.
     var copyIDs: [UInt64] { Files.names(in: self.path + "/copies").compactMap { UInt64($0) } }
