@@ -54,7 +54,9 @@ extension Timeline {
         let parts = self.copies.map { $0.parts.map(\.partition) }
         return self.logs.flatMap { log in
             log.files.filter { file in
-                let isFollowed = log.files.contains { $0.name.after >= file.end.last }
+                let isFollowed = log.files.contains {
+                    ($0.name.term, $0.name.after) > (file.name.term, file.name.after)
+                }
                 return parts.allSatisfy { parts in
                     parts.contains { part in
                         // Of two partitions with the same keys the later one is a descendant.
