@@ -373,7 +373,9 @@ def test_an_archive_that_outgrows_its_limit_gives_up_its_oldest_moments(cluster_
     early = now()
     for number in range(30):
         fill(cluster, table, 1, text=f"{number:05}" * 20_000)
-    assert window(cluster, table)["EarliestRestorableDateTime"] <= early
+    # The second look puts on record that the vault has all: the next leader repeats none of it.
+    for _ in range(2):
+        assert window(cluster, table)["EarliestRestorableDateTime"] <= early
     (before,) = report(cluster, table)["windows"]
     assert before["bytes"] > 3_000_000 and before["limitedBy"] == "time"
     # Archives are looked after once a minute, and at each start.

@@ -5,6 +5,8 @@ import pathlib
 import shutil
 import signal
 import subprocess
+import urllib.error
+import urllib.request
 import zlib
 
 import pytest
@@ -173,13 +175,34 @@ def test_what_a_later_binary_has_written_the_earlier_one_keeps(cluster_factory, 
     client.update_contributor_insights(TableName="kept", ContributorInsightsAction="ENABLE")
     upgrade(cluster, earlier, "--only", f"{US}-a")
     # The earlier one has refused nothing.
-    assert check_agreements(cluster) == {12, 13}
+    assert check_agreements(cluster) == {12, about(BINARY)["formats"]["newest"]}
     upgrade(cluster, earlier)
     client.update_table(TableName="kept", DeletionProtectionEnabled=True)
     upgrade(cluster, BINARY)
     assert client.describe_table(TableName="kept")["Table"]["DeletionProtectionEnabled"]
     told = client.describe_contributor_insights(TableName="kept")
     assert told["ContributorInsightsStatus"] == "ENABLED"
+
+
+def test_backups_and_a_binary_that_has_none_do_not_meet(cluster_factory, earlier):
+    cluster = cluster_factory(text=regions_text(US, nodes=3))
+    cluster.create_table("kept")
+    client = cluster.client(US, timeout=60)
+    upgrade(cluster, earlier, "--only", f"{US}-c")
+    table = cluster.describe("kept", US)
+    order = {"TableName": "kept", "TableId": table["TableId"], "Archive": 1}
+    request = urllib.request.Request(
+        cluster.node_endpoint(f"{US}-a"), json.dumps(order).encode(),
+        {"X-Amz-Target": "DynamoDB_20120810.OrderArchive", "x-atoll-control": "1"})
+    check_agreements(cluster)
+    with pytest.raises(urllib.error.HTTPError) as refused:
+        urllib.request.urlopen(request)
+    assert "runs an Atoll that has no backups" in refused.value.read().decode()
+    upgrade(cluster, BINARY)
+    client.create_backup(TableName="kept", BackupName="first")
+    marked = cluster.data(f"{US}-a") / "identity"
+    wait_until(lambda: "\nformat 14\n" in marked.read_text())
+    assert "are of format 14, and it reads" in refusal(cluster, earlier)
 
 
 def test_capacity_and_a_binary_that_cannot_throttle_do_not_meet(cluster_factory, earlier):
