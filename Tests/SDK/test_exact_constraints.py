@@ -31,12 +31,15 @@ OPERATIONS = [
     "EnableKinesisStreamingDestination", "DisableKinesisStreamingDestination",
     "UpdateKinesisStreamingDestination", "ExecuteStatement", "BatchExecuteStatement",
     "ExecuteTransaction", "UpdateTableReplicaAutoScaling", "CreateBackup",
-    "UpdateContinuousBackups",
+    "UpdateContinuousBackups", "DeleteBackup", "DescribeBackup", "ListBackups",
+    "RestoreTableFromBackup", "RestoreTableToPointInTime", "ExportTableToPointInTime",
+    "DescribeExport", "ListExports", "ImportTable", "DescribeImport", "ListImports",
+    "StartBulkPutItems", "DescribeBulkOperation", "ListBulkOperations", "CancelBulkOperation",
 ]
 # No node answers these to clients.
 RELAYED = {
-    "UpdateTableReplicaAutoScaling", "DescribeContinuousBackups", "CreateBackup",
-    "UpdateContinuousBackups",
+    "UpdateTableReplicaAutoScaling",
+    *(name for name in OPERATIONS if re.search("Backup|Restore|Export|Import|Bulk", name)),
 }
 TRANSACTIONS = {
     "TransactWriteItems": ["ConditionCheck", "Put", "Delete", "Update"], "TransactGetItems": ["Get"],
@@ -44,7 +47,7 @@ TRANSACTIONS = {
 # Always refused: of what it is given only the table's name is looked at.
 REFUSED = ["UpdateGlobalTableSettings"]
 # Members of which this version knows nothing but that they are there.
-UNKNOWN = {"VectorIndexes", "VectorIndexUpdates"}
+UNKNOWN = {"VectorIndexes", "VectorIndexUpdates", "VectorIndexOverride"}
 # The model's bound of 65,535 characters for names of attributes is told of as a rule of items.
 NAME_MAX = 65_535
 # Patterns that any printable text fulfils.
@@ -55,8 +58,11 @@ COMBINED = ("ExpectedAttributeMap", "FilterConditionMap")
 ARN = "arn:aws:dynamodb:us-east-1:000000000000:table/constraints"
 TEXTS = {
     "TableName": "constraints", "TableArn": "constraints", "ResourceArnString": ARN,
-    "IndexName": "index",
+    "IndexName": "index", "S3BucketOwner": "000000000000", "CsvDelimiter": ",",
 }
+TOKEN = "([0-9a-f]{16})+"
+# A text that breaks a pattern; one with a "!" breaks most.
+UNFIT = {"ClientToken": "a$bc", "CsvDelimiter": "a", "CsvHeader": "\x07"}
 
 
 def sample(name, seen=()):
@@ -83,6 +89,8 @@ def sample(name, seen=()):
             return {key: element, "other": copy.deepcopy(element)}
         return None if element is None else {key: element}
     if kind == "string":
+        if shape.get("pattern") == TOKEN:
+            return "a" * 112
         return TEXTS.get(name) or shape.get("enum", ["a" * max(4, shape.get("min", 0))])[0]
     if kind == "boolean":
         return True
@@ -178,8 +186,9 @@ def constraints(operation):
                  "enum value set: [", set(shape["enum"]))
             continue
         if "pattern" in shape and not shape["pattern"].startswith(ANY_TEXT):
-            yield steps, "pattern", broken(body, steps, "a!bc"), \
-                f"Value 'a!bc' at '{path}' failed to satisfy constraint: Member must satisfy " \
+            unfit = UNFIT.get(name, "a!bc")
+            yield steps, "pattern", broken(body, steps, unfit), \
+                f"Value '{unfit}' at '{path}' failed to satisfy constraint: Member must satisfy " \
                 f"regular expression pattern: {shape['pattern']}"
         counted = kind in ("string", "list", "map")
         unit = "length" if counted else "value"
@@ -220,6 +229,9 @@ DIFFERENT = {
     ("*", "tableName", "max"): LONG_NAME,
     # Its table is only a filter; nothing is known of it but the model's bound.
     ("ListContributorInsights", "tableName", "max"): LONG_NAME.replace("255", "1024"),
+    ("ListBackups", "tableName", "max"): LONG_NAME.replace("255", "1024"),
+    ("*", "backupArn", "min"): "=Invalid Backup ARN",
+    ("*", "backupArn", "max"): "=Invalid Backup ARN",
     ("*", "tags.1.member.key", "min"): "=The Tag Key provided is invalid, Key: ",
     ("*", "tags.1.member.key", "max"): f"=The Tag Key provided is invalid, Key: {'a' * 129}",
     ("*", "tags.1.member.key", "null"): "=The Tag Key provided is invalid, Key: null",
@@ -271,7 +283,7 @@ for control in ("CreateTable", "UpdateTable", "DeleteTable", "DescribeTable", "U
                 "DescribeKinesisStreamingDestination", "EnableKinesisStreamingDestination",
                 "DisableKinesisStreamingDestination", "UpdateKinesisStreamingDestination",
                 "DescribeContributorInsights", "UpdateContributorInsights", "CreateBackup",
-                "UpdateContinuousBackups"):
+                "UpdateContinuousBackups", "StartBulkPutItems"):
     DIFFERENT[control, "tableName", "null"] = NO_TABLE
 def hidden(member, rule):
     return f"Value at '{member}' failed to satisfy constraint: Member must have length {rule}"
@@ -289,6 +301,8 @@ for transaction, actions in TRANSACTIONS.items():
     for (path, member), (least, most) in lengths.items():
         DIFFERENT[transaction, path, "min"] = hidden(member, f"greater than or equal to {least}")
         DIFFERENT[transaction, path, "max"] = hidden(member, f"less than or equal to {most}")
+# Whatever has the wrong length here breaks its pattern too, or the other way round.
+TWICE = {"inputFormatOptions.csv.delimiter", "nextToken"}
 # Here the service's own rules come behind rules between members, which these bodies break: the
 # Swift tests have them.
 RULES_FIRST = {
@@ -378,6 +392,10 @@ def test_constraints(ask, operation):
             continue
         count += 1
         got = told(ask(operation, bad))
+        if path in TWICE and str(got[1]).startswith("2 validation errors detected: "):
+            parts = got[1].removeprefix("2 validation errors detected: ").split("; Value ")
+            if expected in (parts[0], "Value " + parts[1]):
+                continue
         if got[0] != "ValidationException" or not agrees(got[1], expected):
             wrong.append(f"{path} {kind}: {got[0]}: {got[1]!r:.300}\n    expected {expected!r:.300}")
     assert not wrong, f"{len(wrong)} of {count}\n" + "\n".join(wrong)
@@ -436,6 +454,10 @@ def mistypes(name, is_member):
 def test_types(ask, operation):
     root = MODEL["operations"][operation]["input"]["shape"]
     body = sample(root)
+    if "FilterSpecification" in body:
+        # Its names and values are read with its expressions, once all else is right.
+        body.update(TableArn=ARN, S3SseAlgorithm="KMS", ExportType="INCREMENTAL_EXPORT")
+        body["ExportTime"] = None
     wrong, count = [], 0
     cases = [((), root, False), *walk(root)]
     for steps, name, _ in cases:
