@@ -49,9 +49,17 @@ public struct PointInTime {
         for (place, part) in self.copy.parts.enumerated() {
             totals.items += Int(clamping: part.partition.itemCount)
             totals.bytes += Int(clamping: part.partition.sizeBytes)
-            try self.replay(place, in: part.partition.range) { change in
-                totals.items += change.growth.items
-                totals.bytes += change.growth.bytes
+            // Another region's version may come between a transaction's decision and its write.
+            // It does not count yet, but the write's growth is measured from it.
+            var later: [ItemKey: (items: Int, bytes: Int)] = [:]
+            try self.readLogs(place, in: part.partition.range) { change in
+                let before = later.removeValue(forKey: change.key) ?? (0, 0)
+                let growth = (
+                    before.items + change.growth.items, before.bytes + change.growth.bytes
+                )
+                guard change.moment <= self.moment else { return later[change.key] = growth }
+                totals.items += growth.0
+                totals.bytes += growth.1
             }
         }
         return (max(0, totals.items), max(0, totals.bytes))
@@ -145,10 +153,19 @@ public struct PointInTime {
         in slice: KeyRange,
         _ visit: (ArchivedChange) -> Void
     ) throws(ArchiveError) {
+        try self.readLogs(part, in: slice) { if $0.moment <= self.moment { visit($0) } }
+    }
+
+    /// The same with the few later ones that lie between them.
+    private func readLogs(
+        _ part: Int,
+        in slice: KeyRange,
+        _ visit: (ArchivedChange) -> Void
+    ) throws(ArchiveError) {
         for stretch in self.stretches[part] {
             guard let keys = stretch.keys.intersection(slice) else { continue }
             try stretch.log.read(after: stretch.after, until: self.moment, self.vault) { change in
-                if change.moment <= self.moment, keys.contains(change.key.bytes) { visit(change) }
+                if keys.contains(change.key.bytes) { visit(change) }
             }
         }
     }
