@@ -17,10 +17,9 @@ let settings =
 let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 let offTheDataPath: Set = [
-    "Buckets",
-    "Snapshots", "Backups",
-    "Protocols", "Monitoring", "FaultInjection", "Scaling", "Pricing", "Topology", "Views", "Fleet",
-    "Terminal", "Shell", "Porter", "Laboratory",
+    "Protocols", "Monitoring", "FaultInjection", "Scaling", "Backups", "Pricing", "Topology",
+    "Views",
+    "Fleet", "Buckets", "Snapshots", "Terminal", "Shell", "Porter", "Laboratory",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -28,14 +27,15 @@ let offTheDataPath: Set = [
 let testSettings = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
 /// A Swift target with the settings that every target of this package shares and a page.
-func module(_ name: String, _ dependencies: [Target.Dependency] = [], resources: [Resource]? = nil)
+///
+/// `files` are part of the binary through `CEmbedded`.
+func module(_ name: String, _ dependencies: [Target.Dependency] = [], files: String? = nil)
     -> Target
 {
     .target(
         name: name,
         dependencies: dependencies,
-        exclude: ["README.md"],
-        resources: resources,
+        exclude: ["README.md", files].compactMap { $0 },
         swiftSettings: offTheDataPath.contains(name) ? compact : settings
     )
 }
@@ -70,9 +70,10 @@ let package = Package(
         .systemLibrary(name: "CYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
 
         .systemLibrary(name: "CText"),
+        .target(name: "CEmbedded"),
 
         // The core: no I/O, no clock, no threads, no Foundation.
-        module("Primitives", ["CDeflate"]),
+        module("Primitives", ["CDeflate", "CEmbedded"]),
         module("DataModel", ["Primitives"]),
         module("Expressions", ["Primitives", "DataModel"]),
         module("PartiQL", ["Primitives", "DataModel", "Expressions"]),
@@ -124,7 +125,7 @@ let package = Package(
         module("Backups", ["Primitives", "HTTP", "Protocols"]),
 
         // What traffic would cost on the service.
-        module("Pricing", ["HTTP"], resources: [.embedInCode("Data/prices.json")]),
+        module("Pricing", ["HTTP", "Primitives"], files: "Data"),
 
         // Histories and their judges: nothing of the core.
         module("History"),
@@ -149,7 +150,7 @@ let package = Package(
         module(
             "Topology",
             ["CYAML", "HTTP", "Primitives", "Placement"],
-            resources: [.embedInCode("Data/aws-rtt.csv")]
+            files: "Data"
         ),
         module(
             "NodeHost",
@@ -168,7 +169,7 @@ let package = Package(
                 "History",
             ]
         ),
-        module("Views", ["HTTP", "Primitives"], resources: [.embedInCode("Page")]),
+        module("Views", ["HTTP", "Primitives"], files: "Page"),
         module(
             "Fleet",
             [
@@ -210,7 +211,7 @@ let package = Package(
                 "Pricing",
                 "Throttling", "Scaling", "FaultInjection",
             ],
-            resources: [.embedInCode("Reports/Data/report.html")]
+            files: "Reports/Data"
         ),
         .executableTarget(
             name: "atoll",

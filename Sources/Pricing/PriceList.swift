@@ -1,3 +1,5 @@
+import Primitives
+
 /// What DynamoDB's bill charges for, named as in a price file.
 public enum Charge: String, CaseIterable, Sendable {
     case reads = "millionReads"
@@ -53,7 +55,7 @@ public struct PriceList: Sendable {
 
     /// The prices that Atoll brings.
     public static let builtIn: PriceList = {
-        guard let list = try? PriceList(file: PackageResources.prices_json) else {
+        guard let list = try? PriceList(file: EmbeddedFiles.bytes(of: "prices.json")) else {
             preconditionFailure("Data/prices.json is a price file")
         }
         return list

@@ -25,7 +25,7 @@ public enum RegionDistances {
         var medians: [[Nanoseconds]]
     }
 
-    private static let table: Table = Self.parse(PackageResources.aws_rtt_csv)
+    private static let table: Table = Self.parse(EmbeddedFiles.bytes(of: "aws-rtt.csv"))
 
     /// Lines of `from,to,p50,p90` in milliseconds, sorted by both names, after a heading.
     private static func parse(_ bytes: [UInt8]) -> Table {

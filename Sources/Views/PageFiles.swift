@@ -3,47 +3,15 @@ import Primitives
 
 /// The page that shows films: served file by file, or as one file that holds everything.
 public enum PageFiles {
-    private static let modules: [(name: String, bytes: [UInt8])] = [
-        ("beginning.js", PackageResources.beginning_js),
-        ("chart.js", PackageResources.chart_js),
-        ("compare.js", PackageResources.compare_js),
-        ("dots.js", PackageResources.dots_js),
-        ("elements.js", PackageResources.elements_js),
-        ("events.js", PackageResources.events_js),
-        ("experiment.js", PackageResources.experiment_js),
-        ("faults.js", PackageResources.faults_js),
-        ("film.js", PackageResources.film_js),
-        ("header.js", PackageResources.header_js),
-        ("help.js", PackageResources.help_js),
-        ("holdings.js", PackageResources.holdings_js),
-        ("layout.js", PackageResources.layout_js),
-        ("line.js", PackageResources.line_js),
-        ("live.js", PackageResources.live_js),
-        ("main.js", PackageResources.main_js),
-        ("map.js", PackageResources.map_js),
-        ("menu.js", PackageResources.menu_js),
-        ("messages.js", PackageResources.messages_js),
-        ("pace.js", PackageResources.pace_js),
-        ("path.js", PackageResources.path_js),
-        ("places.js", PackageResources.places_js),
-        ("player.js", PackageResources.player_js),
-        ("plot.js", PackageResources.plot_js),
-        ("region.js", PackageResources.region_js),
-        ("sample.js", PackageResources.sample_js),
-        ("scales.js", PackageResources.scales_js),
-        ("sentence.js", PackageResources.sentence_js),
-        ("simulation.js", PackageResources.simulation_js),
-        ("stage.js", PackageResources.stage_js),
-        ("state.js", PackageResources.state_js),
-        ("strip.js", PackageResources.strip_js),
-        ("triggers.js", PackageResources.triggers_js),
-        ("underway.js", PackageResources.underway_js),
-        ("ways.js", PackageResources.ways_js),
-    ]
-    private static let styles: [(name: String, bytes: [UInt8])] = [
-        ("page.css", PackageResources.page_css), ("replay.css", PackageResources.replay_css),
-    ]
+    private static let modules = Self.files(ending: ".js")
+    private static let styles = Self.files(ending: ".css")
     private static let folder = "/page/"
+
+    private static func files(ending: String) -> [(name: String, bytes: [UInt8])] {
+        EmbeddedFiles.names.filter { $0.hasPrefix("page/") && $0.hasSuffix(ending) }.map {
+            (String($0.dropFirst("page/".count)), EmbeddedFiles.bytes(of: $0))
+        }
+    }
 
     /// Every file but the page itself; a test compares them with the folder.
     public static var names: [String] { (self.modules + self.styles).map(\.name) }
@@ -129,7 +97,10 @@ public enum PageFiles {
         return out
     }
 
-    private static let template = String(decoding: PackageResources.index_html, as: UTF8.self)
+    private static let template = String(
+        decoding: EmbeddedFiles.bytes(of: "page/index.html"),
+        as: UTF8.self
+    )
 
     private static func page(_ head: [UInt8]) -> [UInt8] {
         let parts = self.template.split(separator: "ATOLL_HEAD\n", maxSplits: 1)

@@ -15,7 +15,7 @@ import Testing
 
     /// What each target may import; system modules included.
     static let allowed: [String: Set<String>] = [
-        "Primitives": ["CDeflate"],
+        "Primitives": ["CDeflate", "CEmbedded"],
         "DataModel": ["Primitives"],
         "Expressions": ["Primitives", "DataModel"],
         "PartiQL": ["Primitives", "DataModel", "Expressions"],
@@ -44,7 +44,7 @@ import Testing
         "Monitoring": ["Primitives", "HTTP", "Protocols"],
         "FaultInjection": ["Primitives", "HTTP", "Protocols"],
         "Backups": ["Primitives", "HTTP", "Protocols"],
-        "Pricing": ["HTTP"],
+        "Pricing": ["HTTP", "Primitives"],
         "Interchange": ["Primitives", "DataModel", "Expressions", "HTTP", "Service"],
         "Scaling": ["Primitives", "HTTP", "Protocols", "Monitoring"],
         "History": [],
@@ -129,12 +129,13 @@ import Testing
 
     @Test(arguments: SourceTree.targets.filter(core.contains))
     func coreNamesNoClockThreadOrChance(target: String) throws {
+        let banned = Self.banned.joined(separator: "|")
         for file in try SourceTree.swiftFiles(of: target) {
             for (number, line) in file.codeLines {
-                for pattern in Self.banned
-                where line.range(of: pattern, options: .regularExpression) != nil {
-                    Issue.record("\(file.path):\(number) uses \(pattern): \(line)")
+                guard let found = line.range(of: banned, options: .regularExpression) else {
+                    continue
                 }
+                Issue.record("\(file.path):\(number) uses \(line[found]): \(line)")
             }
         }
     }

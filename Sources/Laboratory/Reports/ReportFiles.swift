@@ -1,6 +1,7 @@
 import Fleet
 import Glibc
 public import HTTP
+import Primitives
 
 /// Writes a report in every form that somebody reads; all of them are made from its JSON.
 public enum ReportFiles {
@@ -17,7 +18,10 @@ public enum ReportFiles {
         }
     }
 
-    private static let template = String(decoding: PackageResources.report_html, as: UTF8.self)
+    private static let template = String(
+        decoding: EmbeddedFiles.bytes(of: "report.html"),
+        as: UTF8.self
+    )
 
     /// One file that needs nothing else.
     public static func page(_ json: JSONValue) -> [UInt8] {

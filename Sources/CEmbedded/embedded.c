@@ -1,0 +1,141 @@
+// In C, because Swift takes a minute to compile these files as arrays of numbers.
+#include "embedded.h"
+
+#pragma clang diagnostic ignored "-Wc23-extensions"
+
+#define BEGIN(name) {name, (const unsigned char[]){
+#define END , 0}},
+
+static const struct {
+    const char *name;
+    const unsigned char *text;
+} files[] = {
+BEGIN("page/beginning.js")
+#embed "../Views/Page/beginning.js"
+END
+BEGIN("page/chart.js")
+#embed "../Views/Page/chart.js"
+END
+BEGIN("page/compare.js")
+#embed "../Views/Page/compare.js"
+END
+BEGIN("page/dots.js")
+#embed "../Views/Page/dots.js"
+END
+BEGIN("page/elements.js")
+#embed "../Views/Page/elements.js"
+END
+BEGIN("page/events.js")
+#embed "../Views/Page/events.js"
+END
+BEGIN("page/experiment.js")
+#embed "../Views/Page/experiment.js"
+END
+BEGIN("page/faults.js")
+#embed "../Views/Page/faults.js"
+END
+BEGIN("page/film.js")
+#embed "../Views/Page/film.js"
+END
+BEGIN("page/header.js")
+#embed "../Views/Page/header.js"
+END
+BEGIN("page/help.js")
+#embed "../Views/Page/help.js"
+END
+BEGIN("page/holdings.js")
+#embed "../Views/Page/holdings.js"
+END
+BEGIN("page/index.html")
+#embed "../Views/Page/index.html"
+END
+BEGIN("page/layout.js")
+#embed "../Views/Page/layout.js"
+END
+BEGIN("page/line.js")
+#embed "../Views/Page/line.js"
+END
+BEGIN("page/live.js")
+#embed "../Views/Page/live.js"
+END
+BEGIN("page/main.js")
+#embed "../Views/Page/main.js"
+END
+BEGIN("page/map.js")
+#embed "../Views/Page/map.js"
+END
+BEGIN("page/menu.js")
+#embed "../Views/Page/menu.js"
+END
+BEGIN("page/messages.js")
+#embed "../Views/Page/messages.js"
+END
+BEGIN("page/pace.js")
+#embed "../Views/Page/pace.js"
+END
+BEGIN("page/page.css")
+#embed "../Views/Page/page.css"
+END
+BEGIN("page/path.js")
+#embed "../Views/Page/path.js"
+END
+BEGIN("page/places.js")
+#embed "../Views/Page/places.js"
+END
+BEGIN("page/player.js")
+#embed "../Views/Page/player.js"
+END
+BEGIN("page/plot.js")
+#embed "../Views/Page/plot.js"
+END
+BEGIN("page/region.js")
+#embed "../Views/Page/region.js"
+END
+BEGIN("page/replay.css")
+#embed "../Views/Page/replay.css"
+END
+BEGIN("page/sample.js")
+#embed "../Views/Page/sample.js"
+END
+BEGIN("page/scales.js")
+#embed "../Views/Page/scales.js"
+END
+BEGIN("page/sentence.js")
+#embed "../Views/Page/sentence.js"
+END
+BEGIN("page/simulation.js")
+#embed "../Views/Page/simulation.js"
+END
+BEGIN("page/stage.js")
+#embed "../Views/Page/stage.js"
+END
+BEGIN("page/state.js")
+#embed "../Views/Page/state.js"
+END
+BEGIN("page/strip.js")
+#embed "../Views/Page/strip.js"
+END
+BEGIN("page/triggers.js")
+#embed "../Views/Page/triggers.js"
+END
+BEGIN("page/underway.js")
+#embed "../Views/Page/underway.js"
+END
+BEGIN("page/ways.js")
+#embed "../Views/Page/ways.js"
+END
+BEGIN("prices.json")
+#embed "../Pricing/Data/prices.json"
+END
+BEGIN("aws-rtt.csv")
+#embed "../Topology/Data/aws-rtt.csv"
+END
+BEGIN("report.html")
+#embed "../Laboratory/Reports/Data/report.html"
+END
+    {0, 0},
+};
+
+const char *atoll_embedded_name(int place) { return files[place].name; }
+
+const unsigned char *atoll_embedded_text(int place) { return files[place].text; }
