@@ -19,6 +19,14 @@ public struct NodeLoop: ~Copyable {
 
     public init(_ node: consuming Node) { self.node = node }
 
+    /// Asks the node where it lies.
+    ///
+    /// A class that holds the loop would copy the whole node for each call of `loop.node`.
+    @inline(never)
+    public borrowing func ask<Value>(_ question: (borrowing Node) -> Value) -> Value {
+        question(self.node)
+    }
+
     /// Passes one event to the node.
     ///
     /// - Returns: false when a stalled turn keeps events out: nothing can be promised. Clients are

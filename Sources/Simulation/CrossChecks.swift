@@ -81,11 +81,11 @@ struct CrossChecks {
 
     mutating func turned(_ machine: Machine, _ world: World) {
         guard let process = machine.process else { return }
-        let slots = process.loop.node.slotCount
+        let slots = process.loop.ask { $0.slotCount }
         while self.seen[machine.index].count < slots { self.seen[machine.index].append(nil) }
         // A group that was not flushed is as it was.
-        for slot in process.loop.node.flushedSlots {
-            guard let view = process.loop.node.groupView(at: slot) else {
+        for slot in process.loop.ask({ $0.flushedSlots }) {
+            guard let view = process.loop.ask({ $0.groupView(at: slot) }) else {
                 self.forget(slot, of: machine)
                 continue
             }
@@ -181,7 +181,7 @@ struct CrossChecks {
                 from: first,
                 through: view.last.index,
                 slot: view.slot
-            ), var previous = process.loop.node.term(at: from, slot: view.slot)
+            ), var previous = process.loop.ask({ $0.term(at: from, slot: view.slot) })
         else { return from }
         var reached = from
         for entry in entries {
@@ -227,7 +227,7 @@ struct CrossChecks {
             let position = self.records[key]!.committed[commit.index.value],
             commit.index > view.base.index
         else { return }
-        let term = process.loop.node.term(at: commit.index, slot: view.slot)
+        let term = process.loop.ask { $0.term(at: commit.index, slot: view.slot) }
         if view.last.index < commit.index || (term != nil && term != Term(position.term)) {
             self.complain(
                 "\(place()): leads term \(view.term.value) without entry "
@@ -248,7 +248,9 @@ struct CrossChecks {
         var index = max(from, view.base.index)
         while index < view.commit {
             index = LogIndex(index.value + 1)
-            guard let term = process.loop.node.term(at: index, slot: view.slot) else { continue }
+            guard let term = process.loop.ask({ $0.term(at: index, slot: view.slot) }) else {
+                continue
+            }
             let position = Position(index: index.value, term: term.value)
             let known = self.records[key, default: Record()].committed[index.value]
             if let known, known != position {

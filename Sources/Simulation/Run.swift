@@ -500,12 +500,11 @@ final class Run: WorldObserver {
         let isSample = self.turnsLooked % 512 == 0
         if self.turnsLooked % 256 == 0 { self.sampleLocalIndexes(machine) }
         if self.turnsLooked.isTurnToReadStreams { self.sampleStreams(machine) }
-        let broken =
-            self.turnsLooked % 64 == 0
-            ? process.loop.node.checkInvariants(
-                sampleDigests: isSample,
-                sample: self.turnsLooked / 512
-            ) : process.loop.node.checkTurn()
+        let broken = process.loop.ask { [turns = self.turnsLooked] node in
+            turns % 64 == 0
+                ? node.checkInvariants(sampleDigests: isSample, sample: turns / 512)
+                : node.checkTurn()
+        }
         if let text = broken.first {
             self.fail(.invariant, "\(self.world.name(machine.index)): \(text)")
         }

@@ -38,15 +38,18 @@ struct MoveChecks {
     mutating func turned(_ machine: Machine, _ world: World) -> String? {
         guard let process = machine.process else { return nil }
         if let text = self.noteErased(machine, process, world) { return text }
-        for slot in process.loop.node.flushedSlots {
-            guard let view = process.loop.node.groupView(at: slot), view.id != .catalog else {
+        for slot in process.loop.ask({ $0.flushedSlots }) {
+            guard let view = process.loop.ask({ $0.groupView(at: slot) }), view.id != .catalog
+            else {
                 continue
             }
             let key = GroupKey(region: machine.region, group: view.id)
             var text: String?
             if self.records[key]?.erased.contains(view.replica) == true {
                 text = "has a replica again under the name of one that it erased"
-            } else if view.isLeader, let members = process.loop.node.configuration(slot: slot) {
+            } else if view.isLeader,
+                let members = process.loop.ask({ $0.configuration(slot: slot) })
+            {
                 text = self.led(view, members, key, world)
             }
             if let text { return "\(world.name(machine.index)), group \(view.id.number): \(text)" }
@@ -59,7 +62,7 @@ struct MoveChecks {
         _ process: Machine.Process,
         _ world: World
     ) -> String? {
-        let version = process.loop.node.catalogVersion
+        let version = process.loop.ask { $0.catalogVersion }
         let before = self.hosted[machine.index] ?? Hosted()
         guard before.versions != (version, version) else { return nil }
         let names = process.loop.node.groupViews.map { (id: $0.id, replica: $0.replica) }
