@@ -21,6 +21,13 @@ import Testing
         #expect(reports.contains { $0.moments > 10 })
     }
 
+    @Test("a size counts the transaction that has replaced another region's later version")
+    func totals() {
+        var given = SeedRuns.given(10)
+        given.archives = true
+        SeedRuns.expectNothingWrong(177, given)
+    }
+
     @Test("a restore that is planned is done, in another region too") func planned() throws {
         var given = SeedRuns.given(3, tables: .plain, requests: .single)
         given.plan = ClusterPlan(name: "two", regions: ["one", "other"], nodesPerRegion: 3)

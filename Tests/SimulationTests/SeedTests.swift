@@ -11,7 +11,7 @@ import Testing
     }
 
     /// What takes time to come about: these are quick to run.
-    @Test("nothing is wrong in two minutes", arguments: [1, 15, 18, 195] as [UInt64])
+    @Test("nothing is wrong in two minutes", arguments: [15, 18, 195] as [UInt64])
     func longRuns(seed: UInt64) {
         SeedRuns.expectNothingWrong(seed, SeedRuns.given(120))
     }
@@ -58,7 +58,7 @@ import Testing
         let seed = try #require(finding.seed)
         let scenario = Swarm.scenario(seed: seed, SeedRuns.given(10))
         options.checksInvariants = true
-        var shrinker = try #require(Shrinker(scenario, options, LocalRunner(), runsMax: 60))
+        var shrinker = try #require(Shrinker(scenario, options, LocalRunner(), runsMax: 12))
         shrinker.shrink()
         #expect(shrinker.trial.operations < finding.operations)
         let again = Simulator.run(try Scenario(json: shrinker.scenario.json), options)

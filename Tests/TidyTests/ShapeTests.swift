@@ -102,9 +102,10 @@ import Testing
     /// first line that closes at its own indentation.
     static func functions(of file: SourceTree.File) -> [(Int, Int)] {
         var found: [(Int, Int)] = []
+        let opening = /([a-z@()_]+ )*(func |init[?(<])/
         for (index, line) in file.lines.enumerated() {
             let code = line.drop { $0 == " " }
-            let isFunction = code.contains(/^([a-z@()_]+ )*(func |init[?(<])/)
+            let isFunction = code.prefixMatch(of: opening) != nil
             guard isFunction, !code.hasPrefix("//"), !code.hasPrefix("/"), !code.contains("\"")
             else { continue }
             let indent = String(line.prefix(line.count - code.count))
