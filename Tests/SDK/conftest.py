@@ -1,6 +1,7 @@
 """Real clusters for SDK tests: processes, sockets and disks, on ports of their own."""
 import ctypes
 import functools
+import gc
 import json
 import os
 import pathlib
@@ -18,6 +19,9 @@ import boto3
 import pytest
 from botocore.config import Config
 from botocore.exceptions import ClientError
+
+# The models that botocore loads are millions of objects, which each collection would walk.
+gc.set_threshold(50_000)
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # Another build can be tested by naming it, such as one with a sanitizer.
