@@ -481,5 +481,35 @@ extension Bug {
             "Items of a load are still taken when the table is in use.",
             "a write to a restored table stays; requests of a load that come late"
         ),
+        Entry(
+            "cache-fill-overwrites-write",
+            "A cache stores what a miss has read, although the item was written meanwhile.",
+            "a cache shows what was written through it; busy keys"
+        ),
+        Entry(
+            "cache-last-answer-wins",
+            "Of writes to an item that overlap, a cache keeps the one that is answered last.",
+            "a cache shows what was written through it; busy keys, slow links"
+        ),
+        Entry(
+            "cache-stores-refused-write",
+            "A cache stores a put whose condition has failed.",
+            "no read returns what was refused; conditions"
+        ),
+        Entry(
+            "cache-hit-renews",
+            "Each hit lets an entry's time to live begin again.",
+            "staleness within the time to live; writes around the cache"
+        ),
+        Entry(
+            "cache-answers-strong-reads",
+            "A cache answers strongly consistent reads itself.",
+            "linearizability; writes around the cache"
+        ),
+        Entry(
+            "cache-misses-gap",
+            "A cache's replica keeps its entries although it has missed changes.",
+            "replicas agree with the primary; streams that break"
+        ),
     ]
 }

@@ -125,6 +125,14 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case watermarkPassesMarks
     case lateLoadOverwrites
 
+    // Caches.
+    case cacheFillOverwritesWrite
+    case cacheLastAnswerWins
+    case cacheStoresRefusedWrite
+    case cacheHitRenews
+    case cacheAnswersStrongReads
+    case cacheMissesGap
+
     /// As `--bug` takes it.
     public var name: String { self.entry.name }
     /// What is wrong, in one line.
