@@ -22,10 +22,12 @@ public final class TCPListener: LoopHandle {
         _ state: LoopState,
         _ address: ListenAddress,
         port: UInt16,
+        isShared: Bool,
         _ onAccept: @escaping (TCPConnection) -> Void
     ) throws(LoopError) -> TCPListener {
         let listener = try TCPListener(state, onAccept)
         do {
+            if isShared { try listener.share() }
             try listener.listen(address, port)
         } catch {
             listener.close()
@@ -40,6 +42,18 @@ public final class TCPListener: LoopHandle {
     }
 
     override func didClose() { self.onAccept = nil }
+
+    /// This libuv knows no `SO_REUSEPORT`, so it is given a socket that has it.
+    private func share() throws(LoopError) {
+        guard let tcp = self.pointer(as: uv_tcp_t.self) else { return }
+        let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        guard descriptor >= 0 else { throw LoopError(-errno, while: "make a socket") }
+        var isOn: Int32 = 1
+        let isSet = setsockopt(descriptor, SOL_SOCKET, SO_REUSEPORT, &isOn, 4) == 0
+        let status = isSet ? uv_tcp_open(tcp, descriptor) : -errno
+        if status < 0 { Glibc.close(descriptor) }
+        try check(status, "share a port")
+    }
 
     private func listen(_ address: ListenAddress, _ port: UInt16) throws(LoopError) {
         guard let tcp = self.pointer(as: uv_tcp_t.self),
@@ -135,13 +149,15 @@ extension EventLoop {
     /// one.
     ///
     /// `onAccept` sets the connection's callbacks; reading starts when it returns, unless it closed
-    /// or paused. A port in use is an error that names its holder.
+    /// or paused. A port in use is an error that names its holder, unless both have it `isShared`:
+    /// then each gets some of its connections.
     public func listen(
         port: UInt16,
         at address: ListenAddress = .loopback,
+        isShared: Bool = false,
         onAccept: @escaping (TCPConnection) -> Void
     ) throws(LoopError) -> TCPListener {
-        try TCPListener.start(self.state, address, port: port, onAccept)
+        try TCPListener.start(self.state, address, port: port, isShared: isShared, onAccept)
     }
 
     /// Connects to 127.0.0.1; `done` is called from the loop and sets the connection's callbacks.
