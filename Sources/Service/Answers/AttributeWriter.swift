@@ -12,6 +12,15 @@ extension JSONWriter {
         }
     }
 
+    /// `{"S": "text"}`.
+    public mutating func value(_ value: PackedValue) {
+        self.separate()
+        value.bytes.withUnsafeBytes { bytes in
+            var walker = PackedWalker(UnsafeRawBufferPointer(rebasing: bytes[value.range]))
+            self.attribute(&walker)
+        }
+    }
+
     /// Appends the entries of a map or item in braces.
     ///
     /// Punctuation is appended in runs, which is most of the speed of a response.
