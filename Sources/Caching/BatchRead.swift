@@ -1,0 +1,89 @@
+import DataModel
+import Primitives
+import Service
+
+/// A BatchGetItem, parted into what the cache has and what the database is asked for.
+struct BatchRead: Sendable {
+    let request: BatchGetItemRequest
+    private(set) var hits: [CacheKey] = []
+    /// The birth of the oldest hit.
+    private(set) var oldest = Instant.distantFuture
+    /// Of the tables that are read eventually.
+    private(set) var misses: [CacheKey] = []
+    /// What the database is asked; nil for nothing.
+    private(set) var rest: BatchGetItemRequest?
+    /// For each table, its items from the cache; no projection where the database applies it.
+    private var parts: [(projection: Projection?, items: [Item])] = []
+
+    /// Nil when the database would refuse the request.
+    init?(_ request: BatchGetItemRequest, _ store: CacheStore, now: Instant) {
+        self.request = request
+        var asked: [BatchGetTable] = []
+        var bytes = 0
+        for table in request.tables {
+            guard table.consistentRead != true else {
+                asked.append(table)
+                self.parts.append((nil, []))
+                continue
+            }
+            let keys = table.keys.map { CacheKey(table.table, key: $0) }
+            guard !keys.isEmpty, Set(keys).count == keys.count,
+                let projection = Projection(table.projection, table.attributesToGet, table.bindings)
+            else { return nil }
+            var (items, missing) = ([Item](), [Item]())
+            for key in keys {
+                guard bytes < CacheLimits.batchBytesMax, let entry = store.entry(key, now: now)
+                else {
+                    self.misses.append(key)
+                    missing.append(key.attributes)
+                    continue
+                }
+                self.hits.append(key)
+                self.oldest = min(self.oldest, entry.born)
+                bytes += entry.bytes
+                if let item = entry.item { items.append(projection.apply(to: item)) }
+            }
+            self.parts.append((projection, items))
+            if !missing.isEmpty { asked.append(BatchGetTable(table: table.table, keys: missing)) }
+        }
+        guard !self.parts.isEmpty else { return nil }
+        guard !asked.isEmpty else { return }
+        self.rest = BatchGetItemRequest(tables: asked)
+        self.rest?.returnConsumedCapacity = request.returnConsumedCapacity
+    }
+
+    /// What the database has said of each miss that it has processed: the item, or that there is none.
+    func findings(in response: BatchGetItemResponse) -> [CacheKey: Item?] {
+        var found: [CacheKey: Item?] = [:]
+        for key in self.misses { found.updateValue(nil, forKey: key) }
+        for result in response.results {
+            guard let key = self.misses.first(where: { $0.table == result.table }) else { continue }
+            let names = key.attributes.entries.map(\.name)
+            for item in result.items {
+                found[CacheKey(result.table, key: item.projected(names))] = item
+            }
+        }
+        for table in response.unprocessed {
+            for key in table.keys { found.removeValue(forKey: CacheKey(table.table, key: key)) }
+        }
+        return found
+    }
+
+    /// The answer to the whole request.
+    func completed(_ response: BatchGetItemResponse) -> BatchGetItemResponse {
+        var whole = BatchGetItemResponse(results: [])
+        for (var table, part) in zip(self.request.tables, self.parts) {
+            let name = table.table
+            let read = response.results.first { $0.table == name }?.items ?? []
+            let items = part.items + read.map { part.projection?.apply(to: $0) ?? $0 }
+            whole.results.append(BatchGetResult(table: name, items: items))
+            table.keys = response.unprocessed.first { $0.table == name }?.keys ?? []
+            if !table.keys.isEmpty { whole.unprocessed.append(table) }
+            let consumed = response.consumed.first { $0.table == name }
+            if let consumed = consumed ?? .nothing(of: name, self.request.returnConsumedCapacity) {
+                whole.consumed.append(consumed)
+            }
+        }
+        return whole
+    }
+}
