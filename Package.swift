@@ -118,6 +118,12 @@ let package = Package(
         module("FaultInjection", ["Primitives", "HTTP", "Protocols"]),
         module("Scaling", ["Primitives", "HTTP", "Protocols", "Monitoring"]),
 
+        // A cache in front of a region, by the rules of DAX.
+        module(
+            "Caching",
+            ["Primitives", "DataModel", "Expressions", "Replication", "HTTP", "Service"]
+        ),
+
         // The files of exports and imports.
         module("Interchange", ["Primitives", "DataModel", "Expressions", "HTTP", "Service"]),
 
@@ -159,6 +165,13 @@ let package = Package(
                 "EventLoop",
                 "RocksStore", "Topology", "Replication", "History", "Compression", "Service",
                 "Catalog", "Placement", "Throttling", "Tracing", "Consensus",
+            ]
+        ),
+        module(
+            "CacheHost",
+            [
+                "Primitives", "DataModel", "Replication", "HTTP", "Service", "Caching", "EventLoop",
+                "Compression",
             ]
         ),
         module("Gateway", ["EventLoop", "HTTP", "Compression", "Tracing"]),
@@ -220,7 +233,7 @@ let package = Package(
                 "NodeHost", "Gateway", "Recorder", "Fleet", "Laboratory", "Terminal", "Shell",
                 "Porter",
                 "Topology", "Primitives",
-                "HTTP", "Tracing", "Jobs",
+                "HTTP", "Tracing", "Jobs", "CacheHost",
             ],
             exclude: ["README.md"],
             swiftSettings: settings
@@ -288,6 +301,7 @@ let package = Package(
         tests("SimulationTests", ["Simulation", "History", "Primitives", "HTTP", "Service"]),
         tests("CompressionTests", ["Compression", "HTTP", "Primitives"]),
         tests("InterchangeTests", ["Interchange", "DataModel", "HTTP", "Primitives", "Service"]),
+        tests("CachingTests", ["Caching", "DataModel", "Primitives", "Service"]),
         tests("PricingTests", ["Pricing", "HTTP"]),
         tests("TracingTests", ["Tracing"]),
         tests("HistoryTests", ["History", "Primitives"]),

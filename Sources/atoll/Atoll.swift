@@ -45,6 +45,7 @@ import Topology
         switch command.spec.name {
         case "node": return try NodeCommand.run(command, console)
         case "gateway": return try GatewayCommand.run(command, console)
+        case "dax-node": return try DaxNodeCommand.run(command, console)
         case "topology check":
             return self.show(TopologyCommand.check(command.positionals[0]), console)
         case "topology show":

@@ -7,7 +7,7 @@ import Testing
     static let core: Set<String> = [
         "Primitives", "DataModel", "Expressions", "PartiQL", "Placement", "Consensus",
         "Replication", "Tables", "Journaling", "Groups", "Service", "Catalog", "NodeCore", "HTTP",
-        "History", "Throttling", "Archive",
+        "History", "Throttling", "Archive", "Caching",
         "Checkers", "Measures", "Simulation", "Pricing", "Interchange",
         "Protocols", "Monitoring", "Backups",
         "Scaling", "FaultInjection",
@@ -46,6 +46,7 @@ import Testing
         "Backups": ["Primitives", "HTTP", "Protocols"],
         "Pricing": ["HTTP", "Primitives"],
         "Interchange": ["Primitives", "DataModel", "Expressions", "HTTP", "Service"],
+        "Caching": ["Primitives", "DataModel", "Expressions", "Replication", "HTTP", "Service"],
         "Scaling": ["Primitives", "HTTP", "Protocols", "Monitoring"],
         "History": [],
         "Checkers": ["History"],
@@ -67,6 +68,10 @@ import Testing
             "NodeCore", "Tables", "HTTP", "EventLoop", "RocksStore", "Topology", "Replication",
             "History", "Throttling",
             "Compression", "Glibc", "Tracing", "Consensus",
+        ],
+        "CacheHost": [
+            "Primitives", "DataModel", "Replication", "HTTP", "Service", "Caching", "EventLoop",
+            "Compression", "Glibc",
         ],
         "Gateway": ["EventLoop", "HTTP", "Compression", "Glibc", "Tracing"],
         "Recorder": [
@@ -104,7 +109,7 @@ import Testing
             "NodeHost", "Gateway", "Recorder", "Service", "Fleet", "Laboratory", "Terminal",
             "Shell", "Porter",
             "Topology", "Primitives",
-            "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs",
+            "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs", "CacheHost",
         ],
     ]
 

@@ -433,6 +433,12 @@ public enum CommandCatalog {
         $ atoll node --topology t.yaml --node us-east-1-a --data /tmp/a --bootstrap # one node by \
         hand
 
+        (dax-node): run one node of a DAX cluster ("atoll up" starts these)
+        FILE: the cluster's nodes, ports and times to live, as JSON
+        --place N: which of its nodes; needed
+        --die-with-parent: end when standard input closes
+        $ atoll dax-node cache.json --place 0 # one node by hand
+
         (job): copy, restore, export or import a table ("atoll up" starts it)
         FILE: what is to be done, as JSON
         $ atoll job order.json # prints its progress and its result as lines of JSON

@@ -1,0 +1,1 @@
+final class AttributeListFile { init(path: String) {} }

@@ -1,0 +1,125 @@
+import EventLoop
+import HTTP
+
+/// A server that is asked over HTTP, by a pool of connections with one request on each.
+///
+/// Nothing is ever sent twice.
+final class Upstream {
+    enum Outcome {
+        case answered(HTTPResponse, ResponseParser)
+        /// Nothing was sent.
+        case unreached
+        /// It was sent, and no answer has come.
+        case lost
+    }
+
+    private struct Ask {
+        let bytes: [UInt8]
+        let deadline: UInt64
+        let done: (Outcome) -> Void
+    }
+
+    private final class Connection {
+        let tcp: TCPConnection
+        var parser = ResponseParser(limits: Upstream.answerLimits)
+        var ask: Ask?
+
+        init(_ tcp: TCPConnection) { self.tcp = tcp }
+    }
+
+    /// The 16 MB of a batch can take six times as much as JSON.
+    private static var answerLimits: HTTPLimits {
+        var limits = HTTPLimits()
+        limits.bodyBytesMax = 128 << 20
+        return limits
+    }
+
+    let port: UInt16
+    private let loop: EventLoop
+    private var connections: [ObjectIdentifier: Connection] = [:]
+    private var idle: [Connection] = []
+    private var dialling = 0
+    private var waiting: ArraySlice<Ask> = []
+    private var isClosed = false
+
+    init(port: UInt16, _ loop: EventLoop) { (self.port, self.loop) = (port, loop) }
+
+    func ask(_ request: [UInt8], done: @escaping (Outcome) -> Void) {
+        guard self.waiting.count < HostLimits.waitingAsksMax, !self.isClosed else {
+            return done(.unreached)
+        }
+        let deadline = self.loop.now + HostLimits.askPatience
+        self.waiting.append(Ask(bytes: request, deadline: deadline, done: done))
+        self.proceed()
+    }
+
+    func giveUpOverdue() {
+        let now = self.loop.now
+        for connection in self.connections.values where connection.ask?.deadline ?? .max < now {
+            connection.tcp.abort()
+        }
+        while self.waiting.first?.deadline ?? .max < now {
+            self.waiting.removeFirst().done(.unreached)
+        }
+    }
+
+    func close() {
+        self.isClosed = true
+        for connection in self.connections.values { connection.tcp.abort() }
+        while let ask = self.waiting.popFirst() { ask.done(.unreached) }
+    }
+
+    private func proceed() {
+        while !self.waiting.isEmpty, let connection = self.idle.popLast() {
+            guard connection.tcp.isOpen else { continue }
+            let ask = self.waiting.removeFirst()
+            connection.ask = Ask(bytes: [], deadline: ask.deadline, done: ask.done)
+            connection.tcp.write(ask.bytes)
+        }
+        // A slice keeps what it has given away.
+        if self.waiting.isEmpty { self.waiting = [] }
+        while self.dialling < self.waiting.count,
+            self.connections.count + self.dialling < HostLimits.connectionsMax
+        {
+            self.dialling += 1
+            self.loop.connect(port: self.port) { result in
+                self.dialling -= 1
+                switch result {
+                case .success(let tcp): self.adopt(tcp)
+                case .failure: self.waiting.popFirst()?.done(.unreached)
+                }
+                self.proceed()
+            }
+        }
+    }
+
+    private func adopt(_ tcp: TCPConnection) {
+        guard !self.isClosed else { return tcp.abort() }
+        let connection = Connection(tcp)
+        self.connections[ObjectIdentifier(connection)] = connection
+        self.idle.append(connection)
+        tcp.onRead = { self.received($0, on: connection) }
+        tcp.onClose = { _ in
+            self.connections[ObjectIdentifier(connection)] = nil
+            self.idle.removeAll { $0 === connection }
+            connection.ask.take()?.done(.lost)
+            self.proceed()
+        }
+    }
+
+    private func received(_ bytes: UnsafeRawBufferPointer, on connection: Connection) {
+        connection.parser.append(bytes)
+        do throws(HTTPError) {
+            guard let response = try connection.parser.next() else { return }
+            guard let ask = connection.ask.take() else { return connection.tcp.abort() }
+            ask.done(.answered(response, connection.parser))
+            connection.parser.forget()
+            let isWanted = self.idle.count < HostLimits.idleConnectionsMax
+            guard response.keepsAlive, isWanted else { return connection.tcp.abort() }
+            self.idle.append(connection)
+            self.proceed()
+        } catch {
+            connection.tcp.abort()
+        }
+    }
+}
