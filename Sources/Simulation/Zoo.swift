@@ -129,6 +129,9 @@ extension Swarm.Given {
         case .archiveCursorEarly, .lateLoadOverwrites: .archived(.single, .crash)
         case .heirsForgetArchive: .archived(.single, .stall, reshapes: true)
         case .partsCountApart, .watermarkPassesMarks: .archived(.transactions, .stall)
+        case .cacheFillOverwritesWrite, .cacheLastAnswerWins, .cacheStoresRefusedWrite,
+            .cacheHitRenews, .cacheAnswersStrongReads, .cacheMissesGap:
+            Self()
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
