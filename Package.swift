@@ -18,7 +18,7 @@ let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))
 
 let offTheDataPath: Set = [
     "Protocols", "Monitoring", "FaultInjection", "Scaling", "Backups", "Pricing", "Topology",
-    "Views",
+    "Views", "DaxControl",
     "Fleet", "Buckets", "Snapshots", "Terminal", "Shell", "Porter", "Laboratory",
 ]
 
@@ -116,6 +116,7 @@ let package = Package(
         module("Protocols", ["Primitives", "HTTP"]),
         module("Monitoring", ["Primitives", "HTTP", "Protocols"]),
         module("FaultInjection", ["Primitives", "HTTP", "Protocols"]),
+        module("DaxControl", ["Primitives", "HTTP", "Protocols"]),
         module("Scaling", ["Primitives", "HTTP", "Protocols", "Monitoring"]),
 
         // A cache in front of a region, by the rules of DAX.
@@ -188,7 +189,7 @@ let package = Package(
             [
                 "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views",
                 "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
-                "Scaling", "FaultInjection", "Backups",
+                "Scaling", "FaultInjection", "Backups", "DaxControl",
             ]
         ),
 
@@ -286,6 +287,7 @@ let package = Package(
         tests("ProtocolsTests", ["Protocols", "HTTP"]),
         tests("MonitoringTests", ["Monitoring", "Protocols", "HTTP", "Primitives"]),
         tests("ScalingTests", ["Scaling", "Monitoring", "Protocols", "HTTP", "Primitives"]),
+        tests("DaxControlTests", ["DaxControl", "Protocols", "HTTP", "Primitives"]),
         tests("BackupsTests", ["Backups", "HTTP", "Primitives"]),
         tests("PlacementTests", ["Placement", "Primitives"]),
         tests("TopologyTests", ["Topology", "Placement", "Primitives"]),

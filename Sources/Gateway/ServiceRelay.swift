@@ -8,12 +8,13 @@ import HTTP
 /// figure of traffic. DynamoDB's own operations on backups take the same way, but only behind all
 /// of that.
 final class ServiceRelay {
-    private static let signingNames = ["monitoring", "application-autoscaling", "fis"]
+    private static let signingNames = ["monitoring", "application-autoscaling", "fis", "dax"]
     /// How an unsigned request tells its service: by `X-Amz-Target`, or by its path.
     private static let prefixes = [
         ("GraniteServiceVersion20100801.", "monitoring"),
         ("/service/GraniteServiceVersion20100801/", "monitoring"),
         ("AnyScaleFrontendService.", "application-autoscaling"),
+        ("AmazonDAXV3.", "dax"),
         ("/experiment", "fis"), ("/actions", "fis"), ("/targetResourceTypes", "fis"),
     ]
 
@@ -73,6 +74,10 @@ final class ServiceRelay {
         }
         guard service != "fis" || client.tcp.isFromHere else {
             return client.answer(.refused(403, "Only the cluster's own machine may break it."))
+        }
+        // It starts processes, whose ports only this machine reaches.
+        guard service != "dax" || client.tcp.isFromHere else {
+            return client.answer(.refused(403, "DAX serves only the cluster's own machine."))
         }
         guard self.underWay < self.limits.serviceCallsMax else {
             return client.answer(.unavailable("Too many requests of \(service) are under way."))

@@ -106,7 +106,8 @@ extension Topology {
                 port: region.isGone
                     ? 0 : UInt16(clamping: Int(self.firstPorts.regions) + region.slot),
                 clock: known[rank]?.clock ?? .exact,
-                possibleZones: known[rank]?.possibleZones ?? []
+                possibleZones: known[rank]?.possibleZones ?? [],
+                dax: region.isGone ? nil : known[rank]?.dax
             )
         }
         numbered.regionLinks = known.map { source in

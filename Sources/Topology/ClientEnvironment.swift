@@ -45,6 +45,7 @@ public struct ClientEnvironment: Sendable {
             "AWS_ENDPOINT_URL_DYNAMODB": address, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": address,
             "AWS_ENDPOINT_URL_LAMBDA": address, "AWS_ENDPOINT_URL_CLOUDWATCH": address,
             "AWS_ENDPOINT_URL_APPLICATION_AUTO_SCALING": address, "AWS_ENDPOINT_URL_FIS": address,
+            "AWS_ENDPOINT_URL_DAX": address,
         ])
         if self["AWS_ACCESS_KEY_ID"] == nil, self["AWS_PROFILE"] == nil {
             result = result.setting([

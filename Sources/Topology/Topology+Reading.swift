@@ -6,13 +6,13 @@ extension Topology {
         "network", "replication", "clocks", "ports", "default-region", "control-plane-delay",
         "ttl-sweep", "item-collection-limit", "eventual-reads", "shard-age", "stream-retention",
         "stream-limit", "kinesis", "split-size", "split-read-units", "split-write-units",
-        "split-after", "merge-after", "capacity", "backup-limit", "s3", "export-period",
+        "split-after", "merge-after", "capacity", "backup-limit", "s3", "export-period", "dax",
     ]
 
     /// Every key at every level, each once; the manual names them all.
     public static var documentedKeys: [String] {
         let ports = PortsDraft.defaults(regionCount: 1, nodeCount: 1).runs.map(\.key)
-        let nested = TopologyReader.regionKeys + TopologyReader.networkKeys
+        let nested = TopologyReader.regionKeys + TopologyReader.networkKeys + DaxSettings.keys
         let all =
             Self.keys + nested + TopologyReader.replicationKeys + TopologyReader.clockKeys + ports
         return Set(all).sorted()
@@ -84,6 +84,7 @@ extension TopologyReader {
         guard let fields = self.fields(root, of: "the file", at: "", known: Topology.keys)
         else { return nil }
         let name = self.name(fields["name"])
+        self.commonDax = self.dax(fields["dax"], over: nil)
         let faultsBefore = self.faults.count
         self.regions = self.regions(fields["regions"], line: root.line)
         self.hasAllRegions = self.faults.count == faultsBefore
@@ -115,7 +116,8 @@ extension TopologyReader {
             firstPorts: Topology.FirstPorts(
                 regions: UInt16(ports.first("regions")),
                 clients: UInt16(ports.first("nodes")),
-                peers: UInt16(ports.first("peers"))
+                peers: UInt16(ports.first("peers")),
+                dax: UInt16(ports.first("dax"))
             ),
             zoneLatency: self.network.zoneLatency,
             regionLinks: self.network.links
@@ -201,7 +203,8 @@ extension Topology {
                     nodes: (firstNode..<self.nodes.count).map { NodeID(UInt16($0)) },
                     port: UInt16(ports.first("regions") + rank),
                     clock: clocks[draft.name] ?? .exact,
-                    possibleZones: draft.namesZones ? draft.zones : RegionDraft.zonesDefault
+                    possibleZones: draft.namesZones ? draft.zones : RegionDraft.zonesDefault,
+                    dax: draft.dax
                 )
             )
         }

@@ -58,6 +58,8 @@ public struct Topology: Equatable, Sendable {
         var clock: ClockSettings
         /// Where nodes go that are added without a word about it.
         var possibleZones: [String]
+        /// Nil when it has no DAX cluster.
+        public var dax: DaxSettings?
 
         /// It only keeps its rank taken.
         public var isGone: Bool { self.port == 0 }
@@ -68,6 +70,7 @@ public struct Topology: Equatable, Sendable {
         var regions: UInt16
         var clients: UInt16
         var peers: UInt16
+        var dax: UInt16
     }
 
     /// One replica node process.

@@ -43,6 +43,13 @@ public enum TopologyLimits {
         .seconds(1)...(.seconds(365 * 86_400))
     public static let collectionBytes: ClosedRange<UInt64> = 1_024...(10 << 30)
 
+    // MARK: DAX
+
+    /// A primary and ten replicas, as on the service.
+    public static let daxNodesMax = 11
+    public static let daxLifetimeMax: Nanoseconds = .seconds(365 * 86_400)
+    public static let daxBytes: ClosedRange<UInt64> = 1_000_000...64_000_000_000
+
     // MARK: Links and clocks
 
     public static let latencyMax: Nanoseconds = .seconds(60)

@@ -29,6 +29,7 @@ struct RegionDraft {
     var zones: [String]
     var nodeCount: Int
     var namesZones = false
+    var dax: DaxSettings?
 
     static let zonesDefault = ["a", "b", "c"]
     static let nodesDefault = 3
@@ -43,7 +44,7 @@ struct RegionDraft {
 }
 
 extension TopologyReader {
-    static let regionKeys = ["name", "zones", "nodes"]
+    static let regionKeys = ["name", "zones", "nodes", "dax"]
     static let clockKeys = ["offset", "drift"]
     private static let regionsForm = "a list of regions, each a name or a mapping with 'name'"
     private static let nameForm = "lower-case letters, digits and hyphens, beginning with a letter"
@@ -88,7 +89,8 @@ extension TopologyReader {
                 name: name,
                 line: node.line,
                 zones: RegionDraft.zonesDefault,
-                nodeCount: RegionDraft.nodesDefault
+                nodeCount: RegionDraft.nodesDefault,
+                dax: self.commonDax
             )
         }
         guard let fields = self.fields(node, of: "a region", known: Self.regionKeys) else {
@@ -115,13 +117,15 @@ extension TopologyReader {
                     + "allowed are at most as many zones as nodes"
             )
         }
+        let dax = self.dax(fields["dax"], over: self.commonDax)
         guard let name else { return nil }
         return RegionDraft(
             name: name,
             line: nameNode.line,
             zones: zones ?? Array(RegionDraft.zonesDefault.prefix(nodeCount)),
             nodeCount: nodeCount,
-            namesZones: zones != nil
+            namesZones: zones != nil,
+            dax: dax
         )
     }
 

@@ -24,13 +24,14 @@ struct PortsDraft {
 
     var runs: [Run]
 
-    static func defaults(regionCount: Int, nodeCount: Int) -> PortsDraft {
+    static func defaults(regionCount: Int, nodeCount: Int, daxCount: Int = 0) -> PortsDraft {
         PortsDraft(runs: [
             Run(key: "gateway", first: 8_000, count: 1),
             Run(key: "regions", first: 8_001, count: regionCount),
             Run(key: "nodes", first: 8_100, count: nodeCount),
             Run(key: "peers", first: 8_200, count: nodeCount),
             Run(key: "control", first: 8_090, count: 1),
+            Run(key: "dax", first: 8_300, count: daxCount * DaxSettings.portsPerCluster),
         ])
     }
 
@@ -44,7 +45,8 @@ extension TopologyReader {
         let nodeCount = self.regions.reduce(0) { $0 + $1.nodeCount }
         var draft = PortsDraft.defaults(
             regionCount: max(self.regions.count, 1),
-            nodeCount: max(nodeCount, 1)
+            nodeCount: max(nodeCount, 1),
+            daxCount: self.regions.lastIndex { $0.dax != nil }.map { $0 + 1 } ?? 0
         )
         if let node {
             let keys = draft.runs.map(\.key)
@@ -58,7 +60,7 @@ extension TopologyReader {
                 draft.runs[index].line = value?.line
             }
         }
-        self.checkRuns(draft.runs, line: node?.line ?? line)
+        self.checkRuns(draft.runs.filter { $0.count > 0 }, line: node?.line ?? line)
         return draft
     }
 

@@ -13,6 +13,8 @@ struct TopologyReader: FileReader {
     /// False when a region could not be read: words that name none are then no fault of their own.
     var hasAllRegions = true
     var regions: [RegionDraft] = []
+    /// Of every region that says nothing else.
+    var commonDax: DaxSettings?
     var network = NetworkDraft(regionCount: 0)
 
     /// The same where only regions, and perhaps nodes, may be named.

@@ -53,7 +53,8 @@ def unique(name):
 
 def port_offset():
     """An offset at which the ports of a default cluster are free; all below the ephemeral ones."""
-    used = [8000, 8001, 8002, 8003, 8090, *range(8100, 8110), *range(8200, 8210)]
+    used = [8000, 8001, 8002, 8003, 8090, *range(8100, 8110), *range(8200, 8210),
+            *range(8300, 8304), *range(8312, 8316)]
     # Tests run side by side: each worker has offsets of its own, since free ports are not yet taken.
     workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", 1))
     worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
@@ -236,9 +237,10 @@ class Cluster:
         return next(node for node in self.state["nodes"] if node["name"] == name)
 
     def processes(self):
-        """The process ids of supervisor, gateway and nodes."""
+        """The process ids of supervisor, gateway, nodes and DAX nodes."""
         state = self.state
         found = [state["pid"], state["gatewayPid"], *(node["pid"] for node in state["nodes"])]
+        found += [node["pid"] for cache in state.get("dax", []) for node in cache["nodes"]]
         return [pid for pid in found if pid]
 
     def reports(self):
@@ -335,6 +337,26 @@ class Cluster:
             "AWS_SECRET_ACCESS_KEY": "local", "AWS_EC2_METADATA_DISABLED": "true",
             "AWS_CONFIG_FILE": nothing, "AWS_SHARED_CREDENTIALS_FILE": nothing, **more,
         }
+
+    # DAX
+
+    def dax(self):
+        """The DAX clusters, with their nodes and what each says of itself."""
+        with urllib.request.urlopen(f"http://127.0.0.1:{8090 + self.offset}/v1/dax") as answer:
+            return json.load(answer)["clusters"]
+
+    def dax_port(self, region="us-east-1", name="cache"):
+        return next(c["port"] for c in self.state["dax"] if (c["region"], c["name"]) == (region, name))
+
+    def dax_url(self, region="us-east-1", name="cache"):
+        return f"dax://127.0.0.1:{self.dax_port(region, name)}"
+
+    def dax_endpoint(self, region="us-east-1", name="cache"):
+        return f"http://127.0.0.1:{self.dax_port(region, name)}"
+
+    def cached(self, region="us-east-1", name="cache", **options):
+        """A plain client that goes through a DAX cluster, to any of its nodes."""
+        return self.client(region, self.dax_endpoint(region, name), **options)
 
     # Tables
 

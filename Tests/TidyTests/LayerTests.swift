@@ -10,7 +10,7 @@ import Testing
         "History", "Throttling", "Archive", "Caching",
         "Checkers", "Measures", "Simulation", "Pricing", "Interchange",
         "Protocols", "Monitoring", "Backups",
-        "Scaling", "FaultInjection",
+        "Scaling", "FaultInjection", "DaxControl",
     ]
 
     /// What each target may import; system modules included.
@@ -43,6 +43,7 @@ import Testing
         "Protocols": ["Primitives", "HTTP"],
         "Monitoring": ["Primitives", "HTTP", "Protocols"],
         "FaultInjection": ["Primitives", "HTTP", "Protocols"],
+        "DaxControl": ["Primitives", "HTTP", "Protocols"],
         "Backups": ["Primitives", "HTTP", "Protocols"],
         "Pricing": ["HTTP", "Primitives"],
         "Interchange": ["Primitives", "DataModel", "Expressions", "HTTP", "Service"],
@@ -89,7 +90,7 @@ import Testing
         "Fleet": [
             "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views", "Glibc",
             "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
-            "Scaling", "FaultInjection", "Backups",
+            "Scaling", "FaultInjection", "Backups", "DaxControl",
         ],
         "Snapshots": ["EventLoop", "HTTP", "Fleet", "Primitives", "Topology", "Glibc"],
         "Porter": [

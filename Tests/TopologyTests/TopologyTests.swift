@@ -21,7 +21,7 @@ struct TopologyTests {
         "every shipped topology loads",
         arguments: [
             ("three-regions", 3, 9, 3), ("one-region", 1, 3, 3), ("five-regions", 5, 15, 3),
-            ("two-small", 2, 2, 1), ("global-ten", 10, 30, 3),
+            ("two-small", 2, 2, 1), ("global-ten", 10, 30, 3), ("cached", 2, 2, 1),
         ]
     )
     func shipped(name: String, regions: Int, nodes: Int, factor: Int) throws {
@@ -66,7 +66,9 @@ struct TopologyTests {
 
     @Test("no topology is shipped that is not tested")
     func allShipped() {
-        let tested = ["five-regions", "global-ten", "one-region", "three-regions", "two-small"]
+        let tested = [
+            "cached", "five-regions", "global-ten", "one-region", "three-regions", "two-small",
+        ]
         #expect(Self.files.names == tested)
     }
 

@@ -67,7 +67,8 @@ import Topology
 
     private mutating func checkPorts() async {
         let fleet = self.fleet
-        guard self.plan.charter.nodes.count > fleet.nodes.count else { return }
+        let hasNewNodes = self.plan.charter.nodes.count > fleet.nodes.count
+        guard hasNewNodes || self.file.regions.contains(where: { $0.dax != nil }) else { return }
         let topology = self.file.numbered(by: self.plan.charter)
         do throws(ClusterError) {
             let own = Set(fleet.ports.all(fleet.topology).map(\.port))
@@ -82,7 +83,7 @@ import Topology
         } catch {
             self.refuse(error.message, wayOut: error.hint)
         }
-        if let node = fleet.briefing.mistaken.first {
+        if hasNewNodes, let node = fleet.briefing.mistaken.first {
             self.refuse(
                 "\(node.name) has not heard that nodes have left, whose ports new ones get",
                 wayOut: "Let it go on: atoll heal --all; or end it: atoll fault kill \(node.name)"

@@ -302,6 +302,7 @@ public enum CommandCatalog {
         \(clusterAndJSON)
         $ atoll fault kill us-east-1-a --for 10s # down for ten seconds
         $ atoll fault kill us-east-1-a --wipe # a machine that is gone for good
+        $ atoll fault kill us-east-1-dax-a # a node of DAX; us-east-1-dax: all
 
         fault freeze: stop a node's process in its tracks (SIGSTOP)
         ~ fault pause

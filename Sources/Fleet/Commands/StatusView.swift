@@ -16,7 +16,8 @@ public struct StatusView {
     private var regions: [JSONValue] { self.json.list("regions") }
 
     public var text: String {
-        var text = self.headline + "\n" + self.nodeTable + "\n" + self.tableTable
+        let dax = DaxTables(clusters: self.json.list("dax"), style: self.style).nodes
+        var text = self.headline + "\n" + self.nodeTable + "\n" + dax + self.tableTable
         for node in self.regions.flatMap({ $0.list("nodes") }) {
             guard let stall = NodeState.stall(node["report"]) else { continue }
             text += self.style.red("\(node["name"]?.string ?? "?") cannot write: ") + stall + "\n"

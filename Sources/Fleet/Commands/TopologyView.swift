@@ -17,6 +17,7 @@ extension Topology {
             text += "to other regions\n"
         }
         text += "\n" + self.regionTable + "\n" + self.nodeTable
+        text += self.daxTable
         if self.regions.count > 1 { text += "\n" + self.roundTripTable }
         text += self.linkTable
         return text
@@ -33,6 +34,17 @@ extension Topology {
             ])
         }
         return table.rendered(.plain)
+    }
+
+    private var daxPlans: [DaxPlan] {
+        ClusterPorts(self, offset: 0).map { DaxPlan.declared(self, $0) } ?? []
+    }
+
+    private var daxTable: String {
+        let plans = self.daxPlans
+        guard !plans.isEmpty else { return "" }
+        return "\n" + DaxTables(clusters: plans.map(\.json), style: .plain).endpoints
+            + plans.map { "  \($0.label): \($0.settings.text)\n" }.joined()
     }
 
     private var nodeTable: String {
@@ -145,6 +157,7 @@ extension Topology {
             "s3Port": self.tables.s3Port.map { .integer($0) } ?? .null,
             "regions": .array(self.regions.map(self.json)),
             "links": .array(links),
+            "dax": .array(self.daxPlans.map(\.json)),
         ]
     }
 

@@ -125,10 +125,22 @@ extension [Measurement] {
 public struct FaultArguments: Sendable {
     public var topology: Topology
     public var json: JSONValue
+    private let dax: [DaxPlan]
 
-    public init(topology: Topology, json: JSONValue) {
+    /// Without `dax` there are the DAX clusters of the topology, and no others.
+    public init(topology: Topology, dax: [DaxPlan]? = nil, json: JSONValue) {
         self.topology = topology
         self.json = json
+        let ports = dax == nil ? ClusterPorts(topology, offset: 0) : nil
+        self.dax = dax ?? ports.map { DaxPlan.declared(topology, $0) } ?? []
+    }
+
+    /// The DAX nodes that the target means, all of one cluster; nil when it means none.
+    public func daxNodes() -> [DaxPlan.Node]? {
+        guard let word = self.json["target"]?.string, self.topology.nodes(matching: word) == nil
+        else { return nil }
+        let node = self.dax.flatMap(\.nodes).first { $0.name == word }
+        return node.map { [$0] } ?? self.dax.first { $0.label == word }?.nodes
     }
 
     public func text(_ name: String) throws(FaultError) -> String {
@@ -205,7 +217,14 @@ public struct FaultArguments: Sendable {
     }
 
     private func unknown(_ word: String, among known: [String]) -> FaultError {
-        let near = Suggestion.nearest(to: word, among: known)
+        let ofDax = self.dax.flatMap { [$0.label] + $0.nodes.map(\.name) }
+        guard !ofDax.contains(word) else {
+            return FaultError(
+                "\(word) is of DAX, and this is for the nodes of the database",
+                hint: "DAX nodes take the faults kill, freeze and restart."
+            )
+        }
+        let near = Suggestion.nearest(to: word, among: known + ofDax)
         return FaultError(
             "nothing here is called \(word)",
             hint: near.map { "Did you mean \($0)?" } ?? "\"atoll status\" lists all names."
@@ -220,8 +239,16 @@ public enum FaultRegistry {
         ClockFault.self, PauseReplicationFault.self, EndpointFault.self, RegionDownFault.self,
     ]
 
+    /// What these kinds do when their target is of DAX.
+    private static let ofDax: [any Fault.Type] = [
+        DaxFault<KillFault>.self, DaxFault<FreezeFault>.self, DaxFault<RestartFault>.self,
+    ]
+
     public static func fault(_ arguments: FaultArguments) throws(FaultError) -> any Fault {
         let kind = try arguments.text("kind")
+        if arguments.daxNodes() != nil, let type = self.ofDax.first(where: { $0.kind == kind }) {
+            return try type.init(arguments)
+        }
         guard let type = self.kinds.first(where: { $0.kind == kind }) else {
             let known = self.kinds.map { $0.kind }
             throw FaultError(

@@ -43,6 +43,7 @@ public typealias RegionPair = DirectedLink
 /// is the same as never having injected it, whatever the order.
 public struct FaultPlan: Sendable {
     public var links: LinkPlan
+    public var dax = DaxHolds()
     private let baseClocks: [ClockSettings]
     private var clocks: [(fault: Int, nodes: [Int: ClockSettings])] = []
     private var processes: [(fault: Int, nodes: Set<Int>, effect: ProcessEffect)] = []
@@ -66,6 +67,8 @@ public struct FaultPlan: Sendable {
     /// clocks and replication has to be entered again.
     public func rebased(on topology: Topology) -> FaultPlan {
         var plan = FaultPlan(topology)
+        plan.dax = self.dax
+        plan.dax.keep(regions: topology.presentRegions.map(\.name))
         plan.endpoints = self.endpoints.filter { !topology.regions[$0.region].isGone }
         plan.processes = self.processes.compactMap { fault, nodes, effect in
             let present = nodes.filter { !topology.nodes[$0].isGone }
@@ -93,6 +96,7 @@ public struct FaultPlan: Sendable {
 
     public mutating func remove(fault: Int) {
         self.links.remove(fault: fault)
+        self.dax.remove(fault: fault)
         self.processes.removeAll { $0.fault == fault }
         self.clocks.removeAll { $0.fault == fault }
         self.replication.removeAll { $0.fault == fault }
@@ -200,6 +204,7 @@ public struct FaultPlan: Sendable {
     private var faults: [Int] {
         self.links.faults + self.processes.map(\.fault) + self.clocks.map(\.fault)
             + self.replication.map(\.fault) + self.endpoints.map(\.fault)
+            + self.dax.all.map(\.fault)
     }
 
     /// `f6 and f7`, of which something is in force; nil when nothing is.

@@ -9,6 +9,7 @@ public struct RegionDownFault: Fault {
     public static let kind = "region-down"
     public let title: String
     private let region: Int
+    private let name: String
     private let nodes: [Int]
     private let outage: Outage
     private var process: ProcessEffect?
@@ -20,6 +21,7 @@ public struct RegionDownFault: Fault {
     public init(_ arguments: FaultArguments) throws(FaultError) {
         let region = try arguments.region("region")
         self.region = region
+        self.name = arguments.topology.regions[region].name
         self.nodes = try arguments.nodes("region")
         self.outage = try Outage(arguments, among: OutageShape.allCases, default: .dead)
         self.title = "region-down \(try arguments.text("region")) \(self.outage.text)"
@@ -56,10 +58,14 @@ public struct RegionDownFault: Fault {
     public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         let before = await self.look(at: fleet)
         fleet.plan.add(fault: id, endpoint: self.region, self.outage.endpoint)
-        if let process = self.process { fleet.plan.add(fault: id, process, nodes: self.nodes) }
+        if let process = self.process {
+            fleet.plan.add(fault: id, process, nodes: self.nodes)
+            fleet.plan.dax.add(fault: id, process, region: self.name)
+        }
         self.enter(id, into: &fleet.plan)
         let problems = await self.apply(to: fleet)
         if self.process != nil {
+            before.dax.settle()
             try await fleet.settleProcesses(self.nodes, startsDead: false)
         }
         guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
@@ -80,6 +86,7 @@ public struct RegionDownFault: Fault {
             }
         }
         problems += await self.apply(to: fleet)
+        before.dax.settle()
         guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
         return try await self.measure(id, fleet, before).proven()
     }
@@ -99,6 +106,7 @@ public struct RegionDownFault: Fault {
     private struct Look {
         var endpoint: EndpointLook
         var processes: [HTTPResult]
+        var dax: DaxProbe
         var links: Supervisor.LinkSurvey
         var sources: [Int]
         var paused: [[String]?]
@@ -109,6 +117,7 @@ public struct RegionDownFault: Fault {
         return Look(
             endpoint: await fleet.askEndpoint(self.region),
             processes: self.process == nil ? [] : await fleet.liveness(of: self.nodes),
+            dax: await DaxProbe(in: fleet) { self.process != nil && $0.region == self.name },
             links: await fleet.survey(self.links.keys),
             sources: sources,
             paused: await fleet.pausedReplication(of: sources)
@@ -123,6 +132,7 @@ public struct RegionDownFault: Fault {
         var measurements = [await fleet.measureEndpoint(self.region, before.endpoint, besides: id)]
         if self.process != nil {
             measurements += await fleet.measureProcesses(self.nodes, before.processes, besides: id)
+            measurements += await before.dax.measure(besides: id)
         }
         measurements += await fleet.measure(before.links)
         measurements += await fleet.measureReplication(before.sources, before.paused)

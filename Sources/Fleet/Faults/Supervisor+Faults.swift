@@ -22,7 +22,7 @@ extension Supervisor {
         isOfStart: Bool = false,
         isWanted: @FleetLoop () -> Bool
     ) async throws(FaultError) -> JSONValue {
-        let arguments = FaultArguments(topology: self.topology, json: json)
+        let arguments = self.arguments(json)
         _ = try FaultRegistry.fault(arguments)
         let milliseconds = try arguments.count("forMs")
         guard milliseconds <= Self.durationMax else {
@@ -36,7 +36,7 @@ extension Supervisor {
         guard !self.isStopping else { throw FaultError("the cluster is stopping") }
         guard isWanted() else { throw FaultError("nobody waits for it any more") }
         // Nodes may have come or gone while it waited for its turn.
-        let fault = try FaultRegistry.fault(FaultArguments(topology: self.topology, json: json))
+        let fault = try FaultRegistry.fault(self.arguments(json))
         self.faultCount += 1
         let id = self.faultCount
         // Whoever is about to fall silent is heard once more.
@@ -72,6 +72,10 @@ extension Supervisor {
         let at = active.startedAt ?? askedAt
         self.note("fault \(active.name): \(fault.title)", at: at, .fault, of: active)
         return active.json(now: self.loop.now)
+    }
+
+    private func arguments(_ json: JSONValue) -> FaultArguments {
+        FaultArguments(topology: self.topology, dax: self.dax.clusters.map(\.plan), json: json)
     }
 
     private static let durationMax: UInt64 = 366 * 86_400_000
@@ -153,8 +157,9 @@ extension Supervisor {
 
     /// A killed node that is started by hand is no longer the fault's to start; a fault that has no
     /// node left is over.
-    func forgetKills(of node: Int) {
-        let over = self.plan.forgetKills(of: node)
+    func forgetKills(of node: Int) { self.endByRestart(self.plan.forgetKills(of: node)) }
+
+    func endByRestart(_ over: [Int]) {
         self.faults.removeAll { active in
             guard over.contains(active.id) else { return false }
             active.timer?.cancel()
@@ -171,7 +176,7 @@ extension Supervisor {
         var plan = self.plan.rebased(on: self.topology)
         var over: [ActiveFault] = []
         for active in self.faults where self.plan.holds(fault: active.id) {
-            let arguments = FaultArguments(topology: self.topology, json: active.request)
+            let arguments = self.arguments(active.request)
             if let fault = try? FaultRegistry.fault(arguments) {
                 active.fault = fault
                 fault.enter(active.id, into: &plan)
@@ -250,6 +255,7 @@ extension Supervisor {
             }
         }
         left += await self.copies.leftovers(self.renewal)
+        left += await self.dax.leftovers()
         let alive = self.nodes.indices.filter { self.nodes[$0].answers }
         let clocks = await self.clocks(of: alive)
         let paused = await self.pausedReplication(of: alive)

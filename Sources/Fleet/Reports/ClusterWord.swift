@@ -10,11 +10,12 @@ public enum ClusterWord {
         phase: String,
         regions: [JSONValue],
         gateway: JSONValue,
-        hasLeaderless: Bool
+        hasLeaderless: Bool,
+        dax: [JSONValue] = []
     ) -> String {
         let isWhole =
             gateway["state"]?.string == "ready" && !hasLeaderless
-            && regions.allSatisfy { region in
+            && (regions + dax).allSatisfy { region in
                 (region["outage"] ?? .null) == .null
                     && region.list("nodes").allSatisfy { $0["state"] == "ready" }
             }

@@ -40,14 +40,16 @@ import Protocols
     let monitoring: MonitoringHost
     let alarms: AlarmDesk
     let backups: BackupHost
+    let dax: DaxHost
     private var hosts: [any ServiceHost]
 
-    init(_ context: ServiceContext, _ backups: BackupHost) {
+    init(_ context: ServiceContext, _ backups: BackupHost, _ dax: DaxHost) {
         self.context = context
         self.monitoring = MonitoringHost(context)
         self.alarms = AlarmDesk(context, self.monitoring)
         self.backups = backups
-        self.hosts = [self.monitoring, backups]
+        self.dax = dax
+        self.hosts = [self.monitoring, backups, dax]
     }
 
     func add(_ host: any ServiceHost) { self.hosts.append(host) }

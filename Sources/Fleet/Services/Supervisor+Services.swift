@@ -30,7 +30,10 @@ extension Supervisor {
                 try self.programs.file(toStart: .own)
             }
         )
-        let desk = ServiceDesk(context, BackupHost(context, surroundings))
+        let dax = DaxHost(context, self.dax) { [unowned self] in
+            (self.topology, self.ports, self.options.portOffset)
+        }
+        let desk = ServiceDesk(context, BackupHost(context, surroundings), dax)
         desk.monitoring.show(self.usage) { [unowned self] in self.topology.tables.capacity }
         desk.add(ScalingHost(context, desk.monitoring, ask: ask))
         desk.add(FISHost(context, desk.monitoring, FaultBench(of: self)))

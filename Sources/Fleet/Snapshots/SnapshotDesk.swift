@@ -37,7 +37,7 @@ import Topology
         }
     }
 
-    /// All processes that this one has started: gateway, nodes and jobs.
+    /// All processes that this one has started: gateway, nodes, caches and jobs.
     private var children: [Int32] {
         let own = getpid()
         return Files.names(in: "/proc").compactMap { Int32($0) }
@@ -54,7 +54,8 @@ import Topology
         guard fleet.desk.underWay == nil, !fleet.charter.isChanging else {
             throw ClusterError("nodes or regions are coming or going", hint: "Wait: atoll wait")
         }
-        let writers = self.children.filter { $0 != fleet.gateway.pid }
+        let idle = [fleet.gateway.pid] + fleet.dax.nodes.map(\.pid)
+        let writers = self.children.filter { !idle.contains($0) }
         let running = writers.filter { !ProcessTable.isStopped($0) }
         let began = fleet.loop.now
         for pid in running { kill(pid, SIGSTOP) }

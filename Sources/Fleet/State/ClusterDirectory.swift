@@ -16,6 +16,7 @@ import Topology
 /// gateway.log
 /// functions/          commands that triggers call by name, and what they printed
 /// services/           alarms, scaling policies, templates of experiments, what backups there are
+/// dax/                configurations and logs of DAX nodes
 /// vault/              backups and archives, by region
 /// buckets/            exports, and what is to be imported
 /// jobs/               orders and output of the jobs that run
@@ -50,6 +51,7 @@ public struct ClusterDirectory: Equatable, Sendable {
     public var functions: String { self.path + "/functions" }
 
     public var services: String { self.path + "/services" }
+    public var dax: String { self.path + "/dax" }
     public var vault: String { self.path + "/vault" }
     public var buckets: String { self.path + "/buckets" }
     public var jobs: String { self.path + "/jobs" }
@@ -100,6 +102,7 @@ public struct ClusterDirectory: Equatable, Sendable {
         // Triggers go with their tables, and what these called by name.
         try Files.remove(self.functions)
         try Files.remove(self.services)
+        try Files.remove(self.dax)
         // Buckets stay: they hold what people have put there, or want to keep.
         try Files.remove(self.jobs)
         try self.discard(self.vault)
@@ -130,6 +133,15 @@ public struct ClusterState: Equatable, Sendable {
         public var port: UInt16
     }
 
+    /// A DAX cluster.
+    public struct Cache: Equatable, Sendable {
+        public var name: String
+        public var region: String
+        /// Where any of its nodes answers.
+        public var port: UInt16
+        public var nodes: [Node]
+    }
+
     public var name: String
     /// The cluster's directory, without links.
     public var directory: String
@@ -155,6 +167,7 @@ public struct ClusterState: Equatable, Sendable {
     public var historyGap: String?
     /// Of its directory, which keeps it when it is moved; a copy has another.
     public var inode: String?
+    public var dax: [Cache] = []
 }
 
 /// A cluster that a command cannot use, with what to do about it.

@@ -12,6 +12,8 @@ public struct ClusterPorts: Equatable, Sendable {
     public var clients: [UInt16]
     /// Where nodes answer each other, by id.
     public var peers: [UInt16]
+    /// The discovery port of the topology's DAX cluster, by rank; zero where there is none.
+    public var dax: [UInt16] = []
 
     /// Nil when the offset moves a port out of 1024…65535.
     public init?(_ topology: Topology, offset: Int) {
@@ -31,6 +33,12 @@ public struct ClusterPorts: Equatable, Sendable {
         guard self.regions.count == topology.regions.count,
             self.clients.count == topology.nodes.count, self.peers.count == topology.nodes.count
         else { return nil }
+        for region in topology.regions {
+            let first = topology.daxPort(slot: topology.daxSlot(of: region)) + offset
+            let ends = region.dax.map { [first, first + $0.nodeCount] } ?? []
+            guard ends.allSatisfy(TopologyLimits.ports.contains) else { return nil }
+            self.dax.append(UInt16(ends.first ?? 0))
+        }
     }
 
     /// The ports of a cluster as it is, which may have grown beyond the runs that its file has room
@@ -78,6 +86,6 @@ public struct ClusterPorts: Equatable, Sendable {
         ports += topology.presentNodes.map {
             (self.peers[Int($0.id.index)], "node \($0.name) for its peers")
         }
-        return ports
+        return ports + DaxPlan.declared(topology, self).flatMap(\.ports)
     }
 }

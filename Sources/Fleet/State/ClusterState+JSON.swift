@@ -2,7 +2,7 @@ public import HTTP
 
 extension ClusterState {
     public var json: JSONValue {
-        [
+        var json: JSONValue = [
             "name": .string(self.name), "directory": .string(self.directory),
             "phase": .string(self.phase.rawValue),
             "pid": .integer(self.pid), "pidStartTime": .integer(self.pidStartTime),
@@ -16,16 +16,10 @@ extension ClusterState {
             "regions": .array(
                 self.regions.map { ["name": .string($0.name), "port": .integer($0.port)] }
             ),
-            "nodes": .array(
-                self.nodes.map { node in
-                    [
-                        "name": .string(node.name), "region": .string(node.region),
-                        "zone": .string(node.zone), "port": .integer(node.port),
-                        "pid": node.pid.map { .integer($0) } ?? .null,
-                    ]
-                }
-            ),
+            "nodes": .array(self.nodes.map(\.json)),
         ]
+        if !self.dax.isEmpty { json["dax"] = .array(self.dax.map(\.json)) }
+        return json
     }
 
     /// Nil when the text is not what ``json`` writes.
@@ -52,7 +46,8 @@ extension ClusterState {
             nodes: nodes.compactMap(Node.init(json:)),
             failure: json["failure"]?.string,
             historyGap: json["historyGap"]?.string,
-            inode: json["inode"]?.string
+            inode: json["inode"]?.string,
+            dax: json.list("dax").compactMap(Cache.init(json:))
         )
     }
 
@@ -106,7 +101,33 @@ extension ClusterState.Region {
     }
 }
 
+extension ClusterState.Cache {
+    fileprivate var json: JSONValue {
+        [
+            "name": .string(self.name), "region": .string(self.region), "port": .integer(self.port),
+            "nodes": .array(self.nodes.map(\.json)),
+        ]
+    }
+
+    fileprivate init?(json: JSONValue) {
+        guard let name = json["name"]?.string, let port = json["port"]?.int else { return nil }
+        self.init(
+            name: name,
+            region: json["region"]?.string ?? "",
+            port: UInt16(truncatingIfNeeded: port),
+            nodes: json.list("nodes").compactMap(ClusterState.Node.init(json:))
+        )
+    }
+}
+
 extension ClusterState.Node {
+    fileprivate var json: JSONValue {
+        [
+            "name": .string(self.name), "region": .string(self.region), "zone": .string(self.zone),
+            "port": .integer(self.port), "pid": self.pid.map { .integer($0) } ?? .null,
+        ]
+    }
+
     fileprivate init?(json: JSONValue) {
         guard let name = json["name"]?.string, let port = json["port"]?.int else { return nil }
         self.init(

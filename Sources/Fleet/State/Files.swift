@@ -147,6 +147,16 @@ public enum Files {
         guard rename(path, target) == 0 else { throw self.failure("move", path) }
     }
 
+    /// Opens a file that a process is to append its output to.
+    static func openLog(_ path: String) throws(LoopError) -> Int32 {
+        let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
+        guard file >= 0 else {
+            let reason = String(cString: strerror(errno))
+            throw LoopError(code: -errno, description: "cannot write \(path): \(reason)")
+        }
+        return file
+    }
+
     /// Creates a directory and those above it.
     public static func createDirectory(_ path: String) throws(FileError) {
         if self.isDirectory(path) { return }

@@ -27,6 +27,8 @@ extension Supervisor {
     func announce() async {
         let trips = await self.measureRoundTrips()
         self.say(Self.endpointTable(self))
+        let dax = DaxTables(clusters: self.dax.clusters.map(\.json), style: self.style).endpoints
+        if !dax.isEmpty { self.say(String(dax.dropLast())) }
         if !self.options.address.isLoopback {
             self.say(
                 self.style.yellow("  open at \(self.options.address.text): ")
@@ -61,6 +63,7 @@ extension Supervisor {
                     export AWS_ENDPOINT_URL_CLOUDWATCH=$AWS_ENDPOINT_URL_DYNAMODB
                     export AWS_ENDPOINT_URL_APPLICATION_AUTO_SCALING=$AWS_ENDPOINT_URL_DYNAMODB
                     export AWS_ENDPOINT_URL_FIS=$AWS_ENDPOINT_URL_DYNAMODB
+                    export AWS_ENDPOINT_URL_DAX=$AWS_ENDPOINT_URL_DYNAMODB
                     export AWS_ACCESS_KEY_ID=local AWS_SECRET_ACCESS_KEY=local
                     aws dynamodb list-tables --region \(region)
             """

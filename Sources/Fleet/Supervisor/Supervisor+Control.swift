@@ -35,6 +35,8 @@ extension Supervisor {
             let scale = self.topology.tables.capacity
             return await CapacityReport.answer(request, self.usage, regions: regions, scale: scale)
         case (.get, "/v1/triggers"): return ControlAnswer(200, await self.triggers())
+        case (.get, "/v1/dax"):
+            return ControlAnswer(200, ["clusters": .array(await self.dax.report())])
         case (.get, "/v1/alarms"): return self.services.alarms.list()
         case (.get, "/v1/backups"): return self.services.backups.report(request)
         case (.get, "/v1/faults"): return ControlAnswer(200, self.faultList)
@@ -57,7 +59,7 @@ extension Supervisor {
                 "/v1/film/live?last=SECONDS&every=MS", "/v1/film/size", "/v1/moment?last=SECONDS",
                 "/v1/partitions?table=T&region=R",
                 "/v1/capacity?table=T&region=R&last=SECONDS", "/metrics",
-                "/v1/traffic?lastMs=N&idle=1", "/v1/backups?table=T&region=R",
+                "/v1/traffic?lastMs=N&idle=1", "/v1/backups?table=T&region=R", "/v1/dax",
             ],
             "POST": [
                 "/v1/faults", "/v1/heal", "/v1/streams/roll", "/v1/upgrade", "/v1/sample",

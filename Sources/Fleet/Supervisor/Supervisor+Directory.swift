@@ -94,6 +94,7 @@ extension Supervisor {
         try? self.prepareFiles()
         self.saveState()
         self.briefing.catchUp()
+        self.dax.catchUp()
     }
 
     private var lossOfDirectory: ClusterError {

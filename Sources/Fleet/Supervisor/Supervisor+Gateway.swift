@@ -25,7 +25,7 @@ extension Supervisor {
         try self.prepareFiles()
         let program = try self.programs.file(toStart: .own)
         do throws(LoopError) {
-            let log = try self.openLog(self.directory.gatewayLog)
+            let log = try Files.openLog(self.directory.gatewayLog)
             defer { close(log) }
             var arguments = [
                 "gateway", "--topology", self.directory.topologyFile, "--port-offset",

@@ -33,7 +33,10 @@ extension Supervisor {
         let arrival = self.options.admission.beginsAnew ? nil : Arrival(in: self.directory)
         for node in self.members { try self.startProcess(node, isTogether: arrival != nil) }
         self.saveState()
+        self.keepDeclaredDax()
         try await self.waitUntilReady()
+        try await self.services.dax.resume()
+        try await self.dax.waitUntilServing(self.dax.clusters)
         if let arrival {
             try await arrival.complete(in: self)
         } else {
@@ -61,7 +64,9 @@ extension Supervisor {
     private func portHint(_ taken: Set<UInt16>) -> String {
         let other = self.options.start.onFreePorts(self.topology, beyond: self.options.portOffset)
         let holder = Neighbours.running.first { other in
-            let ports = [other.gatewayPort, other.controlPort] + other.regions.map(\.port)
+            let ports =
+                [other.gatewayPort, other.controlPort] + other.regions.map(\.port)
+                + other.dax.map(\.port)
             return !taken.isDisjoint(with: ports + other.nodes.map(\.port))
         }
         return holder.map {
@@ -121,7 +126,7 @@ extension Supervisor {
         try self.prepareFiles(of: node)
         let program = try self.programs.file(toStart: self.programs.program(of: node.name))
         do throws(LoopError) {
-            let log = try self.openLog(self.directory.nodeLog(node.name))
+            let log = try Files.openLog(self.directory.nodeLog(node.name))
             defer { close(log) }
             node.logStart = Files.size(self.directory.nodeLog(node.name))
             var arguments = [
@@ -159,15 +164,6 @@ extension Supervisor {
                 hint: ClusterError.hint(for: -error.code)
             )
         }
-    }
-
-    func openLog(_ path: String) throws(LoopError) -> Int32 {
-        let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
-        guard file >= 0 else {
-            let reason = String(cString: strerror(errno))
-            throw LoopError(code: -errno, description: "cannot write \(path): \(reason)")
-        }
-        return file
     }
 
     private func exitedUnexpectedly(_ node: NodeProcess) {

@@ -29,6 +29,7 @@ extension Supervisor {
         self.revision += 1
         self.followTopology()
         await self.briefing.tellGateway()
+        await self.dax.brief()
         await self.apply(toNodes: Set(self.nodes.indices))
     }
 
@@ -79,6 +80,7 @@ extension Supervisor {
         self.copies.nodes = self.nodes
         self.wrongClocks.follow(regions: self.members.map(\.region))
         self.rebaseFaults()
+        self.keepDeclaredDax()
         self.recastFilm()
         self.saveState()
     }

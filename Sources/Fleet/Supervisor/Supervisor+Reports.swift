@@ -18,8 +18,9 @@ extension Supervisor {
         async let copyReport = self.lookAtCopies()
         async let gatewayReport = self.gateway.report()
         async let streams = self.streams()
+        async let daxReport = self.dax.report()
         let answers = await self.askAll("/_atoll/status", timeoutMilliseconds: 1_000)
-        let (copies, gateway, _) = await (copyReport, gatewayReport, changes)
+        let (copies, gateway, dax, _) = await (copyReport, gatewayReport, daxReport, changes)
         let leaderless = copies.leaderless
         let withoutCatalog = leaderless.regionsWithoutCatalog
         let regions = self.topology.presentRegions.map { region -> JSONValue in
@@ -55,13 +56,14 @@ extension Supervisor {
                     phase: self.phase.rawValue,
                     regions: regions,
                     gateway: gateway,
-                    hasLeaderless: !told.isEmpty
+                    hasLeaderless: !told.isEmpty,
+                    dax: dax
                 )
             ),
             "topology": .string(self.topology.path),
             "uptimeMs": .integer((now - self.startedAt) / 1_000_000),
             "gatewayPort": .integer(self.ports.gateway),
-            "gateway": gateway, "regions": .array(regions),
+            "gateway": gateway, "regions": .array(regions), "dax": .array(dax),
             "programs": self.programs.json(
                 zip(self.nodes, answers).filter { !$0.0.isGone }.map { ($0.name, $1) }
             ),

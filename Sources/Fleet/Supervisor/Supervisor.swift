@@ -71,6 +71,7 @@ public struct SupervisorOptions: Sendable {
         await self.askAll(page, timeoutMilliseconds: 1_000)
     }
     private(set) lazy var gateway = self.makeGatewayKeeper()
+    private(set) lazy var dax = self.makeDaxKeeper()
     private(set) lazy var camera = self.makeCamera()
     private(set) lazy var briefing = Briefing(of: self)
     private(set) lazy var desk = ChangeDesk(of: self)
@@ -205,6 +206,7 @@ public struct SupervisorOptions: Sendable {
     private func stop(phase: ClusterState.Phase) async {
         self.isStopping = true
         for fault in self.faults { fault.timer?.cancel() }
+        await self.dax.stop()
         if self.phase == .ready { await self.services.backups.stop() }
         let served = self.nodes.filter { $0.condition == .ready }.map(\.name)
         // In good order they would write into whatever has the directory's path now.
@@ -289,7 +291,8 @@ public struct SupervisorOptions: Sendable {
             },
             failure: self.failure,
             historyGap: self.historyGap,
-            inode: Files.inode(self.directory.path)
+            inode: Files.inode(self.directory.path),
+            dax: self.dax.clusters.map(\.state)
         )
     }
 }

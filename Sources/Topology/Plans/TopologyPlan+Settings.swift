@@ -11,6 +11,13 @@ extension TopologyPlan {
         }
         let (now, wished) = (running.numbered(by: self.charter), wish.numbered(by: self.charter))
         for region in regions { self.compareClocks(of: region, now, wished) }
+        for region in regions {
+            let (now, wished) = (running.daxText(of: region), wish.daxText(of: region))
+            guard now != wished else { continue }
+            self.differences.append(
+                Difference(subject: "dax of \(region)", now: now, wished: wished)
+            )
+        }
         var fixed: [String] = []
         for (now, wished) in zip(running.settings, wish.settings) where now.text != wished.text {
             self.differences.append(
@@ -81,7 +88,7 @@ extension Topology {
         let (tables, time) = (self.tables, Quantity.text(nanoseconds:))
         let ports = [
             self.gatewayPort, self.firstPorts.regions, self.controlPort, self.firstPorts.clients,
-            self.firstPorts.peers,
+            self.firstPorts.peers, self.firstPorts.dax,
         ]
         return [
             Setting(key: "link between zones", text: time(self.zoneLatency)),
@@ -125,6 +132,10 @@ extension Topology {
                 isLive: false
             ),
         ]
+    }
+
+    fileprivate func daxText(of region: String) -> String {
+        self.region(named: region)?.dax?.text ?? "off"
     }
 
     /// `35ms, jitter 2ms, loss 1%`.

@@ -1,0 +1,49 @@
+/// The DAX nodes that faults keep dead or frozen: their part of the ``FaultPlan``.
+public struct DaxHolds: Sendable {
+    struct Hold: Sendable {
+        var fault: Int
+        var region: String
+        /// Nil for all of the region, also those that are made later.
+        var nodes: Set<String>?
+        var effect: ProcessEffect
+    }
+
+    private(set) var all: [Hold] = []
+
+    public init() {}
+
+    public mutating func add(
+        fault: Int,
+        _ effect: ProcessEffect,
+        region: String,
+        nodes: Set<String>? = nil
+    ) {
+        self.all.append(Hold(fault: fault, region: region, nodes: nodes, effect: effect))
+    }
+
+    public mutating func remove(fault: Int) { self.all.removeAll { $0.fault == fault } }
+
+    mutating func keep(regions: [String]) { self.all.removeAll { !regions.contains($0.region) } }
+
+    func holds(on node: DaxPlan.Node) -> [Hold] {
+        self.all.filter { $0.region == node.region && $0.nodes?.contains(node.name) ?? true }
+    }
+
+    /// What a node's process should be, nil if it runs; death outweighs a stop.
+    public func effect(on node: DaxPlan.Node) -> ProcessEffect? {
+        let effects = self.holds(on: node).map(\.effect)
+        return [.killed, .stopped].first(where: effects.contains)
+    }
+
+    /// A node that somebody starts is not kept dead any more by the faults that name it.
+    ///
+    /// - Returns: the faults of which nothing is left by that.
+    public mutating func forgetKills(of node: String) -> [Int] {
+        for index in self.all.indices where self.all[index].effect == .killed {
+            self.all[index].nodes?.remove(node)
+        }
+        let over = self.all.filter { $0.nodes?.isEmpty == true }.map(\.fault)
+        self.all.removeAll { over.contains($0.fault) }
+        return over
+    }
+}

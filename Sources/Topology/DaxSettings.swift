@@ -1,0 +1,100 @@
+public import Primitives
+
+/// What a topology says of the DAX cluster of a region.
+public struct DaxSettings: Equatable, Sendable {
+    public var nodeCount = 3
+    /// Zero keeps items until they are evicted or written.
+    public var itemLifetime: Nanoseconds = .seconds(300)
+    /// Of the answers to Query and Scan; zero keeps none.
+    public var pageLifetime: Nanoseconds = .seconds(300)
+    /// What the entries of one node may take.
+    public var bytesMax: UInt64 = 64_000_000
+
+    /// Of every cluster that a topology declares.
+    public static let clusterName = "cache"
+    /// The discovery port, then one for each place that a node can have.
+    public static let portsPerCluster = 1 + TopologyLimits.daxNodesMax
+    static let keys = ["nodes", "item-ttl", "query-ttl", "memory"]
+
+    public init() {}
+
+    /// `us-east-1-dax` for the topology's cluster, `us-east-1-dax-NAME` for another.
+    public static func label(region: String, cluster: String = Self.clusterName) -> String {
+        region + "-dax" + (cluster == Self.clusterName ? "" : "-" + cluster)
+    }
+
+    /// `us-east-1-dax-a`.
+    public static func nodeName(
+        region: String,
+        cluster: String = Self.clusterName,
+        place: Int
+    ) -> String {
+        let letter = Character(Unicode.Scalar(UInt8(ascii: "a") + UInt8(place)))
+        return Self.label(region: region, cluster: cluster) + "-\(letter)"
+    }
+
+    /// `3 nodes, item-ttl 300s, query-ttl 300s, memory 64MB`.
+    public var text: String {
+        let isRound = self.bytesMax.isMultiple(of: 1_000_000)
+        return "\(self.nodeCount) \(self.nodeCount == 1 ? "node" : "nodes"), "
+            + "item-ttl \(Quantity.text(nanoseconds: self.itemLifetime)), "
+            + "query-ttl \(Quantity.text(nanoseconds: self.pageLifetime)), "
+            + "memory \(isRound ? "\(self.bytesMax / 1_000_000)MB" : "\(self.bytesMax)B")"
+    }
+}
+
+extension Topology {
+    /// Which run of DAX's ports is a region's, whether it has a cluster or not.
+    public func daxSlot(of region: Region) -> Int {
+        Int(region.port) - Int(self.firstPorts.regions)
+    }
+
+    /// Where a run of DAX's ports begins, which may be beyond all ports.
+    public func daxPort(slot: Int) -> Int {
+        Int(self.firstPorts.dax) + slot * DaxSettings.portsPerCluster
+    }
+}
+
+extension FileReader {
+    /// Reads the key `dax`: `on`, `off`, or a mapping whose keys go over those of `base`.
+    public mutating func dax(_ node: YAMLNode?, over base: DaxSettings?) -> DaxSettings? {
+        guard let node else { return base }
+        var settings = base ?? DaxSettings()
+        guard case .mapping = node.content else {
+            if node.content == .scalar("on") { return settings }
+            if node.content != .scalar("off") {
+                let allowed = "on, off, or a mapping such as {nodes: 3}"
+                self.report(node.line, "dax is \(Self.kind(node)); allowed is \(allowed)")
+            }
+            return nil
+        }
+        guard let fields = self.fields(node, of: "dax", known: DaxSettings.keys) else { return nil }
+        let counts = 1...TopologyLimits.daxNodesMax
+        if let count = self.integer(fields["nodes"], of: "nodes of dax", in: counts) {
+            settings.nodeCount = count
+        }
+        for (key, place) in [
+            ("item-ttl", \DaxSettings.itemLifetime), ("query-ttl", \.pageLifetime),
+        ] {
+            let time = self.quantity(
+                fields[key],
+                of: key,
+                .duration,
+                in: 0...TopologyLimits.daxLifetimeMax,
+                text: "0s to 8760h",
+                Quantity.duration
+            )
+            if let time { settings[keyPath: place] = time }
+        }
+        let bytes = self.quantity(
+            fields["memory"],
+            of: "memory",
+            .size,
+            in: TopologyLimits.daxBytes,
+            text: "1MB to 64GB",
+            Quantity.size
+        )
+        if let bytes { settings.bytesMax = bytes }
+        return settings
+    }
+}
