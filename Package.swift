@@ -145,7 +145,7 @@ let package = Package(
             [
                 "Primitives", "DataModel", "Consensus", "Replication", "Tables", "Journaling",
                 "Groups", "NodeCore", "HTTP", "History", "Checkers", "Service", "Catalog",
-                "Placement", "Archive",
+                "Placement", "Archive", "Caching",
             ]
         ),
 

@@ -94,6 +94,7 @@ public enum LaboratoryCommands {
             --splits: partitions are split and merged in every seed, not only in some
             --throttles: capacity runs out in every seed, not only in some
             --backups: tables are archived and restored in every seed, not only in some
+            --caches: clients ask through DAX caches, whose nodes break too
             --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
             --keep-going: do not stop at a seed that is wrong
             --check WHAT: all (default), history (no invariants), none
@@ -132,6 +133,7 @@ public enum LaboratoryCommands {
             --splits: partitions are split and merged in every seed, not only in some
             --throttles: capacity runs out in every seed, not only in some
             --backups: tables are archived and restored in every seed, not only in some
+            --caches: clients ask through DAX caches, whose nodes break too
             --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
             --check WHAT: all (default), history: go on when an invariant is broken
             --bug NAME: with one of the zoo's bugs in the core

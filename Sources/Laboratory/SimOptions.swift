@@ -107,6 +107,8 @@ struct SimOptions: Sendable {
             self.given.archives = true
             self.words.append("--backups")
         }
+        self.given.caches = command.has("--caches")
+        if self.given.caches { self.words.append("--caches") }
         if let text = self.repeated("--situation", command) {
             guard let situation = Situation(rawValue: text) else {
                 let names = Situation.allCases.map(\.rawValue).joined(separator: ", ")

@@ -53,6 +53,8 @@ struct SimOutcome {
             "splits": .integer(self.report.splits), "merges": .integer(self.report.merges),
             "moments": .integer(self.report.moments),
             "restores": .integer(self.report.restores.count),
+            "cacheHits": .integer(self.report.cacheHits.count),
+            "cacheMisses": .integer(self.report.cacheMisses),
             "residentBytes": .integer(ProcessUsage.current().residentBytes),
             "traceHash": .string(TraceLine.hex(self.report.traceHash)),
             "failures": .array(self.report.failures.map { .string($0.text) }),

@@ -36,6 +36,7 @@ enum SimZoo {
         if given.reshapes != asked.reshapes { words.append("--splits") }
         if given.throttles != asked.throttles { words.append("--throttles") }
         if given.archives != asked.archives { words.append("--backups") }
+        if given.caches != asked.caches { words.append("--caches") }
         if given.situation != asked.situation, let situation = given.situation {
             words.append("--situation \(situation.rawValue)")
         }

@@ -98,6 +98,13 @@ public struct Account {
                 "  backups    are made and restored; \(backups.failedPercent) % of appends fail"
             )
         }
+        for cache in self.scenario.caches?.clusters ?? [] {
+            lines.append(
+                "  cache      \(plan.regions[cache.region].name), \(cache.nodes) nodes, "
+                    + "\(cache.bytesMax) bytes, items \(Self.milliseconds(cache.itemLifetime)), "
+                    + "pages \(Self.milliseconds(cache.pageLifetime))"
+            )
+        }
         let table = self.scenario.workload.table
         if !table.isPlain {
             var parts = table.indexes.map { "index \($0.kind.rawValue)" }

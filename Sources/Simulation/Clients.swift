@@ -67,6 +67,8 @@ final class Clients {
     @exclusivity(unchecked) private(set) var outrages: [String] = []
     /// How each region's endpoint fails; nil where it is well.
     @exclusivity(unchecked) var endpoints: [EndpointTrouble?]
+    /// Takes those requests that go through a cache.
+    var detour: ((Pending) -> Bool)?
     /// Requests that a slow endpoint has let go on.
     @exclusivity(unchecked) private var delayed: Set<UInt64> = []
     /// When each region last served a request, for liveness.
@@ -243,6 +245,12 @@ final class Clients {
     func dispatch(_ number: UInt64) {
         // Agenda entries carry 32 bits.
         guard let pending = self.pending[number] else { return }
+        // A survey compares what the regions hold.
+        if let detour = self.detour, !self.isSurveying, !self.delayed.contains(number),
+            detour(pending)
+        {
+            return
+        }
         guard self.mayPass(number, to: pending.drawn.region) else { return }
         guard let machine = self.world.nextMachine(of: pending.drawn.region) else {
             return self.finish(number, .refused("ServiceUnavailable"))
@@ -305,6 +313,10 @@ final class Clients {
             machine.requests.remove(at: place)
         }
         if let order = self.setup.removeValue(forKey: number) { return order.done(answer) }
+        self.answered(number, answer)
+    }
+
+    func answered(_ number: UInt64, _ answer: Answer) {
         switch answer {
         case .success(let response, let note): self.finish(number, .success(response, note))
         case .failure(let error):
@@ -369,7 +381,7 @@ final class Clients {
         }
     }
 
-    private func finish(_ number: UInt64, _ outcome: Outcome) {
+    func finish(_ number: UInt64, _ outcome: Outcome) {
         guard let pending = self.pending.removeValue(forKey: number) else { return }
         let now = self.world.now
         self.world.trace.note(

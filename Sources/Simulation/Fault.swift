@@ -12,7 +12,7 @@ public enum Fault: Equatable, Sendable {
     /// As ``diskLoss(node:)``, as soon as an operator's command would do it: while a majority of
     /// whole copies is left of everything, other disks of the region may be new.
     case wipe(node: Int)
-    /// All processes of a region die.
+    /// All processes of a region die, those of its cache too.
     case regionCrash(region: Int)
     /// Nothing arrives from one node at another.
     case cut(from: Int, to: Int)
@@ -60,6 +60,8 @@ public enum Fault: Equatable, Sendable {
     /// Nodes are added and removed, as soon as an operator would; when the fault ends, a removal
     /// that is not through is taken back.
     case nodes(NodeChange)
+    /// Something breaks at one node of a region's cache.
+    case cache(region: Int, place: Int, CacheTrouble)
 
     /// The name by which `--faults` selects it.
     public var kind: FaultKind {
@@ -88,6 +90,7 @@ public enum Fault: Equatable, Sendable {
         case .sleep: .sleep
         case .reboot: .reboot
         case .nodes: .nodes
+        case .cache: .cache
         }
     }
 }
@@ -147,12 +150,13 @@ public enum FaultKind: String, CaseIterable, Sendable {
     case sleep
     case reboot
     case nodes
+    case cache
 
     /// Those that only wild seeds draw.
     public static let wild: [FaultKind] = [.ambush, .sleep, .reboot]
 
     /// Those that are drawn only when they are asked for: they concern clients, not the cluster.
-    public static let asked: [FaultKind] = [.endpoint]
+    public static let asked: [FaultKind] = [.endpoint, .cache]
 
     /// Those that are drawn last, so that a seed without them runs as it did before there were any.
     public static let late: [FaultKind] = [.wipe, .silence, .regionClock]
@@ -184,6 +188,7 @@ public enum FaultKind: String, CaseIterable, Sendable {
         case .endpoint: "a region's endpoint fails its clients; drawn only when asked for"
         case .ambush: "nodes die or fall silent just as they vote, copy, decide or confirm"
         case .nodes: "nodes are added, removed and replaced, also dead ones"
+        case .cache: "nodes of caches die, freeze or are slow, and their streams break or stall"
         case .sleep: "the machine sleeps: wall clocks go on, and the monotonic one does not"
         case .reboot: "all processes end, and start hours later with another monotonic clock"
         }

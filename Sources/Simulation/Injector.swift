@@ -30,6 +30,8 @@ final class Injector {
         case join(region: Int)
         /// Nil: the endpoint is well.
         case endpoint(region: Int, EndpointTrouble?)
+        /// With all faults that are in force.
+        case caches([Fault])
     }
 
     init(_ world: World, _ plan: [PlannedFault]) {
@@ -71,6 +73,7 @@ final class Injector {
         self.world.trace.note(self.world.now, 0, .fault, UInt64(index), text: text)
         self.remark?(false, text, index)
         self.apply(planned.fault, for: planned.lasts)
+        self.tellCaches(planned.fault)
         if planned.lasts > 0 {
             self.world.agenda.plan(.faultEnds, index, at: self.world.now + planned.lasts)
         } else {
@@ -86,6 +89,11 @@ final class Injector {
         self.world.trace.note(self.world.now, 0, .heal, UInt64(index), text: text)
         self.remark?(true, text, index)
         self.undo(fault)
+        self.tellCaches(fault)
+    }
+
+    private func tellCaches(_ fault: Fault) {
+        if [.cache, .region, .reboot].contains(fault.kind) { self.operate?(.caches(self.inForce)) }
     }
 
     /// Ends every fault that touches a region of the core, or all.
@@ -135,6 +143,7 @@ final class Injector {
         case .rejoin(let region): self.operate?(.leave(region: region))
         case .endpoint(let region, _): self.trouble(region)
         case .ambush(let region): self.ambush().watches[region] += 1
+        case .cache: break
         case .sleep(let span): self.world.sleep(span)
         case .nodes(let change): self.world.census.begin(change)
         case .reboot(let away, let uptime):
@@ -156,7 +165,7 @@ final class Injector {
         case .cut, .isolate, .regionCut, .regionIsolate:
             for place in self.places(of: fault) { self.world.heal(place) }
         case .silence: for place in self.places(of: fault) { self.world.letGo(place) }
-        case .stall, .reset, .regionReset, .bitRot, .sleep: break
+        case .stall, .reset, .regionReset, .bitRot, .sleep, .cache: break
         case .nodes(let change): self.world.census.cancel(change)
         case .link(let from, let to, _): self.relink(from, to)
         case .clock, .clockStep, .regionClock: self.reclock(fault)
@@ -239,7 +248,7 @@ final class Injector {
         case .crash, .powerLoss, .freeze, .regionCrash, .cut, .isolate, .regionCut,
             .regionIsolate, .stall, .silence, .reset, .regionReset, .link, .clock, .clockStep,
             .regionClock, .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .rejoin, .endpoint,
-            .ambush, .sleep, .reboot:
+            .ambush, .sleep, .reboot, .cache:
             return true
         }
     }
@@ -405,6 +414,8 @@ extension Fault {
         case .rejoin(let region): return "rejoin \(regions[region])"
         case .nodes(let change): return change.summary(world)
         case .ambush(let region): return "ambush \(regions[region])"
+        case .cache(let region, let place, let trouble):
+            return trouble.summary(regions[region], place)
         case .sleep(let span): return "sleep \(span.seconds)"
         case .reboot(let away, let uptime):
             return "reboot after \(away.seconds), up for \(uptime.seconds)"

@@ -26,17 +26,40 @@ enum Judging {
         return laws
     }
 
+    /// No read is staler than an entry lives, and the stalest of the database's own answers was.
+    private static func stalenessMax(_ history: History, _ caches: CacheStage) -> Nanoseconds? {
+        guard let lifetime = caches.plan.lifetime else { return nil }
+        let report = Judge.judge(caches.uncached(history), CheckPlan(checks: [.staleness]))
+        let lags = ["strong max", "eventual max"].compactMap { report[.staleness]?.figure($0) }
+        return lifetime + (lags.max() ?? 0)
+    }
+
     /// - Parameters:
     ///   - report: takes what is wrong with its history, and what could not be decided.
     ///   - scenario: of which the history is.
     ///   - chosen: the checks that are asked for; nil for all.
-    static func judge(_ report: inout Report, _ scenario: Scenario, _ chosen: [Check]?) {
+    ///   - caches: through which clients asked.
+    static func judge(
+        _ report: inout Report,
+        _ scenario: Scenario,
+        _ chosen: [Check]?,
+        _ caches: CacheStage?
+    ) {
+        // Last: the checkers have a story to tell of it, if it was stale by then.
+        defer {
+            if let text = caches?.overdue {
+                report.failures.append(Failure(source: .cache, text: text, at: .zero))
+            }
+        }
         guard let history = report.history else { return }
         let wanted = self.checks(for: scenario).filter { chosen?.contains($0) ?? true }
         guard !wanted.isEmpty else { return }
         var plan = CheckPlan(checks: chosen)
         plan.stepsMax = 2_000_000
         plan.configurationsMax = 400_000
+        if let caches, wanted.contains(.staleness) {
+            plan.stalenessMax = self.stalenessMax(history, caches)
+        }
         for result in Judge.judge(history, plan).results where wanted.contains(result.check) {
             switch result.verdict {
             case .valid: break

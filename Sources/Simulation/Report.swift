@@ -23,6 +23,8 @@ public struct Failure: Equatable, Sendable {
         case tables
         /// A table as the vault has it, or as it was restored, is not what it was at that moment.
         case restore
+        /// A cache shows what it must not, or its nodes do not come to agree.
+        case cache
         /// A checker of histories.
         case checker
         /// The process that ran it ended: a precondition of the core does not hold.
@@ -90,6 +92,9 @@ public struct Report: Sendable {
     public var moments = 0
     /// Into new tables: those of the plan in their order, then those that were drawn.
     public var restores: [RestoreReport] = []
+    /// Reads of the history that a cache answered by itself, and how many it could not.
+    public var cacheHits: Set<UInt64> = []
+    public var cacheMisses = 0
     public var frames: UInt64 = 0
     public var turns: UInt64 = 0
     public var traceHash: UInt64 = 0
@@ -135,6 +140,8 @@ public enum Simulator {
         report.audits = run.bank?.audits ?? 0
         report.moments = run.archivist?.judge.count ?? 0
         report.restores = run.archivist?.reports ?? []
+        report.cacheHits = run.caches?.hits ?? []
+        report.cacheMisses = run.caches?.misses.count ?? 0
         report.footage = run.endFilm()
         report.unseed = run.unseed()
         report.traceHash = run.world.trace.hash ^ report.unseed
@@ -143,8 +150,16 @@ public enum Simulator {
         report.drawn = run.clients.source.count
         report.history = run.clients.history
         report.judged = options.keepsHistory && run.failures.isEmpty
-        if report.judged { Judging.judge(&report, scenario, options.checks) }
+        if report.judged { Judging.judge(&report, scenario, options.checks, run.caches) }
         if !run.failures.isEmpty { report.state = run.world.stateLines }
         return report
+    }
+}
+
+extension Nanoseconds {
+    /// As text: `12.5s`.
+    var seconds: String {
+        let tenths = self / 100_000_000
+        return tenths % 10 == 0 ? "\(tenths / 10)s" : "\(tenths / 10).\(tenths % 10)s"
     }
 }

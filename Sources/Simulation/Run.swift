@@ -40,6 +40,7 @@ final class Run: WorldObserver {
     let bank: Bank?
     private let reshaper: Reshaper?
     private(set) var archivist: Archivist?
+    private(set) var caches: CacheStage?
 
     enum Phase: String { case setup, safety, liveness, agreement, done }
 
@@ -101,6 +102,11 @@ final class Run: WorldObserver {
                 if options.keepsHistory { self.fail(.restore, text) }
             }
         }
+        self.caches = scenario.caches.map { plan in
+            CacheStage(plan, self.clients, seed: seeds.run, bug: options.bug) { [unowned self] in
+                if options.keepsHistory { self.fail(.cache, $0) }
+            }
+        }
         self.injector.operate = { [unowned self] order in self.operate(order) }
     }
 
@@ -115,6 +121,7 @@ final class Run: WorldObserver {
     // MARK: Phases
 
     func run() {
+        self.caches?.obey([])
         self.setUp()
         self.openArchives()
         guard !self.isBroken else { return }
@@ -221,6 +228,7 @@ final class Run: WorldObserver {
                 self.world.put(.pauseReplication(to: regions), to: machine)
             }
         case .endpoint(let region, let trouble): self.clients.endpoints[region] = trouble
+        case .caches(let faults): self.caches?.obey(faults)
         case .leave(let region):
             self.leaves[region] += 1
             self.changeMembership(region)
@@ -356,7 +364,8 @@ final class Run: WorldObserver {
         self.injector.heal(core: nil)
         self.remark(true, "everything is healed")
         let all = Array(self.world.plan.regions.indices)
-        guard self.waitForAgreement(all) else { return }
+        self.settleCaches()
+        guard !self.isBroken, self.waitForAgreement(all) else { return }
         for machine in self.world.machines { self.checkStored(machine) }
         if let text = self.churn?.receipts?.fault(self.world) { return self.fail(.tables, text) }
         if let bank = self.bank, !self.wait(self.scenario.patience, until: bank.isSettled) {
@@ -456,7 +465,8 @@ final class Run: WorldObserver {
         case .milestone:
             if b == 0 { return self.injector.replaceDisk(self.world.machines[a]) }
             if b == Reshaper.milestone { return self.reshaper!.operate(in: a) }
-            if b == Errands.milestone { return self.archivist!.errands.due(a) }
+            if b == Archivist.milestone { return self.archivist!.errands.due(a) }
+            if b == CacheStage.milestone { return self.caches!.errands.due(a) }
             if b == Self.indexMilestone { return self.changeIndexes() }
             if b == Churn.milestone {
                 self.churn?.operate(a)
@@ -573,16 +583,11 @@ final class Run: WorldObserver {
 
     /// One more draw of every generator: two runs that drew differently differ here.
     func unseed() -> UInt64 {
-        self.random.next() ^ self.clients.unseed() ^ self.world.unseed()
-            ^ (self.churn?.unseed() ?? 0) ^ (self.bank?.unseed() ?? 0)
-            ^ (self.reshaper?.unseed() ?? 0) ^ (self.archivist?.errands.random.next() ?? 0)
-    }
-}
-
-extension Nanoseconds {
-    /// As text: `12.5s`.
-    var seconds: String {
-        let tenths = self / 100_000_000
-        return tenths % 10 == 0 ? "\(tenths / 10)s" : "\(tenths / 10).\(tenths % 10)s"
+        let parts = [
+            self.churn?.unseed(), self.bank?.unseed(), self.reshaper?.unseed(),
+            self.archivist?.errands.random.next(), self.caches?.errands.random.next(),
+        ]
+        let own = self.random.next() ^ self.clients.unseed() ^ self.world.unseed()
+        return parts.reduce(own) { $0 ^ ($1 ?? 0) }
     }
 }

@@ -37,6 +37,7 @@ extension Scenario {
         }
         guard !smaller.workload.regions.isEmpty else { return nil }
         smaller.backups = self.backups?.without(region: region)
+        smaller.caches = self.caches?.without(region: region)
         var places: [Int?] = []
         var next = 0
         for node in nodes.indices {
@@ -83,6 +84,8 @@ extension Fault {
         case .regionIsolate(let one): return region(one).map { .regionIsolate(region: $0) }
         case .rejoin(let one): return region(one).map { .rejoin(region: $0) }
         case .ambush(let one): return region(one).map { .ambush(region: $0) }
+        case .cache(let one, let place, let trouble):
+            return region(one).map { .cache(region: $0, place: place, trouble) }
         case .sleep, .reboot: return self
         case .nodes(let change): return change.mapped(node).map { .nodes($0) }
         case .endpoint(let one, let trouble):

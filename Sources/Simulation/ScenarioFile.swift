@@ -1,3 +1,4 @@
+import Caching
 public import HTTP
 import Primitives
 
@@ -26,6 +27,7 @@ extension Scenario {
         if let reshaping = self.reshaping { top["reshaping"] = reshaping.json }
         if let capacity = self.capacity { top["capacity"] = .string(capacity.text) }
         if let backups = self.backups { top["backups"] = backups.json }
+        if let caches = self.caches { top["caches"] = caches.json }
         if let bank = self.bank { top["bank"] = bank.json }
         return top
     }
@@ -64,6 +66,9 @@ extension Scenario {
         if let backups = json["backups"] {
             self.backups = try BackupPlan(json: backups, regions: cluster.regions.count)
         }
+        if let caches = json["caches"] {
+            self.caches = try CachePlan(json: caches, regions: cluster.regions.count)
+        }
         if let bank = json["bank"] {
             self.bank = try BankPlan(json: bank, regions: cluster.regions.count)
         }
@@ -78,14 +83,14 @@ extension Scenario {
 }
 
 extension JSONValue {
-    fileprivate func number(_ name: String) throws(ScenarioError) -> UInt64 {
+    func number(_ name: String) throws(ScenarioError) -> UInt64 {
         guard let value = self[name]?.uint64 else {
             throw ScenarioError("\"\(name)\" must be a number")
         }
         return value
     }
 
-    fileprivate func index(_ name: String, below bound: Int) throws(ScenarioError) -> Int {
+    func index(_ name: String, below bound: Int) throws(ScenarioError) -> Int {
         guard let value = self[name]?.int, (0..<bound).contains(value) else {
             throw ScenarioError("\"\(name)\" must be a number below \(bound)")
         }
@@ -311,6 +316,9 @@ extension PlannedFault {
         case "region-isolate": return .regionIsolate(region: try region())
         case "ambush": return .ambush(region: try region())
         case "nodes": return .nodes(try NodeChange(json: json, plan))
+        case "cache":
+            let place = try json.index("place", below: CacheLimits.nodesMax)
+            return .cache(region: try region(), place: place, try CacheTrouble(json: json))
         case "sleep": return .sleep(try json.number("time"))
         case "reboot":
             return .reboot(away: try json.number("away"), uptime: try json.number("uptime"))
@@ -375,6 +383,10 @@ extension Fault {
         case .rejoin(let region): return ("rejoin", within(region))
         case .ambush(let region): return ("ambush", within(region))
         case .nodes(let change): return ("nodes", change.json)
+        case .cache(let region, let place, let trouble):
+            var details = trouble.json
+            (details["region"], details["place"]) = (.integer(region), .integer(place))
+            return ("cache", details)
         case .sleep(let time): return ("sleep", ["time": .integer(time)])
         case .reboot(let away, let uptime):
             return ("reboot", ["away": .integer(away), "uptime": .integer(uptime)])

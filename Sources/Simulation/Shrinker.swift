@@ -136,7 +136,7 @@ public struct Shrinker<Runner: TrialRunner> {
         self.options.checks = failure.check.map { [$0] } ?? []
         switch failure.source {
         case .invariant, .availability, .tables, .process: break
-        case .liveness, .convergence, .index, .money, .stream, .restore, .checker:
+        case .liveness, .convergence, .index, .money, .stream, .restore, .cache, .checker:
             self.options.checksInvariants = false
         }
         for endsWithFaults in [true, false] {
@@ -222,6 +222,9 @@ public struct Shrinker<Runner: TrialRunner> {
             { $0.backups = nil },
             { $0.backups?.failedPercent = 0 },
             { $0.backups?.appendTime = 0 },
+            { $0.caches = nil },
+            { $0.caches?.aroundPercent = 0 },
+            { $0.caches?.wayMax = 0 },
             { $0.bank = nil },
             { $0.bank?.tellers = 2 },
             { $0.workload.table.hasSortKey = $0.workload.table.hasLocals },

@@ -28,6 +28,8 @@ public struct Scenario: Equatable, Sendable {
     public var capacity: CapacityScale?
     /// Tables are archived, and restored to moments.
     public var backups: BackupPlan?
+    /// Clients ask through caches.
+    public var caches: CachePlan?
 
     public init(seed: UInt64, plan: ClusterPlan, workload: WorkloadPlan, duration: Nanoseconds) {
         self.seed = seed

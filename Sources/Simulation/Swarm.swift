@@ -24,6 +24,8 @@ public struct Swarm: Sendable {
         public var throttles: Bool?
         /// Whether tables are archived and restored; nil: in some seeds.
         public var archives: Bool?
+        /// Clients ask through caches; also where faults of those are asked for by name.
+        public var caches = false
         /// Nil: one in some wild seeds, and none in others.
         public var situation: Situation?
 
@@ -124,6 +126,7 @@ public struct Swarm: Sendable {
         if situation == nil || given.archives == true {
             scenario.backups = Self.backups(scenario, given)
         }
+        Self.addCaches(&scenario, given)
         scenario.fitTimesAway()
         return scenario
     }
@@ -348,6 +351,8 @@ public struct Swarm: Sendable {
         case .ambush: return .ambush(region: Int(self.random.below(UInt64(plan.regions.count))))
         // They are drawn apart, since each depends on those before.
         case .nodes: return nil
+        // With the caches.
+        case .cache: return nil
         case .sleep: return .sleep(self.timeAway())
         case .reboot: return .reboot(away: self.timeAway(), uptime: self.uptime())
         case .silence:
@@ -395,7 +400,7 @@ public struct Swarm: Sendable {
             let idle = plan.regions.indices.filter { !scenario.workload.regions.contains($0) }
             return idle.isEmpty ? nil : .rejoin(region: self.one(of: idle))
         case .crash, .power, .freeze, .diskLoss, .region, .partition, .regionCut, .stall, .reset,
-            .wipe, .silence, .regionClock, .endpoint, .ambush, .sleep, .reboot, .nodes:
+            .wipe, .silence, .regionClock, .endpoint, .ambush, .sleep, .reboot, .nodes, .cache:
             return nil
         }
     }
@@ -424,7 +429,7 @@ extension Fault {
         case .crash, .powerLoss, .freeze, .diskLoss, .wipe, .regionCrash, .cut, .isolate,
             .regionCut, .regionIsolate, .stall, .silence, .link, .clock, .clockStep, .regionClock,
             .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .rejoin, .endpoint, .ambush,
-            .reboot:
+            .reboot, .cache:
             false
         }
     }

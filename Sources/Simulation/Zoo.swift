@@ -64,6 +64,7 @@ extension Swarm.Given {
         if given.reshapes == nil { given.reshapes = needs.reshapes }
         if given.throttles == nil { given.throttles = needs.throttles }
         if given.archives == nil { given.archives = needs.archives }
+        if needs.caches { given.caches = true }
         if given.rate == nil { given.rate = needs.rate }
         if given.situation == nil { given.situation = needs.situation }
         // Waits have to double until they are longer than the patience of the check.
@@ -130,8 +131,9 @@ extension Swarm.Given {
         case .heirsForgetArchive: .archived(.single, .stall, reshapes: true)
         case .partsCountApart, .watermarkPassesMarks: .archived(.transactions, .stall)
         case .cacheFillOverwritesWrite, .cacheLastAnswerWins, .cacheStoresRefusedWrite,
-            .cacheHitRenews, .cacheAnswersStrongReads, .cacheMissesGap:
-            Self()
+            .cacheHitRenews, .cacheAnswersStrongReads:
+            Self.cached.calm
+        case .cacheMissesGap: .cached
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
@@ -147,6 +149,12 @@ extension Swarm.Given {
     private static var scarce: Self {
         var given = Self(tables: .plain, requests: .single, faults: [.replication])
         given.throttles = true
+        return given
+    }
+
+    private static var cached: Self {
+        var given = Self(tables: .plain, requests: .single, faults: [.cache], rate: 50)
+        given.caches = true
         return given
     }
 

@@ -55,7 +55,7 @@ enum SeedRuns {
             atoll sim --seed \(seed) --for \(given.duration / 1_000_000_000)s \
             --tables \(given.tables.rawValue) --requests \(given.requests.rawValue)\
             \(given.isWild ? " --wild" : "")\(given.throttles == true ? " --throttles" : "")\
-            \(given.archives == true ? " --backups" : "")\
+            \(given.archives == true ? " --backups" : "")\(given.caches ? " --caches" : "")\
             \(given.situation.map { " --situation \($0.rawValue)" } ?? ""): \
             \(report.failures)
             """,

@@ -55,7 +55,7 @@ import Testing
         "Simulation": [
             "Primitives", "DataModel", "Placement", "Consensus", "Replication", "Tables",
             "Journaling", "Groups", "Service", "Catalog", "NodeCore", "HTTP", "History", "Checkers",
-            "Archive",
+            "Archive", "Caching",
         ],
         "EventLoop": ["CUV", "Glibc"],
         "Tracing": ["EventLoop", "HTTP", "Primitives", "Glibc"],

@@ -2,19 +2,20 @@ import NodeCore
 import Primitives
 import Service
 
-/// How the keeper of backups and its jobs wait and ask: any node of a region, and not for ever.
+/// How programs beside the cluster wait and ask: any node of a region, and not for ever.
 final class Errands {
-    /// The `b` of its milestones; `a` is the errand's number.
-    static let milestone: UInt32 = 17
     private static let patience: Nanoseconds = .seconds(3)
 
     let world: World
     var random: SplitMix64
     private let clients: Clients
+    /// The `b` of its milestones; `a` is the errand's number.
+    private let milestone: UInt32
     private var planned: [Int: () -> Void] = [:]
     private var count = 0
 
-    init(_ world: World, _ clients: Clients, seed: UInt64) {
+    init(_ world: World, _ clients: Clients, seed: UInt64, milestone: UInt32) {
+        self.milestone = milestone
         self.world = world
         self.clients = clients
         self.random = SplitMix64(seed: seed)
@@ -28,7 +29,7 @@ final class Errands {
     func after(_ span: Nanoseconds, _ errand: @escaping () -> Void) {
         self.count += 1
         self.planned[self.count] = errand
-        self.world.agenda.plan(.milestone, self.count, Self.milestone, at: self.world.now + span)
+        self.world.agenda.plan(.milestone, self.count, self.milestone, at: self.world.now + span)
     }
 
     func due(_ number: Int) { self.planned.removeValue(forKey: number)?() }

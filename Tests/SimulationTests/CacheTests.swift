@@ -1,0 +1,46 @@
+import Primitives
+import Simulation
+import Testing
+
+@Suite("Clients ask through caches while everything breaks") struct CacheTests {
+    private func given(_ requests: Swarm.Requests) -> Swarm.Given {
+        var given = SeedRuns.given(6, tables: .plain, requests: requests)
+        given.caches = true
+        given.rate = 100
+        return given
+    }
+
+    @Test(
+        "no seed finds anything wrong",
+        arguments: [.wide, .transactions] as [Swarm.Requests]
+    )
+    func seeds(requests: Swarm.Requests) {
+        let reports = (1...2).map { SeedRuns.expectNothingWrong($0, self.given(requests)) }
+        #expect(reports.contains { !$0.cacheHits.isEmpty && $0.cacheMisses > 0 })
+    }
+
+    @Test("a seed has caches only when they are asked for, and they survive its file")
+    func file() throws {
+        for seed in 1...10 as ClosedRange<UInt64> {
+            #expect(Swarm.scenario(seed: seed, SeedRuns.given(6)).caches == nil)
+            #expect(Swarm.scenario(seed: seed, self.given(.single)).caches != nil)
+            try SeedRuns.expectSurvivesFile(seed, self.given(.single))
+        }
+    }
+
+    @Test(
+        "mistakes are found, each by the check that is meant for it",
+        arguments: [
+            (.cacheFillOverwritesWrite, "shows less than was written"),
+            (.cacheLastAnswerWins, "shows less than was written"),
+            (.cacheStoresRefusedWrite, "shows what the database has not told"),
+            (.cacheHitRenews, "checker: staleness"),
+            (.cacheAnswersStrongReads, "checker: linearizability"),
+            (.cacheMissesGap, "differs from its primary"),
+        ] as [(Primitives.Bug, String)]
+    )
+    func zoo(bug: Primitives.Bug, catcher: String) {
+        let finding = SeedRuns.find(bug, seeds: 1...100, SeedRuns.given(10))
+        #expect(finding.catcher.contains(catcher), "\(bug.name): \(finding.catcher)")
+    }
+}
