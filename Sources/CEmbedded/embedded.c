@@ -13,6 +13,9 @@ static const struct {
 BEGIN("page/beginning.js")
 #embed "../Views/Page/beginning.js"
 END
+BEGIN("page/caches.js")
+#embed "../Views/Page/caches.js"
+END
 BEGIN("page/chart.js")
 #embed "../Views/Page/chart.js"
 END

@@ -39,7 +39,7 @@ extension NodeHost {
                 "no such page; there are status, lag, changes, conflicts, transactions, streams, "
                     + "triggers, digest, arrivals, copies, ring, links, clock, replication, "
                     + "partitions, usage, resources, survey, reshape, shards, reload, relief, "
-                    + "archive, copy, probe, load and finals"
+                    + "archive, copy, peek, probe, load and finals"
             )
         }
     }
@@ -54,6 +54,7 @@ extension NodeHost {
         case "replication": self.setPaused(request, body)
         case "relief": self.relieve(request, body)
         case "survey": self.survey(request, body)
+        case "peek": self.peek(request, body)
         case "reshape": self.reshape(request, body)
         case "shards": self.rollShards(request, body)
         case "archive": self.tellArchive(request, body)

@@ -9,7 +9,7 @@ extension Bill {
                 self.origins.map { ["date": .string($0.date), "source": .string($0.source)] }
             ),
             "total": self.total.json, "tables": .array(self.tables.map(\.json)),
-            "observation": self.observation.json,
+            "caches": .array(self.caches.map(\.json)), "observation": self.observation.json,
         ]
     }
 }
@@ -35,6 +35,19 @@ extension TableBill {
             "total": self.total.json, "lines": .array(self.lines.map(\.json)),
             "alternatives": .array(alternatives), "breakEven": .array(breakEvens),
             "infrequentAccessFromGB": self.infrequentAccessFrom.map { .figure($0) } ?? .null,
+        ]
+    }
+}
+
+extension CacheBill {
+    fileprivate var json: JSONValue {
+        [
+            "region": .string(self.region), "isAssumed": .bool(self.isAssumed),
+            "nodes": .integer(self.nodes), "nodeType": .string(Self.nodeType),
+            "cost": self.cost.json, "saved": self.isAssumed ? .null : self.saved.json,
+            "savedAtMost": self.savedAtMost.json,
+            "paysFromUnitsPerSecond": self.paysFrom.map { .figure($0) } ?? .null,
+            "paysFromShare": self.paysFromShare.map { .figure($0) } ?? .null,
         ]
     }
 }

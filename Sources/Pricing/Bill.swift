@@ -21,6 +21,8 @@ public struct Bill: Sendable {
     public let origins: [PriceList.Origin]
     /// By name.
     public let tables: [TableBill]
+    /// By region: of those that have DAX, or reads.
+    public let caches: [CacheBill]
 
     public init(_ observation: Observation, _ prices: PriceList) {
         self.observation = observation
@@ -35,9 +37,14 @@ public struct Bill: Sendable {
             )
         }
         self.tables = tables.sorted { $0.key < $1.key }.map { TableBill($0.value, month) }
+        let read = observation.uses.filter { $0.traffic.units.reads > 0 }
+        let regions = Set(read.map(\.resource.name.region) + observation.caches.map(\.region))
+        self.caches = regions.sorted().map { CacheBill(in: $0, observation, month) }
     }
 
-    public var total: Amount { self.tables.sum(\.total) }
+    public var total: Amount {
+        self.tables.sum(\.total) + self.caches.filter { !$0.isAssumed }.sum(\.cost)
+    }
 }
 
 /// How a table's throughput is paid for.
@@ -72,6 +79,11 @@ struct Month {
 
     func average(of use: Observation.Use) -> Throughput {
         use.traffic.units * (self.rate * self.standsFor)
+    }
+
+    /// Read units a second that a cache has answered.
+    func cached(of use: Observation.Use) -> Double {
+        use.traffic.cachedReads * self.rate * self.standsFor
     }
 
     /// Nil on demand.

@@ -16,12 +16,24 @@ public struct Observation: Equatable, Sendable {
         }
     }
 
+    /// A cluster of DAX, as it was in the end.
+    public struct Cache: Equatable, Sendable {
+        public var region: String
+        public var nodes: Int
+
+        public init(region: String, nodes: Int) {
+            self.region = region
+            self.nodes = nodes
+        }
+    }
+
     public var seconds: Double
     /// Peaks are averages over so long.
     public var peakSeconds: Double
     /// For how many requests each one stands, in a cluster that is a model.
     public var standsFor = 1.0
     public var uses: [Use]
+    public var caches: [Cache] = []
     /// What is missing in it, for people.
     public var gaps: [String] = []
 
@@ -42,6 +54,9 @@ extension Observation {
             "seconds": .figure(self.seconds), "peakSeconds": .figure(self.peakSeconds),
             "standsFor": .figure(self.standsFor), "gaps": .array(self.gaps.map { .string($0) }),
             "resources": .array(self.uses.map(\.json)),
+            "caches": .array(
+                self.caches.map { ["region": .string($0.region), "nodes": .integer($0.nodes)] }
+            ),
         ]
     }
 
@@ -53,6 +68,12 @@ extension Observation {
         self.init(seconds: seconds, peakSeconds: peakSeconds, resources.compactMap { Use($0) })
         self.standsFor = standsFor
         self.gaps = json["gaps"]?.array?.compactMap(\.string) ?? []
+        self.caches = (json["caches"]?.array ?? []).compactMap { cache in
+            guard let region = cache["region"]?.string, let nodes = cache["nodes"]?.int,
+                (0...1_000).contains(nodes)
+            else { return nil }
+            return Cache(region: region, nodes: nodes)
+        }
         guard self.uses.count == resources.count else { return nil }
     }
 }
@@ -70,6 +91,7 @@ extension Observation.Use {
             "items": resource.size.map { .figure($0.items) } ?? .null,
             "units": self.traffic.units.json, "peak": self.peak.json,
             "getRecords": .figure(self.traffic.streamReads),
+            "cachedReadUnits": .figure(self.traffic.cachedReads),
         ]
     }
 
@@ -87,7 +109,11 @@ extension Observation.Use {
         if let bytes = json["bytes"]?.figure, let items = json["items"]?.figure {
             resource.size = Resource.Size(bytes: bytes, items: items)
         }
-        let traffic = Traffic(units, streamReads: json["getRecords"]?.figure ?? 0)
+        let traffic = Traffic(
+            units,
+            streamReads: json["getRecords"]?.figure ?? 0,
+            cachedReads: json["cachedReadUnits"]?.figure ?? 0
+        )
         self.init(resource, traffic, peak: peak)
     }
 }

@@ -11,9 +11,11 @@ public enum Charge: String, CaseIterable, Sendable {
     case replicatedWriteCapacity = "replicatedWriteUnitHour"
     case storage = "gigabyteMonth"
     case streamReads = "millionGetRecords"
+    /// Of the type that ``CacheBill/nodeType`` names.
+    case cacheNode = "daxNodeHour"
 
     /// Whether its price is that of a table class.
-    var goesByClass: Bool { self != .streamReads }
+    var goesByClass: Bool { self != .streamReads && self != .cacheNode }
 
     /// What it costs as much as, since November 2024, unless a price file says otherwise.
     fileprivate var plain: Charge {

@@ -69,19 +69,30 @@ public struct Traffic: Equatable, Sendable {
     public var units: Throughput
     /// Calls of GetRecords by clients; those of triggers are free.
     public var streamReads: Double
+    /// Read units that it did not take, because a cache has answered.
+    public var cachedReads: Double
 
     public static let none = Traffic(.zero)
 
-    public init(_ units: Throughput, streamReads: Double = 0) {
+    public init(_ units: Throughput, streamReads: Double = 0, cachedReads: Double = 0) {
         self.units = units
         self.streamReads = streamReads
+        self.cachedReads = cachedReads
     }
 
     static func + (lhs: Self, rhs: Self) -> Self {
-        Traffic(lhs.units + rhs.units, streamReads: lhs.streamReads + rhs.streamReads)
+        Traffic(
+            lhs.units + rhs.units,
+            streamReads: lhs.streamReads + rhs.streamReads,
+            cachedReads: lhs.cachedReads + rhs.cachedReads
+        )
     }
 
     static func * (lhs: Self, factor: Double) -> Self {
-        Traffic(lhs.units * factor, streamReads: lhs.streamReads * factor)
+        Traffic(
+            lhs.units * factor,
+            streamReads: lhs.streamReads * factor,
+            cachedReads: lhs.cachedReads * factor
+        )
     }
 }

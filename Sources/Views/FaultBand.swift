@@ -50,7 +50,7 @@ public struct FaultBand: Equatable, Sendable {
 /// Something that happened at one time.
 public struct FilmEvent: Sendable {
     public enum Kind: String, Sendable {
-        case fault, heal, node, gateway, conflict, table, trigger, program, check, note
+        case fault, heal, node, gateway, conflict, table, trigger, cache, program, check, note
         /// The cluster was stopped: nothing comes after it.
         case end
     }

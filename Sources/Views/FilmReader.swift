@@ -33,6 +33,7 @@ extension Moment {
             return way
         }
         self.triggers = (json["triggers"]?.array ?? []).compactMap { Trigger($0, regions: regions) }
+        self.caches = (json["caches"]?.array ?? []).compactMap { Cache($0, regions: regions) }
         self.conflicts = json["conflicts"]?.uint64
     }
 

@@ -59,6 +59,7 @@ public struct Moment: Sendable {
     public var nodes: [Node] = []
     public var ways: [Way] = []
     public var triggers: [Trigger] = []
+    public var caches: [Cache] = []
     /// Writes that were lost to another region's, since the beginning.
     public var conflicts: UInt64?
 
@@ -82,6 +83,7 @@ public struct Moment: Sendable {
             "conflicts": self.conflicts.map { .integer($0) } ?? .null,
         ]
         if !self.triggers.isEmpty { json["triggers"] = .array(self.triggers.map(\.json)) }
+        if !self.caches.isEmpty { json["caches"] = .array(self.caches.map(\.json)) }
         return json
     }
 

@@ -12,6 +12,7 @@ struct SampleFilm {
     var events: [JSONValue] = []
     var conflicts: JSONValue = 0
     var triggers: [JSONValue] = []
+    var caches: [JSONValue] = []
 
     static let length = 180
     /// A little after the last moment.
@@ -66,6 +67,7 @@ struct SampleFilm {
             "conflicts": self.conflicts,
         ]
         if !self.triggers.isEmpty { moment["triggers"] = .array(self.triggers) }
+        if !self.caches.isEmpty { moment["caches"] = .array(self.caches) }
         for (name, place, value) in self.changes where second >= self.changedAt {
             guard case .array(var values)? = moment[name] else { continue }
             values[place] =

@@ -83,6 +83,28 @@ import Views
         #expect(text == (try String(contentsOf: file, encoding: .utf8)))
     }
 
+    @Test("tell of caches, and for how long they are stale") func caches() {
+        var film = SampleFilm()
+        film.caches = [
+            ["name": "cache", "region": 0, "nodes": ["us-east-1-dax-a"], "states": ["dead"]],
+            [
+                "name": "cache", "region": 1, "nodes": ["eu-west-1-dax-a", "eu-west-1-dax-b"],
+                "states": ["replica", "primary"], "hits": 999, "misses": 1, "compared": 40,
+                "stale": 2, "left": 252_000_000,
+            ],
+        ]
+        var screen = Self.screen(film)
+        let text = screen.frame.text
+        let words = [
+            "DAX in eu-west-1 serves stale items for another 4:12", "a dead", "a  b*", "99 %",
+            "2 of 40, for another 4:12",
+        ]
+        for part in words { #expect(text.contains(part)) }
+        film.regions = SampleFilm.ten.regions
+        screen = Self.screen(film)
+        #expect(screen.frame.text.contains("serves stale items"))
+    }
+
     @Test("of any size and shape can be drawn") func sizes() {
         for sample in [SampleFilm(), SampleFilm.cut, SampleFilm.ten, SampleFilm(regions: ["a"])] {
             var screen = Self.screen(sample)

@@ -240,6 +240,19 @@ public enum CommandCatalog {
         \(Self.clusterAndJSON)
         $ atoll partitions merge music --partition 2 # the second and the third
 
+        dax: the caches: nodes, hits and misses, ages, and which items are stale
+        --region REGION: only there (default: every region)
+        \(clusterAndJSON)
+        $ atoll dax # where clients find them, and how well they do
+        $ atoll dax --region eu-west-1 # what does it still serve of before the failover?
+
+        dax flush: make the caches forget, which AWS has no operation for
+        [TABLE]: only its items and queries (default: everything)
+        --region REGION: only there (default: every region)
+        \(clusterAndJSON)
+        $ atoll dax flush # the next reads go to the tables
+        $ atoll dax flush orders --region eu-west-1 # one table in one region
+
         triggers: functions that streams call: how far each is, and why it waits
         --follow: print each call as it ends, until Ctrl-C
         \(clusterAndJSON)

@@ -27,6 +27,12 @@ public enum Figures {
         "\(value) \(noun)\(value == 1 ? "" : "s")"
     }
 
+    /// `93 %`, and 100 only without a miss; nil without reads.
+    public static func hitRate(_ hits: UInt64, _ misses: UInt64) -> String? {
+        guard hits > 0 || misses > 0 else { return nil }
+        return "\(Int(Double(hits) * 100 / (Double(hits) + Double(misses)))) %"
+    }
+
     /// `+1.5 ms`.
     public static func signedDuration(_ value: Int64) -> String {
         (value < 0 ? "-" : "+") + self.duration(value.magnitude)

@@ -44,6 +44,8 @@ public struct FleetCommands {
             return try self.show("/v1/streams" + (table ?? "")) { StreamTable($0, $1).text }
         case "stream roll": return try self.rollShards()
         case "partitions": return try self.partitions()
+        case "dax": return try self.caches()
+        case "dax flush": return try self.flushCaches()
         case "capacity": return try self.capacity()
         case "partitions split", "partitions merge":
             let client = try Self.client(self.command)
@@ -165,6 +167,25 @@ public struct FleetCommands {
         try self.show("/v1/partitions?" + self.tableAndRegion.joined(separator: "&")) {
             PartitionView($0, $1).text
         }
+    }
+
+    private func caches() throws(ClusterError) -> Int32 {
+        try self.show("/v1/dax/use?" + self.tableAndRegion.joined()) {
+            CacheView($0, $1, choice: self.command.choice).text
+        }
+    }
+
+    private func flushCaches() throws(ClusterError) -> Int32 {
+        var body: JSONValue = [:]
+        body["table"] = self.command.positional(0).map { .string($0) }
+        body["region"] = self.command.value("--region").map { .string($0) }
+        let json = try Self.client(self.command).ask("POST", "/v1/dax/flush", body)
+        if self.command.has("--json") {
+            self.console.print(json)
+        } else {
+            self.console.print(CacheView.flushed(json, self.console.style))
+        }
+        return json.list("unconfirmed").isEmpty ? ExitCode.done : ExitCode.failed
     }
 
     private func capacity() throws(ClusterError) -> Int32 {

@@ -7,6 +7,7 @@ import Topology
 /// Keeps of each round of usage what a bill is made of, and tells it: `GET /v1/traffic`.
 @FleetLoop final class TrafficWatch {
     private let usage: UsageDesk
+    private let caches: CacheWatch
     private let loop: EventLoop
     private let startedAt: UInt64
     private var log = TrafficLog()
@@ -23,7 +24,13 @@ import Topology
     /// What a request stands for, and since when: earlier traffic stood for something else.
     private var scale: (value: CapacityScale, since: Double)
 
-    init(on loop: EventLoop, _ usage: UsageDesk, scale: @escaping () -> CapacityScale) {
+    init(
+        on loop: EventLoop,
+        _ usage: UsageDesk,
+        _ caches: CacheWatch,
+        scale: @escaping () -> CapacityScale
+    ) {
+        self.caches = caches
         self.currentScale = scale
         self.scale = (scale(), 0)
         self.usage = usage
@@ -39,13 +46,20 @@ import Topology
         let (from, to) = (self.roundAt, self.now)
         self.roundAt = to
         if self.scale.value != self.currentScale() { self.scale = (self.currentScale(), to) }
-        for node in round.lost { self.losses[node] = to }
-        for (subject, counts) in round.counts {
+        let (savings, ended) = self.caches.takeSavings()
+        for node in round.lost + ended { self.losses[node] = to }
+        var traffics = round.counts.mapValues { counts in
             let used = counts.consumption
-            let traffic = Traffic(
+            return Traffic(
                 Throughput(reads: Double(used.reads), writes: Double(used.writes)) * 0.5,
                 streamReads: Double(counts.getRecordsCalls)
             )
+        }
+        for saving in savings {
+            let subject = UsageSubject(region: saving.region, table: saving.table)
+            traffics[subject, default: Traffic.none].cachedReads = Double(saving.halfUnits) * 0.5
+        }
+        for (subject, traffic) in traffics {
             let name = Resource.Name(subject)
             guard self.log.add(traffic, of: name, from: from, to: to) else { continue }
             if let resource = self.usage.resource(subject) { self.known[name] = Resource(resource) }
@@ -79,6 +93,7 @@ import Topology
     ) async -> JSONValue {
         let last = request.value("lastMs").flatMap { UInt64($0) }.map { Double($0) / 1e3 }
         let wanted = max(0, self.now - (last ?? .infinity))
+        let caches = await self.caches.count()
         await self.usage.collect(withKeys: false)
         let since = max(wanted, self.scale.since)
         // A moment without requests says nothing of a month.
@@ -91,6 +106,9 @@ import Topology
         observation.uses.removeAll { $0.resource.isDeleted && $0.traffic == .none }
         observation.standsFor = 2 * self.scale.value.unitsPerHalfUnit
         observation.gaps = self.gaps(since: time.lowerBound, regions)
+        observation.caches = caches.map { .init(region: $0.region, nodes: $0.nodes.count) }
+        observation.gaps += caches.flatMap(\.nodes).filter { $0.pid != nil && $0.status == nil }
+            .map { "\($0.name) did not tell its latest hits" }
         if since > wanted { observation.gaps.append("what came before 'capacity' was changed") }
         return observation.json
     }

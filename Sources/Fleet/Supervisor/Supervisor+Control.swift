@@ -28,6 +28,8 @@ extension Supervisor {
         case (.get, "/v1/partitions"):
             return await PartitionDesk(fleet: self)
                 .list(table: request.value("table"), region: request.value("region"))
+        case (.get, "/v1/dax/use"):
+            return await CacheDesk(fleet: self).use(in: request.value("region"))
         case (.get, "/v1/traffic"): return ControlAnswer(200, await self.traffic(request))
         case (.get, "/v1/capacity"):
             let regions = request.value("region").map { [$0] } ?? self.regionNames
@@ -57,7 +59,7 @@ extension Supervisor {
                 "/v1/alarms", "/v1/faults", "/v1/copies", "/v1/change?id=N",
                 "/v1/diff?table=T&waitMs=N&among=A,B", "/v1/film?last=SECONDS",
                 "/v1/film/live?last=SECONDS&every=MS", "/v1/film/size", "/v1/moment?last=SECONDS",
-                "/v1/partitions?table=T&region=R",
+                "/v1/partitions?table=T&region=R", "/v1/dax/use?region=R",
                 "/v1/capacity?table=T&region=R&last=SECONDS", "/metrics",
                 "/v1/traffic?lastMs=N&idle=1", "/v1/backups?table=T&region=R", "/v1/dax",
             ],
@@ -65,7 +67,7 @@ extension Supervisor {
                 "/v1/faults", "/v1/heal", "/v1/streams/roll", "/v1/upgrade", "/v1/sample",
                 "/v1/plan", "/v1/change", "/v1/shutdown", "/v1/alarms/route",
                 "/v1/partitions/split", "/v1/partitions/merge", "/v1/usage/collect",
-                "/v1/snapshot/save", "/v1/snapshot/load",
+                "/v1/snapshot/save", "/v1/snapshot/load", "/v1/dax/flush",
             ],
             "PUT": ["/v1/sample", "/v1/experiment"],
             "DELETE": ["/v1/faults/ID", "/v1/faults"],
@@ -138,7 +140,9 @@ extension Supervisor {
         case (.post, "/v1/change"): return await self.desk.answer(body, isTrial: false)
         case (.post, "/v1/streams/roll"): return await self.rollShards(body)
         case (.post, "/v1/alarms/route"): return self.services.alarms.route(body)
+        case (.post, "/v1/dax/flush"): return await CacheDesk(fleet: self).flush(body)
         case (.post, "/v1/usage/collect"):
+            await self.caches.count()
             await self.usage.collect(withKeys: false)
             return ControlAnswer(200, ["ok": true])
         case (.post, "/v1/snapshot/save"), (.post, "/v1/snapshot/load"):

@@ -56,6 +56,7 @@ extension Supervisor {
         self.camera.run { self.isStopping }
         self.services.run { self.isStopping }
         self.trafficWatch.begin()
+        self.caches.run { self.isStopping }
         self.usage.run { self.isStopping }
         self.watchDirectory()
     }

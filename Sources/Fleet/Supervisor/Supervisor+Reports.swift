@@ -194,7 +194,8 @@ extension Supervisor {
             totals: self.usage.totals,
             resources: self.regionNames.flatMap { self.usage.resources(in: $0) ?? [] },
             silent: self.usage.silent,
-            scale: self.topology.tables.capacity
+            scale: self.topology.tables.capacity,
+            caches: self.caches.latest
         )
     }
 

@@ -73,10 +73,12 @@ public struct SupervisorOptions: Sendable {
     private(set) lazy var gateway = self.makeGatewayKeeper()
     private(set) lazy var dax = self.makeDaxKeeper()
     private(set) lazy var camera = self.makeCamera()
+    private(set) lazy var caches = self.makeCacheWatch()
     private(set) lazy var briefing = Briefing(of: self)
     private(set) lazy var desk = ChangeDesk(of: self)
     private(set) lazy var services = self.makeServices()
-    private(set) lazy var trafficWatch = TrafficWatch(on: self.loop, self.usage) { [unowned self] in
+    private(set) lazy var trafficWatch = TrafficWatch(on: self.loop, self.usage, self.caches) {
+        [unowned self] in
         self.topology.tables.capacity ?? .real
     }
     private(set) lazy var usage = UsageDesk(

@@ -15,6 +15,7 @@ struct Scrape {
     /// Nodes whose counts are missing.
     let silent: [String]
     let scale: CapacityScale?
+    let caches: [CacheWatch.Sight]
 
     private typealias Subjects = [(subject: UsageSubject, counts: UsageCounts)]
 
@@ -32,6 +33,8 @@ struct Scrape {
         self.writeCapacity(subjects, &page)
         self.writeRequests(subjects, &page)
         self.writeReplication(subjects, &page)
+        let reports = self.status.list("dax").map { CacheReport($0) }
+        CacheMetrics(reports: reports, sights: self.caches).write(&page)
         return page.text
     }
 

@@ -16,6 +16,7 @@ import Views
     private let changes: ChangeWatch
     private let conflicts: ConflictWatch
     private var triggers: TriggerWatch
+    private let caches: CacheWatch
     private(set) var sample: SampleItem
     private let gatewayPort: UInt16
     private let standing: (Film, Cast) -> MomentMaker.Standing
@@ -35,6 +36,7 @@ import Views
         _ changes: ChangeWatch,
         _ conflicts: ConflictArchive,
         _ sample: SampleItem,
+        _ caches: CacheWatch,
         gatewayPort: UInt16,
         startedAt: UInt64,
         on loop: EventLoop,
@@ -47,6 +49,7 @@ import Views
         self.conflicts = ConflictWatch(conflicts, film, on: loop)
         self.triggers = TriggerWatch(film)
         self.sample = sample
+        self.caches = caches
         self.gatewayPort = gatewayPort
         self.clock = FilmClock(startedAt: startedAt)
         self.loop = loop
@@ -124,6 +127,7 @@ import Views
         moment.conflicts = self.conflicts.total
         let triggers = self.triggers.look(self.changes.census, now: now)
         moment.triggers = triggers.figures
+        moment.caches = self.caches.figures(self.film.regions.map(\.name))
         self.show(moment, now: now)
         for event in triggers.events { self.add(event, ago: 0) }
         self.conflicts.look(self.changes.census.conflictsCounted) { self.add($0, ago: $1) }

@@ -17,6 +17,7 @@ extension Supervisor {
             self.changes,
             self.conflicts,
             self.makeSampleItem(),
+            self.caches,
             gatewayPort: self.ports.gateway,
             startedAt: self.startedAt,
             on: self.loop
@@ -62,6 +63,18 @@ extension Supervisor {
                 return Film.Node(node.name, region: region, zone: node.zone)
             }
         )
+    }
+
+    func makeCacheWatch() -> CacheWatch {
+        CacheWatch(on: self.loop) { [unowned self] in
+            await self.dax.report()
+        } nodePorts: { [unowned self] region in
+            self.nodes.filter { $0.region == region && $0.answers }.map(\.port)
+        } tell: { [unowned self] kind, text in
+            // Under load items are stale again and again: that is for the film, not for the log.
+            guard kind != .node else { return self.note(text, kind) }
+            self.camera.add(FilmEvent(at: self.camera.time(self.loop.now), kind, text))
+        }
     }
 
     private func makeSampleItem() -> SampleItem {

@@ -21,14 +21,14 @@ struct CostView {
 
     var text: String {
         guard !self.bill.tables.isEmpty else {
-            return "\(self.name) has no tables to pay for\n" + self.gaps
+            return "\(self.name) has no tables to pay for\n" + self.gaps + self.caches
         }
         guard !self.bill.observation.isBlank else {
             return "\(self.name): what a month costs is unknown, as no request was observed\n"
                 + self.gaps + "  Send some, or price a cluster's idle time: atoll cost --since 1m\n"
         }
         let verdicts = self.bill.tables.map(self.verdict).joined()
-        return [self.headline, self.lines, self.alternatives, verdicts, self.notes]
+        return [self.headline, self.lines, self.alternatives, verdicts, self.caches, self.notes]
             .filter { !$0.isEmpty }.joined(separator: "\n")
     }
 
@@ -129,9 +129,47 @@ struct CostView {
         return text
     }
 
+    // MARK: DAX
+
+    /// Of regions without DAX those where it could pay, or else the one that comes closest.
+    private var shownCaches: [CacheBill] {
+        let assumed = self.bill.caches.filter { $0.isAssumed && $0.paysFromShare != nil }
+            .sorted { $0.paysFromShare ?? 0 < $1.paysFromShare ?? 0 }
+        let paying = assumed.count { $0.paysFromShare ?? 0 <= 1 }
+        return self.bill.caches.filter { !$0.isAssumed } + assumed.prefix(max(1, paying))
+    }
+
+    private var caches: String {
+        self.shownCaches.map { $0.isAssumed ? self.prospect($0) : self.balance($0) }.joined()
+    }
+
+    private func balance(_ cache: CacheBill) -> String {
+        var text = "DAX in \(cache.region)"
+        if (cache.cost + cache.saved).isWhole {
+            text += cache.saved.dollars > cache.cost.dollars ? " pays" : " does not pay"
+        }
+        text += ": \(cache.cost.text) for \(Figures.count(cache.nodes, "node")), in the total; "
+        text += "its hits save \(cache.saved.text).\n"
+        guard let from = cache.paysFrom, !self.bill.observation.isBlank else { return text }
+        return text + "  They answer \(cache.hitUnits.figure) of \(cache.readUnits.figure) "
+            + "read units a second, and pay from \(from.figure) on.\n"
+    }
+
+    private func prospect(_ cache: CacheBill) -> String {
+        guard let from = cache.paysFrom, let share = cache.paysFromShare else { return "" }
+        let verdict = share <= 1 ? "could pay" : "would not pay"
+        let rate = share <= 1 ? ": a hit rate of \(Self.percent(share)) or more" : ""
+        return "DAX in \(cache.region) \(verdict): \(cache.cost.text) for \(cache.nodes) nodes; "
+            + "it would save \(cache.savedAtMost.text) at most, if every read were eventual and a "
+            + "hit.\n  Hits pay from \(from.figure) read units a second on, "
+            + "of \(cache.readUnits.figure) that were read\(rate).\n"
+    }
+
+    // MARK: Notes
+
     private var notes: String {
         let all = self.bill.tables.flatMap { [$0.total] + $0.alternatives.map(\.total) }
-            .reduce(Amount.zero, +)
+            .reduce(self.shownCaches.map(\.cost).reduce(Amount.zero, +), +)
         var lines = self.bill.origins.enumerated().map { place, origin in
             (place == 0 ? "Prices of " : "Where those lack, prices of ")
                 + "\(origin.date): \(origin.source)."
@@ -140,6 +178,12 @@ struct CostView {
             "US dollars, without free tier, reservations, backups and taxes. "
                 + "A peak is the busiest \(Self.time(self.bill.observation.peakSeconds))."
         )
+        if !self.shownCaches.isEmpty {
+            lines.append(
+                "DAX is priced as \(CacheBill.nodeType), the smallest, whatever the load; "
+                    + "what it saves, as reads on demand."
+            )
+        }
         if all.isUnchecked { lines.append("~ has a price in it that is from memory, or undated.") }
         if all.isUncounted {
             lines.append("≥ and ? lack the size of a partition without a leader.")

@@ -239,6 +239,23 @@ extension Node {
         return (keys, slice.next.map { KeyBoundary(key: $0.bytes + [0]) })
     }
 
+    /// What is stored under a key, if anything, without taking capacity or being counted.
+    ///
+    /// Nil unless its partition is led here and can be read.
+    public func peek(at key: Item, of name: String, now: Instant) -> ItemRecord?? {
+        guard let table = self.catalog.layout(ofTable: name, servedIn: self.settings.region),
+            let key = try? ItemKey(table.schema, keyAttributes: key),
+            let placed = self.catalog.map.partition(of: table.id, holding: key.bytes),
+            let group = self.groups[placed.id], group.holdsKeys,
+            group.leads(self.turn.peers, now: now), let partition = group.partition
+        else { return nil }
+        do throws(StoreError) {
+            return .some(try partition.storedRecord(key, self.turn.store))
+        } catch {
+            return nil
+        }
+    }
+
     /// The conflicts behind a number that a partition led here has decided, oldest first; nil when
     /// it is not led here.
     public func conflicts(

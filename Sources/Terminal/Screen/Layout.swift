@@ -20,6 +20,8 @@ struct Area: Equatable, Sendable {
 /// something happens.
 struct Layout: Equatable, Sendable {
     var regions: Area
+    /// Empty without DAX.
+    var caches: Area
     var ways: Area
     /// Of one way's lag, large; empty where there is no room.
     var chart: Area
@@ -35,7 +37,9 @@ struct Layout: Equatable, Sendable {
         let columns = screen.size.columns
         let isWide = columns >= TopScreen.columnsWide
         let left = 0..<(isWide ? columns * 3 / 5 : columns)
-        let regionsWanted = 1 + screen.film.regions.count
+        let cacheCount = screen.film.last?.caches.count ?? 0
+        let regionLines = 1 + screen.film.regions.count
+        let regionsWanted = regionLines + (cacheCount > 0 ? 1 + cacheCount : 0)
         let waysWanted = 1 + screen.film.ways.count
         let restMin = isWide ? 0 : Self.restMin
         // Blank lines go first where there is little room.
@@ -45,7 +49,9 @@ struct Layout: Equatable, Sendable {
             rows.lowerBound + regionsWanted,
             rows.upperBound - (isWide ? 0 : Self.linesMin) - Self.linesMin
         )
-        self.regions = Area(rows: rows.lowerBound..<regionsEnd, columns: left)
+        let cachesStart = min(rows.lowerBound + regionLines, regionsEnd)
+        self.regions = Area(rows: rows.lowerBound..<cachesStart, columns: left)
+        self.caches = Area(rows: cachesStart..<regionsEnd, columns: left)
         let waysStart = regionsEnd + gap
         let room = rows.upperBound - waysStart
         let waysCount = min(

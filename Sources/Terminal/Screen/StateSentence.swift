@@ -21,7 +21,8 @@ struct StateSentence {
 
     var text: String {
         let troubles =
-            self.troubles + [self.cut, self.clocks, self.functions, self.waiting].compactMap { $0 }
+            self.troubles
+            + [self.cut, self.clocks, self.functions, self.caches, self.waiting].compactMap { $0 }
         let isCalm = troubles.isEmpty && self.states.count > 1
         return ([self.up] + troubles + (isCalm ? [self.pace] : [])).joined(separator: ", ") + "."
     }
@@ -30,7 +31,7 @@ struct StateSentence {
         if self.states.contains(where: { !$0.isServed }) { return Look(tone: .bad, isBold: true) }
         let isWell =
             self.states.allSatisfy { $0 == .up } && !self.isLate && self.clocks == nil
-            && self.functions == nil
+            && self.functions == nil && self.caches == nil
         return Look(tone: isWell ? .good : .warning, isBold: true)
     }
 
@@ -60,6 +61,19 @@ struct StateSentence {
         let failing = self.moment.triggers.filter { $0.error != nil }
         guard failing.count < 2 else { return "\(failing.count) functions fail" }
         return failing.first.map { "\($0.function) fails at changes of \($0.table)" }
+    }
+
+    /// Caches that serve what their tables no longer hold, or else that lack nodes.
+    private var caches: String? {
+        let stale = self.moment.caches.filter(\.isStale)
+        if let last = stale.max(by: { $0.left ?? .max < $1.left ?? .max }) {
+            let region = self.film.regions[last.region].name
+            let who = stale.count > 1 ? "\(stale.count) caches serve" : "DAX in \(region) serves"
+            return "\(who) stale items \(last.leftText)"
+        }
+        let ill = self.moment.caches.flatMap(\.nodes).filter { !$0.serves }
+        guard ill.count < 2 else { return "\(ill.count) nodes of DAX out of service" }
+        return ill.first.map { "\($0.name) \($0.state)" }
     }
 
     // MARK: Lines

@@ -69,6 +69,6 @@ extension FilmEvent.Kind {
     fileprivate var look: Look {
         if self == .fault { return .bad }
         if self == .heal { return .good }
-        return [.conflict, .gateway, .node, .trigger].contains(self) ? .warning : .plain
+        return [.conflict, .gateway, .node, .trigger, .cache].contains(self) ? .warning : .plain
     }
 }

@@ -49,7 +49,10 @@ public struct TopScreen: Sendable {
         let lists = [
             film.regions.count, film.ways.count, film.inForce.reduce(0) { $0 + $1.proof.count + 1 },
         ]
-        let rows = 3 + lists.reduce(0) { $0 + $1 + 2 } + min(film.events.count, 10) + 2
+        let caches = film.last?.caches.count ?? 0
+        let rows =
+            (caches > 0 ? 4 + caches : 3) + lists.reduce(0) { $0 + $1 + 2 }
+            + min(film.events.count, 10) + 2
         var screen = TopScreen(
             film: film,
             size: ScreenSize(columns: columns, rows: max(rows, Self.sizeMin.rows)),
@@ -74,6 +77,7 @@ public struct TopScreen: Sendable {
         self.drawState(&frame)
         let layout = Layout(self, rows: self.bodyRows)
         self.drawRegions(in: layout.regions, &frame)
+        self.drawCaches(in: layout.caches, &frame)
         self.drawWays(in: layout.ways, &frame)
         self.drawChart(in: layout.chart, &frame)
         let rest = self.drawFaults(in: layout.rest, &frame)

@@ -38,3 +38,15 @@ export function putWhole(node, text) {
 export function put(node, text) {
   if (node.textContent !== text) node.textContent = text;
 }
+
+/** Rows that stay the same elements while they show the same things, so that focus and selections stay. */
+export function makeRows(root, makeRow) {
+  let rows = [];
+  return (items) => {
+    if (rows.length !== items.length) {
+      rows = items.map(makeRow);
+      root.replaceChildren(...rows.map(({ box }) => box));
+    }
+    rows.forEach(({ draw }, i) => draw(items[i]));
+  };
+}

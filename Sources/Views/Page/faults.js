@@ -16,21 +16,28 @@ const ofRegion = (region) => [
   ["Refuse clients", "its endpoint answers 503", { kind: "endpoint", region, shape: "errors" }],
   ["Skew clocks", "2 s behind", { kind: "clock", target: region, offsetNs: -2_000_000_000 }],
 ];
-const ofNode = (target) => [
+const ofProcess = (target) => [
   ["Kill", "kill -9", { kind: "kill", target }],
   ["Freeze", "stopped in its tracks", { kind: "freeze", target }],
   ["Restart", "kill -9, and start again", { kind: "restart", target }],
+];
+const ofNode = (target) => [
+  ...ofProcess(target),
   ["Isolate", "cut from all other nodes", { kind: "partition", a: target, b: "rest" }],
   ["Skew clock", "2 s behind", { kind: "clock", target, offsetNs: -2_000_000_000 }],
 ];
 
 /**
  * A target is `{line: [a, b]}`, `{region}` or `{node}`, by their places in the film; `{triggers}` are those of a region, to be
- * looked at.
+ * looked at, and `{cacheNode}` is the name of a node of DAX.
  */
-export function aim(film, { line, region, node, triggers }) {
+export function aim(film, { line, region, node, triggers, cacheNode }) {
   const name = (place) => film.regions[place].name;
   if (triggers !== undefined) return { title: `Functions called in ${name(triggers)}`, offers: [], touching: () => [] };
+  if (cacheNode) {
+    const touches = ({ title }) => title.split(/[ ,]/).some((word) => word.includes("-dax") && cacheNode.startsWith(word));
+    return { title: cacheNode, offers: ofProcess(cacheNode), touching: (faults) => faults.filter(touches) };
+  }
   if (line) {
     const [a, b] = line.map(name);
     return { title: `${a} ⇄ ${b}`, offers: ofLine(a, b), touching: (faults) => faultsOfLine(faults, ...line) };

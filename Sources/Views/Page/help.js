@@ -9,6 +9,7 @@ const rows = [
 const notes = [
   "Click a region, a node or a line to break it. Click an event to see the whole page as it was then.",
   "Dots are changes that arrived in another region: the larger ones stand for 10, 100 and 1,000.",
+  "Of the nodes of DAX ★ is the primary. Its hits are those of the last ten seconds.",
   "A dash is unknown, not zero. ≥ is a count that only one side can tell.",
 ];
 

@@ -1,6 +1,7 @@
 // Starts the page: live, or with a film that was kept. Holds the one playhead: live, or a time in the film.
 
 import { makeBeginning } from "atoll/beginning.js";
+import { makeStaleItems } from "atoll/caches.js";
 import { makeChart } from "atoll/chart.js";
 import { put } from "atoll/elements.js";
 import { makeEvents } from "atoll/events.js";
@@ -43,7 +44,7 @@ const events = makeEvents(part("events"), actions);
 const components = [
   makeHeader(actions, events.find), makeExperiment(part("experiment")), makeMap(part("map"), actions), beginning,
   makePlayer(part("player"), actions), makeChart(part("chart"), actions), makeSimulation(part("simulation"), actions),
-  makeStrip(part("strip"), actions), events, menu,
+  makeStaleItems(part("stale")), makeStrip(part("strip"), actions), events, menu,
 ];
 
 /** All that changes within a frame is drawn at once, and nothing while the tab is hidden. */

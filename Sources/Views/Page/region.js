@@ -1,5 +1,6 @@
 // The box of one region: its nodes and traffic. beginning.js puts the sample item into its slot.
 
+import { makeCaches } from "atoll/caches.js";
 import { make, put, regionColour } from "atoll/elements.js";
 import { countText, isKnown } from "atoll/film.js";
 import { nodeTone, regionState } from "atoll/state.js";
@@ -20,13 +21,13 @@ export function makeRegion(film, region, actions) {
     make("i", { class: "swatch", style: { background: regionColour(region) } }), name);
   const nodes = film.nodes.flatMap((node, i) => node.region === region ? makeNode(film, i, open({ node: i })) : []);
   const figures = rates.map(([key, label, meaning]) => makeRate(key, label, meaning, region));
-  const triggers = makeTriggers(region, open);
+  const [caches, triggers] = [makeCaches(region, open), makeTriggers(region, open)];
   const box = make("section", { class: "region", "aria-label": name },
     make("div", { class: "head" }, title, word),
     make("div", { class: "slot" }),
     make("div", { class: "nodes" }, nodes.map((node) => node.box)),
     make("dl", { class: "rates" }, figures.map((figure) => figure.box)),
-    triggers.box);
+    caches.box, triggers.box);
   if (port) title.title = `${name} answers at port ${port}. Break or heal it`;
 
   function draw(film, moment) {
@@ -34,7 +35,7 @@ export function makeRegion(film, region, actions) {
     put(word, state.word);
     word.className = `tone ${state.tone}`;
     box.dataset.tone = state.tone;
-    for (const part of [...nodes, ...figures, triggers]) part.draw(moment);
+    for (const part of [...nodes, ...figures, caches, triggers]) part.draw(moment);
   }
   return { box, draw };
 }

@@ -1,5 +1,6 @@
 // The state of a cluster in one sentence: its regions, what keeps them apart, and what that costs.
 
+import { cacheTrouble } from "atoll/caches.js";
 import { countText, isKnown, lagText } from "atoll/film.js";
 import { clock, cutLines, faultsOfLine, isUnlinked, oldestOf, regionState, unreplicated } from "atoll/state.js";
 import { troubleOf } from "atoll/triggers.js";
@@ -21,7 +22,7 @@ export function sentence(film, at) {
     ...troubled.slice(0, 2), troubled.length > 2 && `${troubled.length - 2} more in trouble`,
     lines.length > 0 && cutText(film, at, lines),
     clocks.length > 0 && (clocks.length > 1 ? `${clocks.length} clocks wrong` : clocks[0].title),
-    troubleOf(moment),
+    troubleOf(moment), cacheTrouble(film, moment),
     isLate && waitText(unreplicated(film, moment)),
   ].filter(Boolean);
   const up = states.filter((_, region) => isServed(region)).length;
@@ -31,7 +32,7 @@ export function sentence(film, at) {
 
 /** What to say aloud: only what has changed since, and so no figures that change every second. */
 export const spoken = (text) =>
-  text.replace(/ for [\d:]+|, [^,.]*?[\d,]* writes? not yet replicated|, changes [^,.]*/g, "");
+  text.replace(/ for (another )?[\d:]+|, [^,.]*?[\d,]* writes? not yet replicated|, changes [^,.]*/g, "");
 
 const upText = (up, count) => up < count ? `${up} of ${count} regions up` : `${count} ${count === 1 ? "region" : "regions"} up`;
 

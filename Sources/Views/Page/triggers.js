@@ -1,6 +1,6 @@
 // Functions that get what changes in a region's tables: a quiet line each in the region's box, and all that is known in the menu.
 
-import { make, put } from "atoll/elements.js";
+import { make, makeRows, put } from "atoll/elements.js";
 import { countText, isKnown, lagText } from "atoll/film.js";
 
 /** As many as a box has room for. */
@@ -27,18 +27,6 @@ export function troubleOf(moment) {
   const failing = (moment?.triggers ?? []).filter(({ error }) => isKnown(error));
   if (failing.length > 1) return `${failing.length} functions fail`;
   return failing.length ? `${failing[0].function} fails at changes of ${failing[0].table}` : null;
-}
-
-/** Rows that stay the same elements while they show the same things, so that focus and selections stay. */
-function makeRows(root, makeRow) {
-  let rows = [];
-  return (items) => {
-    if (rows.length !== items.length) {
-      rows = items.map(makeRow);
-      root.replaceChildren(...rows.map(({ box }) => box));
-    }
-    rows.forEach(({ draw }, i) => draw(items[i]));
-  };
 }
 
 export function makeTriggers(region, open) {

@@ -1,0 +1,73 @@
+import HTTP
+
+/// What `GET /metrics` tells of the clusters of DAX; counters begin with each node.
+struct CacheMetrics {
+    let reports: [CacheReport]
+    let sights: [CacheWatch.Sight]
+
+    private var nodes: [(labels: Exposition.Labels, node: CacheReport.Node)] {
+        self.reports.flatMap { report in
+            report.nodes.map { (report.labels + [("node", $0.name)], $0) }
+        }
+    }
+
+    func write(_ page: inout Exposition) {
+        guard !self.reports.isEmpty else { return }
+        self.writeNodes(&page)
+        self.writeTables(&page)
+        let samples = self.sights.compactMap { sight in
+            sight.sample.map { (labels: sight.report.labels, sample: $0) }
+        }
+        page.begin("dax_compared_items", .gauge, "The most recently used, held against tables.")
+        for (labels, sample) in samples { page.sample(labels, .integer(sample.compared)) }
+        page.begin("dax_stale_items", .gauge, "Those of them that their tables hold otherwise.")
+        for (labels, sample) in samples { page.sample(labels, sample.json["count"]) }
+        page.begin("dax_stale_left_seconds", .gauge, "For so long the last of those is served.")
+        for (labels, sample) in samples where !sample.isBlind {
+            let left = sample.longestLeft.map { JSONValue.decimal($0, places: 9) }
+            page.sample(labels, sample.stale.isEmpty ? 0 : left ?? .number("+Inf"))
+        }
+    }
+
+    private func writeNodes(_ page: inout Exposition) {
+        let nodes = self.nodes
+        page.begin("dax_node_ready", .gauge, "Whether the node is the primary or a replica.")
+        for (labels, node) in nodes {
+            page.sample(labels, ["primary", "replica"].contains(node.state) ? 1 : 0)
+        }
+        page.begin("dax_node_primary", .gauge, "Whether it says that it is the primary.")
+        for (labels, node) in nodes where node.status != nil {
+            page.sample(labels, node.state == "primary" ? 1 : 0)
+        }
+        let figures: [(String, String, Exposition.Kind, String)] = [
+            ("items", "dax_items", .gauge, "Entries of its item cache."),
+            ("pages", "dax_pages", .gauge, "Entries of its query cache."),
+            ("bytes", "dax_used_bytes", .gauge, "What its entries take."),
+            ("bytesMax", "dax_limit_bytes", .gauge, "What they may take."),
+            ("evicted", "dax_evictions_total", .counter, "Entries that had to make room."),
+        ]
+        for (field, name, kind, help) in figures {
+            page.begin(name, kind, help)
+            for (labels, node) in nodes { page.sample(labels, node.status?[field]) }
+        }
+    }
+
+    private func writeTables(_ page: inout Exposition) {
+        let rows = self.nodes.flatMap { labels, node in
+            node.tables.map { (labels: labels + [("table", $0["name"]?.string ?? "")], row: $0) }
+        }
+        for (name, field) in [("hits", "Hits"), ("misses", "Misses")] {
+            page.begin("dax_\(name)_total", .counter, "Of eventual reads, by item or by page.")
+            for (labels, row) in rows {
+                page.sample(labels + [("kind", "item")], row["item" + field])
+                page.sample(labels + [("kind", "query")], row["page" + field])
+            }
+        }
+        page.begin("dax_saved_read_units_total", .counter, "What the hits would have taken.")
+        for (labels, row) in rows { page.sample(labels, .units(half: row.count("savedHalfUnits"))) }
+    }
+}
+
+extension CacheReport {
+    fileprivate var labels: Exposition.Labels { [("region", self.region), ("cache", self.name)] }
+}
