@@ -128,6 +128,9 @@ let package = Package(
         // The files of exports and imports.
         module("Interchange", ["Primitives", "DataModel", "Expressions", "HTTP", "Service"]),
 
+        // What the clients of DAX send, and are answered.
+        module("DaxWire", ["Primitives", "DataModel", "Expressions", "Service", "Protocols"]),
+
         // Which backups there are and which jobs run, as a value.
         module("Backups", ["Primitives", "HTTP", "Protocols"]),
 
@@ -172,7 +175,7 @@ let package = Package(
             "CacheHost",
             [
                 "Primitives", "DataModel", "Replication", "HTTP", "Service", "Caching", "EventLoop",
-                "Compression",
+                "Compression", "DaxWire",
             ]
         ),
         module("Gateway", ["EventLoop", "HTTP", "Compression", "Tracing"]),
@@ -283,6 +286,7 @@ let package = Package(
             ]
         ),
         tests("ArchiveTests", ["Archive", "Tables", "Replication", "DataModel", "Primitives"]),
+        tests("DaxWireTests", ["DaxWire", "DataModel", "Primitives", "Service"]),
         tests("ThrottlingTests", ["Throttling", "Primitives"]),
         tests("ProtocolsTests", ["Protocols", "HTTP"]),
         tests("MonitoringTests", ["Monitoring", "Protocols", "HTTP", "Primitives"]),

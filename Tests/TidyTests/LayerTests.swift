@@ -10,7 +10,7 @@ import Testing
         "History", "Throttling", "Archive", "Caching",
         "Checkers", "Measures", "Simulation", "Pricing", "Interchange",
         "Protocols", "Monitoring", "Backups",
-        "Scaling", "FaultInjection", "DaxControl",
+        "Scaling", "FaultInjection", "DaxControl", "DaxWire",
     ]
 
     /// What each target may import; system modules included.
@@ -40,6 +40,7 @@ import Testing
             "Tables", "Journaling", "Groups", "Service", "Catalog", "PartiQL", "Throttling",
         ],
         "HTTP": ["Primitives", "CText"],
+        "DaxWire": ["Primitives", "DataModel", "Expressions", "Service", "Protocols"],
         "Protocols": ["Primitives", "HTTP"],
         "Monitoring": ["Primitives", "HTTP", "Protocols"],
         "FaultInjection": ["Primitives", "HTTP", "Protocols"],
@@ -72,7 +73,7 @@ import Testing
         ],
         "CacheHost": [
             "Primitives", "DataModel", "Replication", "HTTP", "Service", "Caching", "EventLoop",
-            "Compression", "Glibc",
+            "Compression", "Glibc", "DaxWire",
         ],
         "Gateway": ["EventLoop", "HTTP", "Compression", "Glibc", "Tracing"],
         "Recorder": [
