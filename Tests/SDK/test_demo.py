@@ -18,7 +18,7 @@ from conftest import BINARY, ROOT, end_with_parent, wait_until
 
 FIXTURES = pathlib.Path(__file__).parent / "demonstrations"
 NAMES = ["stale-read", "lost-update", "clock-skew", "cut-and-heal", "half-a-transaction",
-         "lose-a-region", "double-email", "hot-partition", "bad-deploy", "migration"]
+         "lose-a-region", "double-email", "hot-partition", "bad-deploy", "migration", "stale-cache"]
 MEASURED = re.compile(r"\d\d:\d\d:\d\d\.\d+|\d+(?:\.\d+)? (?:µs|ms|s)\b")
 
 
@@ -28,6 +28,7 @@ def shape(text):
     # How many writes a partition takes before it refuses is a matter of time as well.
     if "A hot partition" in text:
         text = re.sub(r"\d+(?:\.\d+)?", "#", text)
+    text = re.sub(r"(its age|time left) +\d+ +s", r"\1 #", text)
     return re.sub(" +", " ", MEASURED.sub("#", text))
 
 

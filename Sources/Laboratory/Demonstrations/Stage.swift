@@ -121,6 +121,15 @@ import Topology
         )
     }
 
+    /// A region's cache, which has one node.
+    func cache(of customer: Customer) throws(ClusterError) -> CacheCustomer {
+        let cache = self.cluster?.state.dax.first { $0.region == customer.region }
+        guard let port = cache?.nodes.first?.port else {
+            throw ClusterError("\(customer.region) has no cache", hint: "")
+        }
+        return CacheCustomer(beside: customer, port: port, on: self.loop)
+    }
+
     func ask(_ page: String) async throws(ClusterError) -> JSONValue {
         guard let cluster = self.cluster else { throw ClusterError("no cluster runs", hint: "") }
         return try await cluster.ask("GET", page)
