@@ -7,6 +7,10 @@ public enum Figure: String, CaseIterable, Sendable {
     case spread, restore
     case globalAgain = "global again"
     case spoilt, differ
+    case hits
+    case staleReads = "stale reads"
+    case staleness
+    case staleAfterFailover = "stale after failover"
     /// Of an alarm that an experiment's file defines.
     case alarm
 
@@ -21,11 +25,12 @@ public enum Figure: String, CaseIterable, Sendable {
     /// What its values may be; ``late`` is told both ways.
     public var units: [Unit] {
         switch self {
-        case .availability: [.share]
+        case .availability, .hits: [.share]
         case .unavailable, .detection, .lag, .converged, .latency, .fracture, .alarm: [.time]
-        case .spread, .restore, .globalAgain: [.time]
+        case .spread, .restore, .globalAgain, .staleness, .staleAfterFailover: [.time]
         case .late: [.time, .count]
         case .lost, .overwritten, .conflicts, .deliveredTwice, .spoilt, .differ: [.count]
+        case .staleReads: [.count]
         }
     }
 
@@ -35,7 +40,7 @@ public enum Figure: String, CaseIterable, Sendable {
     /// Those that can be asked of one region.
     public var isOfRegions: Bool {
         switch self {
-        case .availability, .unavailable, .detection, .latency: true
+        case .availability, .unavailable, .detection, .latency, .hits, .staleReads, .staleness: true
         default: false
         }
     }
@@ -45,14 +50,19 @@ public enum Figure: String, CaseIterable, Sendable {
         [.spread, .restore, .globalAgain, .spoilt, .differ].contains(self)
     }
 
+    /// Those that only clients of a cache bring about.
+    public var isOfCaches: Bool {
+        [.hits, .staleReads, .staleness, .staleAfterFailover].contains(self)
+    }
+
     /// Those that more requests cannot make better.
     var onlyGrows: Bool {
         switch self {
         case .unavailable, .detection, .lost, .overwritten, .conflicts, .deliveredTwice: true
-        case .restore, .globalAgain, .differ: true
+        case .restore, .globalAgain, .differ, .staleReads, .staleness, .staleAfterFailover: true
         // It counts anew after each healing.
         case .converged: false
-        case .availability, .late, .lag, .latency, .fracture, .alarm, .spread, .spoilt: false
+        case .availability, .late, .lag, .latency, .fracture, .alarm, .spread, .spoilt, .hits: false
         }
     }
 
@@ -88,6 +98,13 @@ public enum Figure: String, CaseIterable, Sendable {
         case .globalAgain: "from asking for a restore until the new table's replicas serve, too"
         case .spoilt: "items that hold a bad write at the end, in the table that clients use"
         case .differ: "items in which two tables differed, in the worst comparison"
+        case .hits: "reads that a cache answered by itself, of all that it answered"
+        case .staleReads:
+            "hits that were older than an acknowledged write which their region's table had"
+        case .staleness: "for how long the table had had something newer, of the stalest hit"
+        case .staleAfterFailover:
+            "from a failover until the last hit there that was older than what the table had at "
+                + "the failover"
         case .alarm:
             "how long one of the experiment's alarms was in ALARM while something was broken"
         }

@@ -21,6 +21,7 @@ public struct Measures: Sendable {
     let file: CaseFile
     let arrivals: Arrivals
     let findings: Findings
+    let cached: CachedReads
     /// Writes that are lost with a table that clients have left; none of ``lost`` is among them.
     let leftBehind: [Operation]
     /// Why more may have been left behind.
@@ -46,6 +47,7 @@ public struct Measures: Sendable {
         outages: [Outage]? = nil,
         undelivered: String? = nil,
         findings: Findings = Findings(),
+        caches: CacheLog = CacheLog(),
         since: HistoryTime = 0
     ) {
         let attempts = (attempts ?? log.attempts).filter { $0.end >= since }
@@ -70,6 +72,7 @@ public struct Measures: Sendable {
         let left = findings.move.map { LeftBehind($0, log.evidence, names) }
         let counted = Set(losses.writes.map(\.write))
         self.findings = findings
+        self.cached = CachedReads(caches, file)
         self.leftBehind = (left?.writes ?? []).filter { write in
             write.returnedAt >= since && !(write.write.map(counted.contains) ?? false)
         }
@@ -156,6 +159,12 @@ public struct Measures: Sendable {
                 without: "no spoilt table was read at the end"
             )
         case .differ: return self.findings.reading(of: .differ, without: "no tables were compared")
+        case .hits, .staleReads, .staleness, .staleAfterFailover:
+            let region = subject.region.map { self.names.regions.firstIndex(of: $0) ?? .max }
+            return self.cached.reading(
+                of: subject.figure,
+                in: region.map { RegionRank(clamping: $0) }
+            )
         case .alarm:
             return self.alarms[subject.alarm ?? ""] ?? .unknown("the experiment has no such alarm")
         }

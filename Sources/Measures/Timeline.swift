@@ -20,10 +20,19 @@ public struct Timeline: Equatable, Sendable {
         public var count: [Int]
     }
 
+    public struct Cache: Equatable, Sendable {
+        public var region: String
+        public var hits: [Int]
+        public var stale: [Int]
+        /// Of the stalest hit; nil where nothing was read.
+        public var staleness: [HistoryTime?]
+    }
+
     public var start: HistoryTime
     public var step: HistoryTime
     public var traffic: [Traffic]
     public var behind: [Behind]
+    public var caches: [Cache]
 }
 
 extension Measures {
@@ -55,7 +64,32 @@ extension Measures {
                 count: places.map(\.count)
             )
         }
-        return Timeline(start: self.span.from, step: step, traffic: traffic, behind: behind)
+        return Timeline(
+            start: self.span.from,
+            step: step,
+            traffic: traffic,
+            behind: behind,
+            caches: self.names.regions.indices.compactMap { self.cache($0, count, place) }
+        )
+    }
+
+    private func cache(_ rank: Int, _ count: Int, _ place: (HistoryTime) -> Int) -> Timeline.Cache?
+    {
+        let reads = self.cached.reads.filter { $0.visit.region == rank }
+        guard !reads.isEmpty else { return nil }
+        var cache = Timeline.Cache(
+            region: self.names.regions[rank],
+            hits: [Int](repeating: 0, count: count),
+            stale: [Int](repeating: 0, count: count),
+            staleness: [HistoryTime?](repeating: nil, count: count)
+        )
+        for read in reads {
+            let bin = place(read.visit.span.from)
+            if read.visit.kind == .hit { cache.hits[bin] += 1 }
+            if read.staleSince != nil { cache.stale[bin] += 1 }
+            cache.staleness[bin] = max(cache.staleness[bin] ?? 0, read.staleness)
+        }
+        return cache
     }
 
     private func traffic(

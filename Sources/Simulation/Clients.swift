@@ -61,6 +61,7 @@ final class Clients {
     @exclusivity(unchecked) var history: History?
     private let keyNames: [KeyName]
     @exclusivity(unchecked) private(set) var isAsking = false
+    @exclusivity(unchecked) private var beganAt: Instant?
     /// All is healed and at rest: every query must be answered.
     @exclusivity(unchecked) var isSurveying = false
     /// Something no client may ever be told.
@@ -112,6 +113,7 @@ final class Clients {
     // MARK: Asking
 
     func start() {
+        self.beganAt = self.beganAt ?? self.world.now
         self.isAsking = true
         self.planArrival()
     }
@@ -126,7 +128,11 @@ final class Clients {
     /// The time for the next operation of the open loop has come.
     func arrival() {
         guard self.isAsking else { return }
-        if let drawn = self.source.next() { self.offer(drawn) }
+        if var drawn = self.source.next() {
+            let time = self.world.now.since(self.beganAt ?? self.world.now)
+            drawn.region = self.plan.asked(by: drawn.region, after: time)
+            self.offer(drawn)
+        }
         self.planArrival()
     }
 

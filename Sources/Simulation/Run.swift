@@ -297,7 +297,10 @@ final class Run: WorldObserver {
         let names = core.map { self.world.plan.regions[$0].name }.joined(separator: ", ")
         self.remark(true, "faults are frozen; healed: \(names)")
         let began = self.world.now
-        let active = core.filter(self.scenario.workload.regions.contains)
+        let workload = self.scenario.workload
+        let active = core.filter(
+            workload.regions.map { workload.asked(by: $0, after: .max) }.contains
+        )
         let serves = self.wait(self.scenario.patience, every: .milliseconds(100)) {
             let unserved = active.filter { self.clients.servedAt[$0] <= began }
             // At a low rate the clients of a region may not have a turn for all that time.

@@ -32,9 +32,7 @@ extension Scenario {
         smaller.plan.clocks = self.plan.clocks.indices.filter { nodes[$0] != region }.map {
             self.plan.clocks[$0]
         }
-        smaller.workload.regions = self.workload.regions.filter { $0 != region }.map {
-            $0 > region ? $0 - 1 : $0
-        }
+        smaller.workload = self.workload.without(region: region)
         guard !smaller.workload.regions.isEmpty else { return nil }
         smaller.backups = self.backups?.without(region: region)
         smaller.caches = self.caches?.without(region: region)

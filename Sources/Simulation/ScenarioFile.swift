@@ -224,6 +224,14 @@ extension WorkloadPlan {
         if let numbers = self.onlyOperations {
             value["onlyOperations"] = .array(numbers.map { .integer($0) })
         }
+        if let writers = self.writers { value["writers"] = .array(writers.map { .integer($0) }) }
+        if !self.failovers.isEmpty {
+            value["failovers"] = .array(
+                self.failovers.map {
+                    ["at": .integer($0.at), "from": .integer($0.from), "to": .integer($0.to)]
+                }
+            )
+        }
         if let most = self.operationsMax { value["operationsMax"] = .integer(most) }
         if self.table != TablePlan() { value["table"] = self.table.json }
         if self.wide != WidePlan() { value["wide"] = self.wide.json }
@@ -251,6 +259,15 @@ extension WorkloadPlan {
         }
         if json["onlyOperations"] != nil {
             self.onlyOperations = json.numbers("onlyOperations").sorted()
+        }
+        if json["writers"] != nil {
+            self.writers = json.numbers("writers").map { Int(clamping: $0) }
+        }
+        for move in json["failovers"]?.array ?? [] {
+            guard let at = move["at"]?.uint64, let from = move["from"]?.int,
+                let to = move["to"]?.int, (0..<count).contains(to)
+            else { throw ScenarioError("a failover has a time and regions below \(count)") }
+            self.failovers.append(Failover(at: at, from: from, to: to))
         }
         self.operationsMax = json["operationsMax"]?.uint64
         if let table = json["table"] { self.table = try TablePlan(json: table) }

@@ -26,6 +26,20 @@ public struct WorkloadPlan: Equatable, Sendable {
         }
     }
 
+    /// The clients that ask one region ask another one from then on; regions are ranks.
+    public struct Failover: Equatable, Sendable {
+        /// From when clients begin.
+        public var at: Nanoseconds
+        public var from: Int
+        public var to: Int
+
+        public init(at: Nanoseconds, from: Int, to: Int) {
+            self.at = at
+            self.from = from
+            self.to = to
+        }
+    }
+
     /// Operations per virtual second, over all regions; an open loop.
     public var rate: UInt64 = 100
     public var keys = 40
@@ -35,6 +49,10 @@ public struct WorkloadPlan: Equatable, Sendable {
     /// Ranks of the regions that have clients; the table is in all regions.
     public var regions: [Int]
     public var clientsPerRegion = 8
+    /// The clients of other regions only read, eventually; nil for all.
+    public var writers: [Int]?
+    /// In the order of time.
+    public var failovers: [Failover] = []
     /// Each key is written, and read strongly, in one region only: then it has one order of writes.
     public var hasHomes = false
     /// Attempts of one intention; each attempt is an operation of its own, with its own write.
@@ -58,6 +76,23 @@ public struct WorkloadPlan: Equatable, Sendable {
     public var onlyOperations: [UInt64]?
 
     public init(regions: [Int]) { self.regions = regions }
+
+    /// The region that the clients of one ask, so long after they began.
+    func asked(by home: Int, after time: Nanoseconds) -> Int {
+        self.failovers.reduce(home) { $1.at <= time && $1.from == $0 ? $1.to : $0 }
+    }
+
+    /// The same in a cluster without a region, whose followers move up.
+    func without(region: Int) -> WorkloadPlan {
+        let moved = { (other: Int) in other > region ? other - 1 : other }
+        var smaller = self
+        smaller.regions = self.regions.filter { $0 != region }.map(moved)
+        smaller.writers = self.writers?.filter { $0 != region }.map(moved)
+        smaller.failovers = self.failovers.filter { $0.from != region && $0.to != region }.map {
+            Failover(at: $0.at, from: moved($0.from), to: moved($0.to))
+        }
+        return smaller
+    }
 
     /// A read that clients of a region may ask: a strong one, if a key has its home there.
     func read(in region: Int) -> DrawnOperation {
@@ -126,6 +161,7 @@ struct WorkloadSource {
         let wantsAbsence = self.random.chance(1, outOf: 3)
         let reach = isHot ? max(1, self.plan.keys / 10) : self.plan.keys
         let key = Int(place % UInt64(reach))
+        if self.plan.writers?.contains(region) == false { kind = .eventualGet }
         if self.plan.hasHomes, kind != .eventualGet {
             region = self.plan.regions[key % self.plan.regions.count]
         }

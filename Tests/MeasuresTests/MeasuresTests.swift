@@ -10,6 +10,7 @@ private struct Record {
     )
     private(set) var lastID: UInt64 = 0
     private var sequence: UInt64 = 0
+    var caches = CacheLog()
 
     static func ms(_ value: UInt64) -> UInt64 { value * 1_000_000 }
 
@@ -118,10 +119,27 @@ private struct Record {
         self.history.append(.delivery(delivery))
     }
 
+    /// A request for the key to a cache, which takes 2 ms.
+    mutating func visit(
+        _ kind: CacheLog.Visit.Kind,
+        _ write: String?,
+        in region: RegionRank,
+        at start: UInt64
+    ) {
+        let span = Span(Self.ms(start), Self.ms(start + 2))
+        self.caches.visits.append(CacheLog.Visit(kind, span, in: region, item: "k", write: write))
+    }
+
     func measures(undelivered: String? = nil, since: UInt64 = 0) throws -> Measures {
         var log = RunLog(host: .gateway)
         for event in self.history.events { try log.add(event, self.history.names) }
-        return Measures(log, self.history.names, undelivered: undelivered, since: Self.ms(since))
+        return Measures(
+            log,
+            self.history.names,
+            undelivered: undelivered,
+            caches: self.caches,
+            since: Self.ms(since)
+        )
     }
 }
 
@@ -500,5 +518,56 @@ private struct Record {
         record.ask(at: 9_100)
         let down = try #require(try record.measures().reading(of: Subject(.unavailable)).value)
         #expect((self.seconds(7.9)...self.seconds(8.3)).contains(down))
+    }
+}
+
+@Suite("Figures of caches") struct CacheFigureTests {
+    /// `a` is written at 0 and `b` at 1,000; each reaches the other region 100 ms later.
+    private func written() -> Record {
+        var record = Record()
+        for (name, time) in [("a", 0), ("b", 1_000)] as [(String, UInt64)] {
+            let stamp = record.ask(name, at: time)
+            record.visit(.write, name, in: 0, at: time)
+            record.apply(name, stamp, in: 0, at: time + 1)
+            record.apply(name, stamp, in: 1, at: time + 100)
+        }
+        return record
+    }
+
+    @Test("a hit is stale once a newer write is acknowledged and in its region's table")
+    func stale() throws {
+        var record = self.written()
+        #expect(try record.measures().reading(of: Subject(.staleReads)).value == nil)
+        record.visit(.hit, "a", in: 0, at: 1_002)
+        record.visit(.hit, "a", in: 1, at: 1_090)
+        record.visit(.miss, "a", in: 1, at: 1_110)
+        record.visit(.hit, "b", in: 1, at: 5_000)
+        #expect(try record.measures().reading(of: Subject(.staleReads)) == .known(0))
+        #expect(try record.measures().reading(of: Subject(.hits)) == .known(750_000))
+        record.visit(.hit, "a", in: 1, at: 1_500)
+        #expect(try record.measures().reading(of: Subject(.staleness)) == .known(Record.ms(400)))
+        record.visit(.hit, nil, in: 1, at: 1_500)
+        #expect(try record.measures().reading(of: Subject(.staleness)) == .known(Record.ms(1_400)))
+        #expect(try record.measures().reading(of: Subject(.staleReads)) == .known(2))
+        let home = Subject(.staleReads, region: "us-east-1")
+        #expect(try record.measures().reading(of: home) == .known(0))
+        record.visit(.hit, "nobody's", in: 1, at: 1_600)
+        #expect(try record.measures().reading(of: Subject(.staleReads)) != .known(2))
+    }
+
+    @Test("old items after a failover have not ended until they were read anew, or written")
+    func failover() throws {
+        let subject = Subject(.staleAfterFailover)
+        var record = self.written()
+        record.visit(.hit, "a", in: 1, at: 3_500)
+        #expect(try record.measures().reading(of: subject).value == nil)
+        record.caches.failovers = [(Record.ms(2_000), 1)]
+        let open = Reading.atLeast(Record.ms(1_500), "1 old items were still served at the end")
+        #expect(try record.measures().reading(of: subject) == open)
+        record.visit(.miss, "b", in: 1, at: 4_000)
+        #expect(try record.measures().reading(of: subject) == .known(Record.ms(1_500)))
+        // What arrived after the failover is not its doing.
+        record.caches.failovers = [(Record.ms(1_050), 1)]
+        #expect(try record.measures().reading(of: subject) == .known(0))
     }
 }

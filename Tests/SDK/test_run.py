@@ -245,3 +245,19 @@ def test_both_hosts_agree(place):
         [BINARY, "run", "experiment.yaml", "--both"], cwd=place, env=environment(place),
         capture_output=True, text=True, timeout=100)
     assert done.returncode == 0 and "both agree" in done.stdout, done.stdout + done.stderr
+
+
+def test_clients_fail_over_into_a_cache_that_nobody_told(place):
+    """Its time to live outlasts the run: that old items come to an end must not be said."""
+    status, report = run(place, """
+        regions: [us-east-1, eu-west-1]
+        dax: {nodes: 1, item-ttl: 1h}
+        load: {us-east-1: 50/s, eu-west-1: 100/s, reads: 80%, items: shared, keys: 100, writers: [us-east-1]}
+        steps: [{at: 2s, do: fail-over us-east-1 to eu-west-1}]
+        expect: [stale reads in eu-west-1 > 0, stale reads in us-east-1 = 0, stale after failover < 1h]
+        """)
+    assert status == 2 and "old items were still served at the end" in report["reason"]
+    assert [line["result"] for line in report["expectations"]] == ["held", "held", "undecided"]
+    assert 0 < figure(report, "hits") < 1 and figure(report, "staleness") > 0
+    assert sum(report["timeline"]["caches"][-1]["stale"]) == figure(report, "stale reads")
+    assert not any(report["timeline"]["traffic"][0]["succeeded"][-5:])

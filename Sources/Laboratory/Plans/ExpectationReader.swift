@@ -84,7 +84,7 @@ struct ExpectationReader {
 
     private func figure(_ words: inout [String]) throws(ExpectationError) -> Figure {
         let names = Figure.allCases.map(\.rawValue)
-        for count in [2, 1] where words.count >= count {
+        for count in [3, 2, 1] where words.count >= count {
             if let figure = Figure(rawValue: words.prefix(count).joined(separator: " ")) {
                 words.removeFirst(count)
                 return figure

@@ -24,6 +24,8 @@ public struct ExperimentPlan: Sendable {
             /// Its faults become steps of their own as they come.
             case template(TemplateFile)
             case table(TableStep)
+            /// The load's clients that ask one region ask another one from now on.
+            case failOver(from: String, to: String)
         }
 
         /// From the first request; with a ``pause`` the earliest.
@@ -40,8 +42,14 @@ public struct ExperimentPlan: Sendable {
 
         var table: TableStep? { if case .table(let step) = self.action { step } else { nil } }
 
+        var failover: (from: String, to: String)? {
+            if case .failOver(let from, let to) = self.action { (from, to) } else { nil }
+        }
+
         /// What a file calls steps of its kind.
-        var word: String { self.isFault ? "fault" : self.table == nil ? "run" : "do" }
+        var word: String {
+            self.isFault ? "fault" : self.table == nil && self.failover == nil ? "run" : "do"
+        }
     }
 
     /// Names its runs.
@@ -66,6 +74,9 @@ public struct ExperimentPlan: Sendable {
     /// When the last fault is over.
     public var end: Nanoseconds { self.steps.map { $0.at + $0.duration }.max() ?? 0 }
 
+    /// The regions in which a load goes through a cache.
+    var cachedRegions: [String] { self.topology.regions.filter { $0.dax != nil }.map(\.name) }
+
     /// Whether it matters what functions of triggers got.
     var asksForDeliveries: Bool {
         self.expectations.contains { $0.subject.figure == .deliveredTwice }
@@ -88,6 +99,10 @@ public struct LoadPlan: Equatable, Sendable {
     /// In hundredths.
     var reads = 50
     var items = Items.own
+    /// How many items are shared; nil for one for each request of a second.
+    var keys: Int?
+    /// The regions whose clients write, wherever they have gone; nil for all.
+    var writers: [String]?
     /// The regions whose streams call a function with what is written.
     var triggers: [String] = []
     var table = LoadGenerator.table
@@ -99,13 +114,14 @@ public struct LoadPlan: Equatable, Sendable {
 
     /// How many items the clients of a region use: each is asked for about once a second.
     func itemCount(of region: String) -> Int {
-        if self.items == .shared { return self.total }
+        if self.items == .shared { return self.keys ?? self.total }
         return self.rates.first { $0.region == region }?.perSecond ?? 0
     }
 
     public static func == (lhs: LoadPlan, rhs: LoadPlan) -> Bool {
         lhs.rates.elementsEqual(rhs.rates, by: ==) && lhs.reads == rhs.reads
             && lhs.items == rhs.items && lhs.triggers == rhs.triggers
+            && lhs.keys == rhs.keys && lhs.writers == rhs.writers
             && lhs.table == rhs.table && lhs.idleTables == rhs.idleTables
     }
 }

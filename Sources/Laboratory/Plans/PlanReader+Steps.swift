@@ -104,6 +104,7 @@ extension PlanReader {
         guard let work else {
             return self.fault(fault ?? "", at, fields["fault"]?.line ?? line, topology)
         }
+        if work.hasPrefix("fail") { return self.failover(work, at, line, topology) }
         do throws(TableStepError) {
             let step = try TableStep(work, regions: topology.regions.map(\.name))
             return ExperimentPlan.Step(at: at, text: work, action: .table(step))
@@ -111,6 +112,29 @@ extension PlanReader {
             self.report(fields["do"]?.line ?? line, "do: \(error.message)")
             return nil
         }
+    }
+
+    private mutating func failover(
+        _ text: String,
+        _ at: Nanoseconds,
+        _ line: Int,
+        _ topology: Topology
+    ) -> ExperimentPlan.Step? {
+        let words = text.split(separator: " ").map(String.init)
+        guard words.count == 4, words[0] == "fail-over", words[2] == "to", words[1] != words[3]
+        else {
+            self.report(line, "do: write fail-over REGION to OTHER")
+            return nil
+        }
+        let regions = topology.regions.map(\.name)
+        guard self.isRegion(words[1], among: regions, line),
+            self.isRegion(words[3], among: regions, line)
+        else { return nil }
+        return ExperimentPlan.Step(
+            at: at,
+            text: text,
+            action: .failOver(from: words[1], to: words[3])
+        )
     }
 
     private mutating func template(

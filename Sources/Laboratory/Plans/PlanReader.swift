@@ -8,7 +8,7 @@ public import Topology
 public struct PlanReader: FileReader {
     static let keys = [
         "title", "regions", "topology", "tables", "setup", "program", "load", "steps", "expect",
-        "alarms",
+        "alarms", "dax",
     ]
 
     public let path: String
@@ -89,6 +89,9 @@ public struct PlanReader: FileReader {
         plan.setup = self.text(fields["setup"], of: "setup", allowed: "a command")
         plan.traffic = self.traffic(fields, topology)
         plan.steps = self.steps(fields["steps"], topology)
+        if fields["load"] == nil, plan.steps.contains(where: { $0.failover != nil }) {
+            self.report(fields["steps"]?.line, "do: " + StepTaker.lackOfLoad)
+        }
         plan.alarms = self.alarms(fields["alarms"], regions: topology.regions.map(\.name))
         let expectations = ExpectationReader(plan)
         for (text, line) in self.texts(
@@ -146,7 +149,7 @@ public struct PlanReader: FileReader {
             }
             let names = self.texts(regions, of: "regions", allowed: "a list of regions")
             // A topology's reader knows what is wrong with a region.
-            let text = Self.topology(of: names.map(\.text))
+            let text = Self.topology(of: names.map(\.text)) + self.cacheLine(fields["dax"])
             do throws(TopologyError) {
                 return (try Topology(yaml: text, path: self.path, defaultName: "experiment"), text)
             } catch {
@@ -154,12 +157,25 @@ public struct PlanReader: FileReader {
                 return nil
             }
         }
+        if let dax = fields["dax"] {
+            self.report(dax.line, "dax goes with regions; a topology names its caches itself")
+        }
         let allowed = "a topology's name or file"
         let word = self.text(fields["topology"], of: "topology", allowed: allowed)
         let near = word.map { directory + "/" + $0 }.flatMap { Files.exists($0) ? $0 : nil }
         let topology = try Topology.load(nameOrPath: near ?? word ?? UpCommand.defaultTopology)
         guard let text = try? Files.read(topology.path) else { return nil }
         return (topology, text)
+    }
+
+    /// The key `dax` as a line of a topology.
+    private mutating func cacheLine(_ node: YAMLNode?) -> [UInt8] {
+        let count = self.faults.count
+        guard let dax = self.dax(node, over: nil), self.faults.count == count else { return [] }
+        let line =
+            "dax: {nodes: \(dax.nodeCount), item-ttl: \(dax.itemLifetime)ns, "
+            + "query-ttl: \(dax.pageLifetime)ns, memory: \(dax.bytesMax)B}\n"
+        return Array(line.utf8)
     }
 
     // MARK: Its use
@@ -176,7 +192,7 @@ public struct PlanReader: FileReader {
         return program.map { .program($0) }
     }
 
-    private static let loadWords = ["reads", "items", "triggers"]
+    private static let loadWords = ["reads", "items", "keys", "writers", "triggers"]
 
     private mutating func load(_ node: YAMLNode, _ topology: Topology) -> LoadPlan? {
         let regions = topology.regions.map(\.name)
@@ -212,22 +228,42 @@ public struct PlanReader: FileReader {
             load.reads = percent
         }
         load.items = self.choice(fields["items"], of: "items", LoadPlan.Items.self) ?? .own
-        for (name, line) in self.texts(
-            fields["triggers"],
-            of: "triggers",
-            allowed: "a list of regions"
-        ) {
-            if regions.contains(name) {
-                load.triggers.append(name)
-            } else {
-                let known = "; regions are " + regions.joined(separator: ", ")
-                let hint = Suggestion.clause(for: name, among: regions, otherwise: known)
-                self.report(line, "no region is called \(Self.quoted(name))\(hint)")
-            }
-        }
+        load.triggers = self.regions(fields["triggers"], of: "triggers", among: regions)
+        self.readSharing(fields, into: &load, among: regions)
         if load.rates.isEmpty {
             self.report(node.line, "load names no region; write {\(regions[0]): 200/s}")
         }
         return load
+    }
+
+    private mutating func readSharing(
+        _ fields: FileFields,
+        into load: inout LoadPlan,
+        among regions: [String]
+    ) {
+        for word in ["keys", "writers"] where fields[word] != nil && load.items != .shared {
+            self.report(fields[word]?.line, "\(word) goes with items: shared")
+        }
+        load.keys = self.integer(fields["keys"], of: "keys", in: 1...PlanLimits.itemsMax)
+        guard let writers = fields["writers"] else { return }
+        load.writers = self.regions(writers, of: "writers", among: regions)
+    }
+
+    private mutating func regions(
+        _ node: YAMLNode?,
+        of key: String,
+        among regions: [String]
+    ) -> [String] {
+        let names = self.texts(node, of: key, allowed: "a list of regions")
+        return names.filter { self.isRegion($0.text, among: regions, $0.line) }.map(\.text)
+    }
+
+    /// Reports what is none.
+    mutating func isRegion(_ name: String, among regions: [String], _ line: Int) -> Bool {
+        if regions.contains(name) { return true }
+        let known = "; regions are " + regions.joined(separator: ", ")
+        let hint = Suggestion.clause(for: name, among: regions, otherwise: known)
+        self.report(line, "no region is called \(Self.quoted(name))\(hint)")
+        return false
     }
 }

@@ -23,8 +23,9 @@ struct FigureList {
     private var entries: [Entry] {
         var entries: [Entry] = []
         for figure in Figure.allCases where figure != .latency && figure != .alarm {
-            // Most experiments have no such steps.
-            if figure.isOfTables, self.measures.reading(of: Subject(figure)).value == nil {
+            // Most experiments have no such steps, and no cache.
+            let isRare = figure.isOfTables || figure.isOfCaches
+            if isRare, self.measures.reading(of: Subject(figure)).value == nil {
                 continue
             }
             for unit in figure.units {

@@ -147,6 +147,15 @@ struct ReportBuilder {
                     ]
                 }
             ),
+            "caches": .array(timeline.caches.map(Self.cache)),
+        ]
+    }
+
+    private static func cache(_ cache: Timeline.Cache) -> JSONValue {
+        let spans = cache.staleness.map { $0.map { FigureText.seconds(Int64($0)) } ?? .null }
+        return [
+            "region": .string(cache.region), "hits": .array(cache.hits.map { .integer($0) }),
+            "stale": .array(cache.stale.map { .integer($0) }), "staleness": .array(spans),
         ]
     }
 

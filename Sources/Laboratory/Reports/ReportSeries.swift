@@ -78,7 +78,7 @@ public struct ReportSeries {
     private func combined(_ rows: [JSONValue]) -> JSONValue {
         // What is expected to be high is at its worst when it is low.
         let isHigh = rows[0]["text"]?.string?.contains(">") ?? false
-        let isLowBad = rows[0]["name"]?.string == "availability" || isHigh
+        let isLowBad = ["availability", "hits"].contains(rows[0]["name"]?.string ?? "") || isHigh
         let known = rows.compactMap { row in
             row["value"]?.numberText.flatMap(Double.init).map { (value: $0, row: row) }
         }.sorted { isLowBad ? $0.value > $1.value : $0.value < $1.value }

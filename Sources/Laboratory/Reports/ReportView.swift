@@ -54,7 +54,7 @@ struct ReportView {
 
     private static let main =
         ["unavailable", "late", "lost", "lag", "converged", "conflicts"]
-        + Figure.allCases.filter(\.isOfTables).map(\.rawValue)
+        + Figure.allCases.filter { $0.isOfTables || $0.isOfCaches }.map(\.rawValue)
 
     /// Of the main figures those that no expectation is about.
     private var figures: String {

@@ -3,6 +3,7 @@ import Fleet
 import Glibc
 import HTTP
 import History
+import Measures
 import Primitives
 import Topology
 
@@ -108,6 +109,7 @@ import Topology
     private func glance() -> LiveVerdict.Glance {
         var glance = LiveVerdict.Glance(state: self.state, events: self.events)
         glance.events.findings = self.runbook.findings
+        if let load = self.load { glance.events.caches = load.caches }
         let faults = self.steps.results.filter {
             $0.step.isFault || $0.step.table?.action == .spoil
         }
@@ -238,8 +240,14 @@ import Topology
             )
         case .load(let load):
             self.progress.say("load: \(load.text)")
-            let generator = LoadGenerator(load, self.cluster.state, on: self.loop)
+            let generator = try LoadGenerator(
+                load,
+                self.cluster.state,
+                cachedIn: self.plan.cachedRegions,
+                on: self.loop
+            )
             self.load = generator
+            self.steps.load = generator
             self.runbook.onUse = { generator.use($0) }
             generator.start()
         case nil: self.progress.say("no program: whoever uses the cluster is measured")
@@ -438,6 +446,8 @@ import Topology
             let isNoVerdict = program.wasAsked && (self.events.isCutShort || self.isInterrupted)
             self.events.programEnd = isNoVerdict ? .stopped : program.end
         }
-        if let load = self.load { self.events.attempts = await load.stop() }
+        guard let load = self.load else { return }
+        self.events.attempts = await load.stop()
+        self.events.caches = load.caches
     }
 }

@@ -21,22 +21,41 @@ extension LoadPlan {
 
     private let loop: EventLoop
     private let clients: [LoadClient]
+    private let endpoints: [LoadEndpoint]
     private var timers: [LoopTimer] = []
+    /// What clients saw of caches until now.
+    private(set) var caches = CacheLog()
 
-    init(_ plan: LoadPlan, _ cluster: ClusterState, on loop: EventLoop) {
-        self.loop = loop
-        self.clients = plan.rates.compactMap { region, rate in
-            guard let rank = cluster.regions.firstIndex(where: { $0.name == region }) else {
-                return nil
+    /// - Throws: that the cluster lacks a cache which clients are to go through.
+    init(
+        _ plan: LoadPlan,
+        _ cluster: ClusterState,
+        cachedIn cached: [String],
+        on loop: EventLoop
+    ) throws(ClusterError) {
+        var endpoints: [LoadEndpoint] = []
+        for (rank, region) in cluster.regions.enumerated() {
+            let isCache = cached.contains(region.name)
+            let port = isCache ? cluster.dax.first { $0.region == region.name }?.port : region.port
+            guard let port else {
+                throw ClusterError(
+                    "the load goes through a cache, and \(cluster.name) has none in \(region.name)",
+                    hint: "Leave out --cluster, or start one with caches: atoll up cached"
+                )
             }
-            return LoadClient(
-                plan,
-                region: region,
-                rank: rank,
-                port: cluster.regions[rank].port,
-                every: 1_000_000_000 / UInt64(rate),
-                on: loop
+            endpoints.append(
+                LoadEndpoint(region: region.name, rank: UInt8(rank), port: port, isCache: isCache)
             )
+        }
+        self.loop = loop
+        self.endpoints = endpoints
+        self.clients = plan.rates.compactMap { region, rate in
+            endpoints.first { $0.region == region }.map {
+                LoadClient(plan, at: $0, every: 1_000_000_000 / UInt64(rate), on: loop)
+            }
+        }
+        for client in self.clients {
+            client.onVisit = { [weak self] in self?.caches.visits.append($0) }
         }
     }
 
@@ -56,6 +75,15 @@ extension LoadPlan {
     /// From now on the first table is read, and all are written.
     func use(_ tables: [String]) { for client in self.clients { client.tables = tables } }
 
+    /// Those who ask one region ask another one from now on; what is under way stays where it is.
+    func failOver(from: String, to: String) throws(ClusterError) {
+        let moving = self.clients.filter { $0.endpoint.region == from }
+        guard let endpoint = self.endpoints.first(where: { $0.region == to }), !moving.isEmpty
+        else { throw ClusterError("no clients can go from \(from) to \(to)", hint: "") }
+        for client in moving { client.turn(to: endpoint) }
+        self.caches.failovers.append((self.loop.now, endpoint.rank))
+    }
+
     /// What was asked until now.
     var attempts: [Attempt] { self.clients.flatMap(\.attempts) }
 
@@ -67,13 +95,22 @@ extension LoadPlan {
     }
 }
 
+/// Where a region is asked: at its own port, or at the plain endpoint of its cache.
+private struct LoadEndpoint {
+    var region: String
+    var rank: UInt8
+    var port: UInt16
+    var isCache: Bool
+}
+
 /// The clients of one region: connections that are used one request at a time.
 private final class LoadClient {
     private let loop: EventLoop
     private let plan: LoadPlan
+    /// Where they are at home.
     private let region: String
-    private let rank: Int
-    private let port: UInt16
+    private(set) var endpoint: LoadEndpoint
+    var onVisit: (CacheLog.Visit) -> Void = { _ in }
     private let interval: UInt64
     private var nextStart: UInt64 = 0
     /// Tells this run's writes from those of others in the same cluster.
@@ -91,20 +128,23 @@ private final class LoadClient {
 
     init(
         _ plan: LoadPlan,
-        region: String,
-        rank: Int,
-        port: UInt16,
+        at endpoint: LoadEndpoint,
         every interval: UInt64,
         on loop: EventLoop
     ) {
         self.plan = plan
         self.tables = [plan.table]
-        self.region = region
-        self.rank = rank
-        self.port = port
+        self.region = endpoint.region
+        self.endpoint = endpoint
         self.interval = interval
         self.loop = loop
-        self.random = SplitMix64(seed: UInt64(rank + 1))
+        self.random = SplitMix64(seed: UInt64(endpoint.rank) + 1)
+    }
+
+    func turn(to endpoint: LoadEndpoint) {
+        self.endpoint = endpoint
+        for connection in self.idle { connection.close() }
+        self.idle = []
     }
 
     func begin(at time: UInt64) {
@@ -133,15 +173,17 @@ private final class LoadClient {
     /// A write to several tables is served when all of them have it.
     private func request(at start: UInt64) {
         self.count += 1
-        let isRead = self.random.next() % 100 < UInt64(self.plan.reads)
-        let key: JSONValue = ["S": .string(self.key(isRead: isRead))]
-        let write: JSONValue = ["S": .string("\(self.region)#\(self.run)-\(self.count)")]
-        let body: JSONValue = isRead ? ["Key": ["pk": key]] : ["Item": ["pk": key, "w": write]]
+        let mayWrite = self.plan.writers?.contains(self.region) ?? true
+        let isRead = self.random.next() % 100 < UInt64(self.plan.reads) || !mayWrite
+        let (key, name) = (self.key(isRead: isRead), "\(self.region)#\(self.run)-\(self.count)")
+        let (pk, write): (JSONValue, JSONValue) = (["S": .string(key)], ["S": .string(name)])
+        let body: JSONValue = isRead ? ["Key": ["pk": pk]] : ["Item": ["pk": pk, "w": write]]
+        let endpoint = self.endpoint
         let place = self.attempts.count
         self.attempts.append(
             Attempt(
                 start: start,
-                region: UInt8(self.rank),
+                region: endpoint.rank,
                 kind: isRead ? .getItem : .putItem
             )
         )
@@ -155,7 +197,20 @@ private final class LoadClient {
         for table in tables {
             let body = body.adding(["TableName": .string(table)])
             self.ask(isRead ? "GetItem" : "PutItem", body, until: start + Attempt.patience) {
-                answer in
+                reply in
+                let answer: Attempt.Answer =
+                    reply.map { $0.status == 200 ? .served : .failed } ?? .none
+                if endpoint.isCache, answer == .served, let reply {
+                    self.onVisit(
+                        CacheLog.Visit(
+                            !isRead ? .write : reply.isHit ? .hit : .miss,
+                            Span(start, self.loop.now),
+                            in: endpoint.rank,
+                            item: "\(table)/\(key)",
+                            write: isRead ? reply.write : name
+                        )
+                    )
+                }
                 open -= 1
                 if answer.rawValue > worst.rawValue { worst = answer }
                 guard open == 0 else { return }
@@ -169,76 +224,22 @@ private final class LoadClient {
         _ operation: String,
         _ body: JSONValue,
         until deadline: UInt64,
-        _ done: @escaping (Attempt.Answer) -> Void
+        _ done: @escaping (LoadReply?) -> Void
     ) {
         self.busyCount += 1
-        let connection = self.idle.popLast() ?? LoadConnection(port: self.port, on: self.loop)
-        let question = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(self.port)")
-        connection.ask(question.bytes(body: body.serialized()), until: deadline) { status in
+        let port = self.endpoint.port
+        let connection = self.idle.popLast() ?? LoadConnection(port: port, on: self.loop)
+        let question = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(port)")
+        connection.ask(question.bytes(body: body.serialized()), until: deadline) { reply in
             self.busyCount -= 1
-            done(status.map { $0 == 200 ? .served : .failed } ?? .none)
-            if status != nil { self.idle.append(connection) }
+            done(reply)
+            guard reply != nil, port == self.endpoint.port else { return connection.close() }
+            self.idle.append(connection)
         }
     }
 
     func finish() -> [Attempt] {
         for connection in self.idle { connection.close() }
         return self.attempts
-    }
-}
-
-/// A connection that is kept while it answers.
-private final class LoadConnection {
-    private let loop: EventLoop
-    private let port: UInt16
-    private var socket: TCPConnection?
-    private var parser = ResponseParser()
-    private var done: ((Int?) -> Void)?
-    private var timer: LoopTimer?
-
-    init(port: UInt16, on loop: EventLoop) {
-        self.port = port
-        self.loop = loop
-    }
-
-    /// `done` hears the status, nil when no answer came in time; then this is of no use any more.
-    func ask(_ question: [UInt8], until deadline: UInt64, _ done: @escaping (Int?) -> Void) {
-        self.done = done
-        let rest = deadline - min(deadline, self.loop.now)
-        self.timer = self.loop.timer(afterNanoseconds: rest) { self.end(nil) }
-        if let socket = self.socket { return socket.write(question) }
-        self.loop.connect(port: self.port) { result in
-            guard self.done != nil, case .success(let socket) = result else {
-                if case .success(let late) = result { late.abort() }
-                return self.end(nil)
-            }
-            self.socket = socket
-            socket.onRead = { self.read($0) }
-            socket.onClose = { _ in
-                self.socket = nil
-                self.end(nil)
-            }
-            socket.write(question)
-        }
-    }
-
-    private func read(_ bytes: UnsafeRawBufferPointer) {
-        self.parser.append(bytes)
-        guard let response = try? self.parser.next() else { return }
-        self.end(response.status)
-    }
-
-    private func end(_ status: Int?) {
-        guard let done = self.done else { return }
-        self.done = nil
-        self.timer?.cancel()
-        if status == nil { self.close() }
-        done(status)
-    }
-
-    func close() {
-        self.socket?.onClose = nil
-        self.socket?.abort()
-        self.socket = nil
     }
 }

@@ -153,6 +153,7 @@ struct RealRun {
             attempts: attempts,
             undelivered: events.undelivered,
             findings: events.findings,
+            caches: events.caches,
             since: max(since, events.firstRequest ?? 0)
         )
     }

@@ -44,4 +44,5 @@ struct RunEvents: Sendable {
     var isInterrupted = false
     /// What our own load saw, with the starts that it intended.
     var attempts: [Attempt]?
+    var caches = CacheLog()
 }

@@ -21,7 +21,12 @@ import Primitives
     /// Why nobody answers any more; nil while somebody does.
     private(set) var loss: String?
 
+    /// Nil where a program uses the cluster.
+    var load: LoadGenerator?
+
     private static let silentMax = 5
+    nonisolated static let lackOfLoad =
+        "fail-over moves a load of Atoll's own; tell a program by a step with run"
 
     init(
         _ steps: [ExperimentPlan.Step],
@@ -81,6 +86,9 @@ import Primitives
                 let outcome = try await run.run { self.note($1, of: $0, origin: origin) }
                 self.results[index].finding = outcome.finding
                 self.results[index].problem = outcome.problem
+            case .failOver(let from, let to):
+                guard let load = self.load else { throw ClusterError(Self.lackOfLoad, hint: "") }
+                try load.failOver(from: from, to: to)
             case .table(let work):
                 let start = self.loop.now
                 let outcome = try await self.runbook.take(work, origin: origin)

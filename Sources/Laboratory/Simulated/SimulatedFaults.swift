@@ -43,6 +43,9 @@ struct SimulatedFaults {
         _ kind: String,
         _ arguments: FaultArguments
     ) throws(FaultError) -> [Simulation.Fault] {
+        if let faults = self.cacheFaults(kind, of: arguments.json["target"]?.string) {
+            return faults
+        }
         switch kind {
         case "kill", "restart":
             let isWiped = arguments.flag("wipe")
@@ -69,6 +72,22 @@ struct SimulatedFaults {
         case "region-down": return try self.outage(arguments)
         default: throw FaultError.notSimulated("\(kind) is not simulated")
         }
+    }
+
+    /// Nil where the target is no region's cache, nor a node of one.
+    private func cacheFaults(_ kind: String, of target: String?) -> [Simulation.Fault]? {
+        guard ["kill", "restart", "freeze"].contains(kind) else { return nil }
+        var faults: [Simulation.Fault] = []
+        for (rank, region) in self.topology.regions.enumerated() {
+            for place in 0..<(region.dax?.nodeCount ?? 0) {
+                let name = DaxSettings.nodeName(region: region.name, place: place)
+                guard target == name || target == region.name + "-dax" else { continue }
+                faults.append(
+                    .cache(region: rank, place: place, kind == "freeze" ? .freeze : .crash)
+                )
+            }
+        }
+        return faults.isEmpty ? nil : faults
     }
 
     // MARK: Links
@@ -145,7 +164,9 @@ struct SimulatedFaults {
         let outage = try Outage(arguments, among: OutageShape.allCases, default: .dead)
         switch outage.shape {
         case .dead: return [endpoint(.refuse), .regionCrash(region: region)]
-        case .silent: return [endpoint(.silent)] + nodes.map { .freeze(node: $0) }
+        case .silent:
+            let cache = self.cacheFaults("freeze", of: self.topology.regions[region].name + "-dax")
+            return [endpoint(.silent)] + nodes.map { .freeze(node: $0) } + (cache ?? [])
         case .cut: return [endpoint(.silent), .regionIsolate(region: region)]
         case .refuse:
             return [endpoint(.refuse)]

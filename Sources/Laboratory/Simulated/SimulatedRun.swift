@@ -12,6 +12,7 @@ struct SimulatedRun {
     private let cluster: ClusterPlan
     private let faults: [PlannedFault]
     private let restores: SimulatedRestores
+    private let caches: SimulatedCaches
 
     /// How long clients go on once everything is healed.
     private static let aftermath: Nanoseconds = .seconds(3)
@@ -24,7 +25,7 @@ struct SimulatedRun {
                 hint: "Write load: {\(plan.topology.regions[0].name): 200/s} in place of program."
             )
         }
-        if let step = plan.steps.first(where: { !$0.isFault && $0.table == nil }) {
+        if let step = plan.steps.first(where: { $0.word == "run" }) {
             throw ClusterError(
                 "a simulated cluster cannot run \"\(step.text)\"",
                 hint: "Leave out --simulate, or the step."
@@ -38,6 +39,7 @@ struct SimulatedRun {
         do throws(FaultError) {
             for step in plan.steps { faults += try simulated.planned(step) }
             self.restores = try SimulatedRestores(plan, of: load.table)
+            self.caches = try SimulatedCaches(plan, load)
             if load.items == .new { throw .notSimulated("a load of new items is not simulated") }
         } catch {
             throw ClusterError(error.message, hint: error.hint)
@@ -57,7 +59,11 @@ struct SimulatedRun {
         workload.hotPercent = 0
         workload.hasHomes = self.load.items != .shared
         // With homes, each region has its share of them.
-        workload.keys = self.load.total
+        workload.keys = self.load.keys ?? self.load.total
+        workload.writers = self.load.writers?.compactMap { name in
+            self.plan.topology.regions.firstIndex { $0.name == name }
+        }
+        workload.failovers = self.caches.failovers
         workload.timeout = Attempt.patience
         // An open loop: nobody waits for a free client.
         workload.clientsPerRegion = Int(workload.rate) * 2 + 10
@@ -82,6 +88,7 @@ struct SimulatedRun {
             duration: self.plan.end + Self.aftermath
         )
         scenario.faults = self.faults
+        scenario.caches = self.caches.plan
         scenario.backups = self.restores.backups
         return scenario
     }
@@ -121,6 +128,7 @@ struct SimulatedRun {
             history.names,
             outages: outages,
             findings: events.findings,
+            caches: self.caches.log(of: report, log, history.names),
             since: began
         )
         return (events, self.plan.withAlarms(measures))

@@ -56,7 +56,9 @@ import Primitives
         scenery.settings = ["dax: {nodes: 1, item-ttl: \(Self.shortSeconds)s}"]
         try await stage.open(scenery)
         self.isLost = false
-        await stage.scene("Or the time to live is short. From 10 to 12 again, with \(Self.shortSeconds) s.")
+        await stage.scene(
+            "Or the time to live is short. From 10 to 12 again, with \(Self.shortSeconds) s."
+        )
         // On a busy machine the time may be up before the price has arrived.
         for _ in 0..<5 {
             try await self.warm(stage)
@@ -125,7 +127,11 @@ import Primitives
         return [
             Picture.Row("table", stored, stored == nil && self.isLost ? .bad("no answer") : nil),
             Picture.Row("cache", cached, isStale ? .bad("stale") : nil),
-            Picture.Row("  its age", entry.map { seconds($0.age) }, entry == nil ? nil : .plain("s")),
+            Picture.Row(
+                "  its age",
+                entry.map { seconds($0.age) },
+                entry == nil ? nil : .plain("s")
+            ),
             Picture.Row(
                 "  time left",
                 entry.map { seconds($0.left + .milliseconds(999)) },
