@@ -44,15 +44,19 @@ def read(client, key):
 
 
 def make_stale(cluster, name="cache"):
-    """A key that every node of a cache has as "old", and the table as "new"."""
-    key = unique("key")
-    before = [node["status"]["items"] for node in cache(cluster, name)["nodes"]]
-    cluster.cached(HOME, name).put_item(TableName="things", Item={"pk": {"S": key}, "v": {"S": "old"}})
-    wait_until(lambda: all(
-        node["status"]["items"] > count for node, count in zip(cache(cluster, name)["nodes"], before)))
-    cluster.put("things", HOME, key, v="new")
-    assert read(cluster.cached(HOME, name), key) == "old"
-    return key
+    """A key that a cache has as "old", and the table as "new"."""
+    def attempt():
+        key, cached = unique("key"), cluster.cached(HOME, name)
+        cached.put_item(TableName="things", Item={"pk": {"S": key}, "v": {"S": "old"}})
+        cluster.put("things", HOME, key, v="new")
+        # A node that the machine has stalled empties itself.
+        return read(cached, key) == "old" and key
+
+    return wait_until(attempt, 30, "a stale entry")
+
+
+def primary(cluster):
+    return wait_until(lambda: cache(cluster)["primary"], 30, "a primary")
 
 
 def available(dax, name):
@@ -75,11 +79,11 @@ def test_up_and_status_tell_of_the_cache(cluster):
 
 
 def test_a_killed_primary_is_followed_and_comes_back(cluster):
-    first = cache(cluster)["primary"]
-    fault = cluster.fault("kill", first)
-    second = cache(cluster)["primary"]
-    assert second not in (None, first)
-    assert fault["measurements"][-1]["before"] == first and second in fault["measurements"][-1]["after"]
+    first = primary(cluster)
+    proof = cluster.fault("kill", first)["measurements"]
+    assert proof[0]["after"] == "connection refused"
+    assert proof[1]["after"].startswith(f"{HOME}-dax-") and first not in proof[1]["after"]
+    assert primary(cluster) != first
     assert cluster.json("status")["phase"] == "degraded"
     assert read(cluster.cached(), unique("absent")) is None
     # A restart ends the kill.
@@ -88,8 +92,8 @@ def test_a_killed_primary_is_followed_and_comes_back(cluster):
 
 
 def test_a_frozen_node_is_silent_and_one_that_dies_is_started_again(cluster):
-    found = cache(cluster)
-    replica = next(node for node in found["nodes"] if node["name"] != found["primary"])
+    first = primary(cluster)
+    replica = next(node for node in cache(cluster)["nodes"] if node["name"] != first)
     fault = cluster.fault("freeze", replica["name"])
     assert fault["measurements"][0]["after"] == "no answer"
     assert "frozen by" in cluster.atoll("fault", "restart", replica["name"], check=False).stderr
@@ -104,7 +108,8 @@ def test_a_region_takes_its_cache_along_and_brings_it_back_empty(cluster):
     fault = cluster.fault("region-down", HOME)
     assert not any(map(is_running, before))
     assert cluster.client(HOME, service="dax").describe_clusters()["Clusters"][0]["ActiveNodes"] == 0
-    cluster.heal(fault)
+    proof = cluster.heal(fault)["healed"][0]["measurements"]
+    assert sum(line["after"].endswith("answers with 0 items") for line in proof) == 3
     assert read(cluster.cached(), key) == "new"
 
 
@@ -164,6 +169,7 @@ def test_caches_follow_the_file_snapshots_and_starts(cluster_factory):
     file.write_text(topology(HOME, dax="{nodes: 1}"))
     cluster.atoll("apply", file)
     wait_until(lambda: not any(map(is_running, leaving)))
+    assert [(c["name"], len(c["nodes"])) for c in cluster.dax()] == [("cache", 1), ("shop", 1)]
 
     # They end with their supervisor, also one that is frozen.
     cluster.fault("freeze", f"{HOME}-dax-shop")

@@ -102,7 +102,8 @@ import Primitives
                 guard !wasKilled else { return self.settle() }
                 let how = node.lastExit ?? "?"
                 let said = how.hasPrefix("killed") ? nil : Files.lastLine(path, after: logStart)
-                self.fail(node, how + (said.map { ": " + $0 } ?? ""))
+                let words = said.map { $0.hasPrefix("atoll: ") ? $0.dropFirst(7) : $0[...] }
+                self.fail(node, how + (words.map { ": \($0)" } ?? ""))
             }
         } catch {
             throw ClusterError(error)

@@ -2,7 +2,7 @@ import EventLoop
 import HTTP
 
 /// What DAX nodes answered before a fault came or went, and the proof of what they do after it.
-@FleetLoop struct DaxProbe {
+@FleetLoop final class DaxProbe {
     private struct Sight {
         var pid: Int32?
         var result: HTTPResult
@@ -22,6 +22,7 @@ import HTTP
     private let fleet: Supervisor
     private var before: [Sight] = []
     private var primaries: [String] = []
+    private var settledAt: UInt64 = 0
 
     init(in fleet: Supervisor, where isMeant: (DaxPlan.Node) -> Bool) async {
         self.fleet = fleet
@@ -48,6 +49,7 @@ import HTTP
 
     /// Brings the processes into the state that the plan of faults says.
     func settle() {
+        self.settledAt = self.fleet.loop.now
         guard !self.nodes.isEmpty else { return }
         for node in self.nodes { node.wake() }
         self.fleet.dax.settle()
@@ -56,14 +58,13 @@ import HTTP
     /// Holds nodes against the plan, and tells who is the primary once the others agree on one.
     func measure(besides id: Int, areNew: Bool = false) async -> [Measurement] {
         await self.fleet.dax.waitForEnds()
-        let began = self.fleet.loop.now
         var problem: String?
         do throws(ClusterError) {
             try await self.fleet.dax.waitUntilServing(self.clusters)
         } catch {
             problem = error.message
         }
-        let elapsed = Figures.duration(self.fleet.loop.now - began)
+        let elapsed = Figures.duration(self.fleet.loop.now - self.settledAt)
         let primaries = zip(self.clusters, self.primaries).map { cluster, before in
             let now = cluster.primary?.name ?? "none"
             let isNew = now != before && cluster.primary != nil

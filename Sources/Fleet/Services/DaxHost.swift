@@ -102,11 +102,12 @@ import Topology
         )
         if saved != self.shelved { self.context.shelf.save(saved, as: "dax") }
         self.shelved = saved
-        let before = self.keeper.clusters.map(\.plan.label)
+        let names = { self.keeper.clusters.map { "\($0.plan.name) in \($0.plan.region)" } }
+        let before = names()
         self.keeper.keep(self.plans, from: .api)
-        let after = self.keeper.clusters.map(\.plan.label)
-        for label in Set(before).symmetricDifference(after).sorted() {
-            self.context.note("\(label) is \(after.contains(label) ? "created" : "deleted")")
+        for name in Set(before).symmetricDifference(names()).sorted() {
+            let deed = before.contains(name) ? "deleted" : "created"
+            self.context.note("DAX cluster \(name) is \(deed)")
         }
     }
 
