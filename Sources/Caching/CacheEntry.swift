@@ -56,7 +56,7 @@ public struct CacheEntry: Equatable, Sendable {
 
     var bytes: Int {
         switch self.content {
-        case .item(let item): item?.bytes.count ?? 0
+        case .item(let item): (item?.bytes.count ?? 0) + (self.note?.write?.count ?? 0)
         case .page(let page):
             (page.items ?? []).reduce(page.lastEvaluatedKey?.bytes.count ?? 0) {
                 $0 + $1.bytes.count + Self.arrayOverheadBytes

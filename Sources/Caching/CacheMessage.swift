@@ -12,11 +12,20 @@ public struct CacheMessage: Equatable, Sendable {
         case flush(String?)
     }
 
+    /// How far a node has followed which primary.
+    struct Position: Equatable {
+        var term: UInt64 = 0
+        var primary: Int?
+        var sequence: UInt64 = 0
+    }
+
     public var term: UInt64
     /// As the sender sees it.
     public var primary: Int?
     /// Of a primary: how many changes it has sent in its term before this message.
     public var sequence: UInt64
+    /// Of a primary that has sent none yet: where it stood when it took over.
+    var origin: Position?
     public var change: Change?
 }
 
@@ -24,9 +33,8 @@ public struct CacheMessage: Equatable, Sendable {
 extension CacheMessage {
     public var encoded: [UInt8] {
         var writer = ByteWriter(reserving: 256)
-        writer.varint(self.term)
-        writer.optional(self.primary) { $0.varint(UInt64($1)) }
-        writer.varint(self.sequence)
+        writer.position(Position(term: self.term, primary: self.primary, sequence: self.sequence))
+        writer.optional(self.origin) { $0.position($1) }
         switch self.change {
         case nil: writer.u8(0)
         case .store(let key, let entry):
@@ -45,9 +53,11 @@ extension CacheMessage {
 
     public init(decoding bytes: [UInt8], in range: Range<Int>) throws(DecodingError) {
         var reader = ByteReader(bytes, in: range)
-        self.term = try reader.small()
-        self.primary = try reader.optionalVarint().map { Int(clamping: $0) }
-        self.sequence = try reader.small()
+        let position = try reader.position()
+        self.term = position.term
+        self.primary = position.primary
+        self.sequence = position.sequence
+        self.origin = try reader.bool() ? try reader.position() : nil
         switch try reader.u8() {
         case 0: self.change = nil
         case 1:
@@ -65,6 +75,12 @@ extension CacheMessage {
 }
 
 extension ByteWriter {
+    fileprivate mutating func position(_ position: CacheMessage.Position) {
+        self.varint(position.term)
+        self.optional(position.primary) { $0.varint(UInt64($1)) }
+        self.varint(position.sequence)
+    }
+
     fileprivate mutating func key(_ key: CacheKey) {
         self.string(key.table)
         self.bool(key.isPage)
@@ -98,6 +114,14 @@ extension ByteReader {
         let number = try self.varint()
         guard number < bound else { throw DecodingError(offset: self.offset) }
         return number
+    }
+
+    fileprivate mutating func position() throws(DecodingError) -> CacheMessage.Position {
+        CacheMessage.Position(
+            term: try self.small(),
+            primary: try self.optionalVarint().map { Int(clamping: $0) },
+            sequence: try self.small()
+        )
     }
 
     fileprivate mutating func key() throws(DecodingError) -> CacheKey {

@@ -6,18 +6,15 @@ import Primitives
 /// an item can only drop it. A replica that has missed something empties itself, since it cannot
 /// know what.
 struct SharedStore: Sendable {
-    /// How far this copy has followed which primary.
-    private struct Position: Equatable {
-        var term: UInt64 = 0
-        var primary: Int?
-        var sequence: UInt64 = 0
-    }
+    private typealias Position = CacheMessage.Position
 
     var store: CacheStore
     var watch = KeyWatch()
     var figures = CacheFigures()
     private(set) var election: Election
     private var position = Position()
+    /// Where this node stood when it last became the primary.
+    private var origin = Position()
 
     init(_ election: Election, _ settings: CacheSettings) {
         self.election = election
@@ -37,6 +34,7 @@ struct SharedStore: Sendable {
             term: self.election.term,
             primary: self.election.primary,
             sequence: self.position.sequence,
+            origin: self.election.isPrimary && self.position.sequence == 0 ? self.origin : nil,
             change: change
         )
         if change != nil, self.election.isPrimary { self.position.sequence += 1 }
@@ -55,7 +53,8 @@ struct SharedStore: Sendable {
         self.elect(into: &effects) { $0.hear(message, from: sender, now: now) }
         let isFollowed = self.election.primary == sender && self.election.term == message.term
         if isFollowed {
-            self.move(to: Position(term: message.term, primary: sender, sequence: message.sequence))
+            let next = Position(term: message.term, primary: sender, sequence: message.sequence)
+            self.move(to: next, from: message.origin)
         }
         guard let change = message.change else { return }
         if isFollowed {
@@ -77,13 +76,16 @@ struct SharedStore: Sendable {
         guard before != (self.election.term, self.election.primary) else { return }
         self.watch.disturbAll()
         if self.election.isPrimary {
-            self.move(to: Position(term: self.election.term, primary: self.election.place))
+            self.origin = self.position
+            let next = Position(term: self.election.term, primary: self.election.place)
+            self.move(to: next, from: self.origin)
         }
         self.tell(nil, into: &effects)
     }
 
-    private mutating func move(to next: Position) {
-        let beginsNextTerm = next.term == self.position.term + 1 && next.sequence == 0
+    /// Entries outlast a primary only where just as much was heard of it as by its successor.
+    private mutating func move(to next: Position, from origin: Position?) {
+        let beginsNextTerm = next.term == self.position.term + 1 && origin == self.position
         defer { self.position = next }
         guard next != self.position, !beginsNextTerm, self.store.bytes > 0,
             self.store.settings.bug != .cacheMissesGap

@@ -72,6 +72,18 @@ import Testing
         #expect(bench.held("a", at: 1) == nil && bench.nodes[1]?.figures.emptied == 1)
     }
 
+    @Test("so does one that has heard less of the former primary than the new one") func origin() {
+        var bench = Bench(nodes: 3)
+        bench.warm("a", 1)
+        bench.frozen = [2]
+        bench.send(.put("a", 2))
+        bench.answer(.changed)
+        bench.frozen = []
+        bench.kill(0)
+        #expect(bench.primaries == [nil, 1, 1])
+        #expect([bench.held("a", at: 1), bench.held("a", at: 2)] == [2, nil])
+    }
+
     @Test("when all have stood still, nobody was silent") func stall() {
         var bench = Bench(nodes: 3)
         bench.now = bench.now + .seconds(60)
