@@ -153,7 +153,7 @@ extension Swarm.Given {
     }
 
     private static var cached: Self {
-        var given = Self(tables: .plain, requests: .single, faults: [.cache], rate: 50)
+        var given = Self(tables: .plain, requests: .single, faults: [.cache], rate: 100)
         given.caches = true
         return given
     }

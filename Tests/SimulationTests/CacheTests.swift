@@ -31,9 +31,9 @@ import Testing
     @Test(
         "mistakes are found, each by the check that is meant for it",
         arguments: [
-            (.cacheFillOverwritesWrite, "shows less than was written"),
-            (.cacheLastAnswerWins, "shows less than was written"),
-            (.cacheStoresRefusedWrite, "shows what the database has not told"),
+            (.cacheFillOverwritesWrite, "less than was written"),
+            (.cacheLastAnswerWins, "less than was written"),
+            (.cacheStoresRefusedWrite, "what the database has not told"),
             (.cacheHitRenews, "checker: staleness"),
             (.cacheAnswersStrongReads, "checker: linearizability"),
             (.cacheMissesGap, "differs from its primary"),

@@ -150,6 +150,7 @@ struct CacheWitness {
                 self.watches[place].floors[sighting.key] = telling
             }
         }
+        if let text = self.relapse(of: sightings, at: place, node.store, now: now) { return text }
         if case .transactWriteItems = operation { return nil }
         guard !operation.isRead, node.isPrimary, isAlone, hasRoom else { return nil }
         return self.lack(of: sightings, sentAt: ticket.sentAt, in: node.store, now: now)
@@ -165,6 +166,28 @@ struct CacheWitness {
         )
     }
 
+    /// Looks at entries as they are made: few are read before they are replaced.
+    private func relapse(of items: [Sighting], at place: Int, _ store: CacheStore, now: Instant)
+        -> String?
+    {
+        for var item in items {
+            guard let entry = store.entry(item.cacheKey, now: now) else { continue }
+            item.write = entry.item?.writeID
+            if let text = self.fault(of: item, self.watches[place].floors[item.key]) {
+                return "holds \(text)"
+            }
+        }
+        return nil
+    }
+
+    private func fault(of item: Sighting, _ floor: Telling?) -> String? {
+        guard let telling = self.told[Version(key: item.key, content: item.write)] else {
+            return "what the database has not told: \(item.text)"
+        }
+        guard let floor, telling.precedes(floor) else { return nil }
+        return "less than was written through it: \(item.text)"
+    }
+
     /// A write that nothing has met is in the primary's entries when it is answered.
     private func lack(of written: [Sighting], sentAt: Instant, in store: CacheStore, now: Instant)
         -> String?
@@ -173,13 +196,9 @@ struct CacheWitness {
         guard lifetime == 0 || now < sentAt + lifetime, self.entryBytesMax <= self.plan.bytesMax
         else { return nil }
         for sighting in written {
-            let entry = store.entry(
-                CacheKey(RequestForms.table, key: sighting.attributes),
-                now: now
-            )
+            let entry = store.entry(sighting.cacheKey, now: now)
             if let entry, entry.item?.writeID == sighting.write { continue }
-            return
-                "does not hold what was written through it: \(sighting.keyText), \(sighting.text)"
+            return "does not hold what was written through it: \(sighting.text)"
         }
         return nil
     }
@@ -233,17 +252,12 @@ struct CacheWitness {
             return nil
         }
         for sighting in self.forms.sightings(read.operation, reply) {
-            let what = "\(sighting.keyText), \(sighting.text)"
-            guard let telling = self.told[Version(key: sighting.key, content: sighting.write)]
-            else {
-                return "shows what the database has not told: \(what)"
+            if let text = self.fault(of: sighting, read.floors[sighting.key]) {
+                return "shows \(text)"
             }
-            if read.floors[sighting.key].map(telling.precedes) == true {
-                return "shows less than was written through it: \(what)"
-            }
-            if self.plan.itemLifetime > 0 {
-                self.hold(read, to: telling, self.plan.itemLifetime, what)
-            }
+            guard self.plan.itemLifetime > 0 else { continue }
+            let telling = self.told[Version(key: sighting.key, content: sighting.write)]!
+            self.hold(read, to: telling, self.plan.itemLifetime, sighting.text)
         }
         return nil
     }
@@ -252,11 +266,11 @@ struct CacheWitness {
         _ read: Read,
         to telling: Telling,
         _ lifetime: Nanoseconds,
-        _ what: String
+        _ what: @autoclosure () -> String
     ) {
         let late = read.at.since(telling.sentAt + lifetime)
         guard late > 0, self.overdue == nil else { return }
-        self.overdue = "an entry is served after its time: \(what), \(late / 1_000) µs"
+        self.overdue = "an entry is served after its time: \(what()), \(late / 1_000) µs"
     }
 
     /// Nil for an answer that is no page.

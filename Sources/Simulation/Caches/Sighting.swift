@@ -8,13 +8,15 @@ import Tables
 struct Sighting {
     /// As histories have it.
     let key: [UInt8]
-    let attributes: Item
+    let cacheKey: CacheKey
     /// The name of the write; nil for no item.
     var write: [UInt8]?
     var stamp: Stamp?
 
-    var keyText: String { String(decoding: self.key, as: UTF8.self) }
-    var text: String { self.write.map { String(decoding: $0, as: UTF8.self) } ?? "no item" }
+    var text: String {
+        let write = self.write.map { String(decoding: $0, as: UTF8.self) } ?? "no item"
+        return "\(String(decoding: self.key, as: UTF8.self)), \(write)"
+    }
 }
 
 extension RequestForms {
@@ -64,8 +66,9 @@ extension RequestForms {
     }
 
     private func sighting(_ item: Item) -> Sighting {
-        let attributes = item.projected(self.plan.schema.attributes.map(\.name))
-        return Sighting(key: self.historyKey(of: item), attributes: attributes, write: item.writeID)
+        let names = self.plan.schema.attributes.map(\.name)
+        let key = CacheKey(Self.table, key: item.projected(names))
+        return Sighting(key: self.historyKey(of: item), cacheKey: key, write: item.writeID)
     }
 
     private func sighting(_ write: BatchWrite) -> Sighting {

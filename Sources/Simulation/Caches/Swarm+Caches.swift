@@ -7,7 +7,7 @@ extension Swarm {
         var breaks = swarm.random.chance(3, outOf: 4) && given.faults == .swarm
         if case .kinds(let kinds) = given.faults { breaks = kinds.contains(.cache) }
         guard given.caches || breaks && given.faults != .swarm else { return }
-        let plan = swarm.caches(scenario.workload.regions)
+        let plan = swarm.caches(scenario.workload)
         scenario.caches = plan
         // Nothing else is a hit.
         if given.readPercent == nil {
@@ -16,11 +16,14 @@ extension Swarm {
         if breaks { scenario.faults += swarm.faults(plan, scenario.duration) }
     }
 
-    private mutating func caches(_ regions: [Int]) -> CachePlan {
+    private mutating func caches(_ load: WorkloadPlan) -> CachePlan {
+        let regions = load.regions
         var cluster = CachePlan.Cluster(region: regions[0])
         cluster.nodes = self.one(of: [1, 2, 3, 3, 3, 5])
         cluster.itemLifetime = self.lifetime()
         cluster.pageLifetime = self.lifetime()
+        // It would only widen the bound of staleness.
+        if !load.wide.isOn { cluster.pageLifetime = 0 }
         if self.random.chance(1, outOf: 3) { cluster.bytesMax = Int(self.spread(1_000, 64_000)) }
         var plan = CachePlan(clusters: [cluster])
         for region in regions.dropFirst() where self.random.chance(3, outOf: 4) {
@@ -28,7 +31,8 @@ extension Swarm {
             plan.clusters.append(cluster)
         }
         plan.aroundPercent = self.one(of: [0, 0, 5, 40])
-        plan.wayMax = self.spread(.microseconds(50), .milliseconds(100))
+        // Answers overtake each other only where ways are long beside the time between requests.
+        plan.wayMax = .microseconds(self.one(of: [200, 5_000, 50_000, 200_000]))
         return plan
     }
 
@@ -43,11 +47,12 @@ extension Swarm {
         while at < duration, planned.count < 2_000 {
             let cluster = self.one(of: plan.clusters)
             let nodes = UInt64(cluster.nodes)
-            let place = self.random.below(nodes)
+            // The first is the primary, unless something has happened to it.
+            let place = self.one(of: [0, self.random.below(nodes)])
             let other = Int((place + 1 + self.random.below(max(1, nodes - 1))) % nodes)
             let delay = self.spread(.milliseconds(1), .seconds(1))
             let troubles: [CacheTrouble] = [
-                .crash, .freeze, .slow(delay), .cut(to: other), .stall(to: other),
+                .crash, .freeze, .slow(delay), .stall(to: other), .cut(to: other), .cut(to: other),
             ]
             let trouble = self.one(of: nodes > 1 ? troubles : Array(troubles[..<3]))
             // Some outlast the silence after which a node is taken for dead.
