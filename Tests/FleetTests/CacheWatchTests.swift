@@ -113,6 +113,16 @@ import Views
         #expect(ledger.recent(last)?.hits == 0)
     }
 
+    @Test func theNodeThatServesIsSampled() {
+        var ledger = CacheLedger()
+        let report = Self.report(Self.node("a", hits: 1), Self.node("b", hits: 9))
+        ledger.take([report], now: 0)
+        #expect(ledger.busiest(report) == "b")
+        #expect(ledger.busiest(Self.report(Self.node("a", hits: 1), Self.silent)) == "a")
+        ledger.take([report], now: 11 * Self.second)
+        #expect(ledger.busiest(report) == "a")
+    }
+
     @Test func eventsAreFewAndNeverOfWhatIsUnknown() {
         let old = Self.entry(Self.item(10))
         let (stale, blind) = (Self.sample(old, Self.newer), Self.sample(old, nil))

@@ -19,7 +19,8 @@ public struct CacheLedger {
 
     private struct Growth {
         var at: UInt64
-        var hits: UInt64 = 0
+        /// By node.
+        var hits: [String: UInt64] = [:]
         var misses: UInt64 = 0
     }
 
@@ -72,7 +73,7 @@ public struct CacheLedger {
             misses: node.sum("itemMisses", "pageMisses"),
             saved: [:]
         )
-        growth.hits &+= grown(reading.hits, before?.hits)
+        growth.hits[node.name] = grown(reading.hits, before?.hits)
         growth.misses &+= grown(reading.misses, before?.misses)
         for table in node.tables {
             let (name, saved) = (table["name"]?.string ?? "", table.count("savedHalfUnits"))
@@ -89,7 +90,19 @@ public struct CacheLedger {
         guard report.speaker != nil, !report.nodes.contains(where: { $0.state == "silent" })
         else { return nil }
         let growths = self.growths[report.id] ?? []
-        return (growths.reduce(0) { $0 &+ $1.hits }, growths.reduce(0) { $0 &+ $1.misses })
+        let hits = growths.flatMap(\.hits.values).reduce(0, &+)
+        return (hits, growths.reduce(0) { $0 &+ $1.misses })
+    }
+
+    /// Of the nodes that answer the one with the most hits of late, or else the primary.
+    ///
+    /// Only the node that has served an entry knows that it is used.
+    public func busiest(_ report: CacheReport) -> String? {
+        let growths = self.growths[report.id] ?? []
+        func hits(_ name: String) -> UInt64 { growths.reduce(0) { $0 &+ ($1.hits[name] ?? 0) } }
+        guard let speaker = report.speaker else { return nil }
+        return report.nodes.filter { $0.status != nil }.map(\.name)
+            .reduce(speaker.name) { hits($1) > hits($0) ? $1 : $0 }
     }
 
     /// What was saved since the last call, and which nodes have taken their last counts along.

@@ -39,8 +39,9 @@ struct CacheMetrics {
         for (labels, node) in nodes where node.status != nil {
             page.sample(labels, node.state == "primary" ? 1 : 0)
         }
+        page.begin("dax_items", .gauge, "Entries of its item cache.")
+        for (labels, node) in nodes { page.sample(labels, node.items.map { .integer($0) }) }
         let figures: [(String, String, Exposition.Kind, String)] = [
-            ("items", "dax_items", .gauge, "Entries of its item cache."),
             ("pages", "dax_pages", .gauge, "Entries of its query cache."),
             ("bytes", "dax_used_bytes", .gauge, "What its entries take."),
             ("bytesMax", "dax_limit_bytes", .gauge, "What they may take."),

@@ -37,6 +37,9 @@ public struct CacheReport: Sendable {
 
         var tables: [JSONValue] { self.status?.list("tables") ?? [] }
 
+        /// With those of which it knows that there is none.
+        var items: UInt64? { self.status.map { $0.count("items") &+ $0.count("negative") } }
+
         func sum(_ counters: String...) -> UInt64 {
             self.tables.reduce(0) { sum, table in counters.reduce(sum) { $0 &+ table.count($1) } }
         }

@@ -58,7 +58,7 @@ public struct CacheView {
             }
             let figures = [
                 Self.span(status.count("uptimeNs")), "\(node.sum("itemHits", "pageHits"))",
-                "\(node.sum("itemMisses", "pageMisses"))", "\(status.count("items"))",
+                "\(node.sum("itemMisses", "pageMisses"))", "\(node.items ?? 0)",
                 "\(status.count("pages"))", Figures.bytes(status.count("bytes")),
                 "\(status.count("evicted"))", "\(status.count("expired"))",
             ]
@@ -145,6 +145,7 @@ public struct CacheView {
     static func flushed(_ json: JSONValue, _ style: TextStyle) -> String {
         let what = json["table"]?.string.map { "what they held of \($0)" } ?? "all that they held"
         let (done, open) = (json.texts("flushed"), json.texts("unconfirmed"))
+        guard done.count + open.count > 0 else { return "no node runs; each comes back empty\n" }
         let text = "\(done.count) of \(done.count + open.count) running nodes forgot \(what)\n"
         guard !open.isEmpty else { return text }
         let warning = "  no answer from \(open.joined(separator: ", ")): they may still hold it"

@@ -84,7 +84,8 @@ import Views
     }
 
     private func sample(_ report: CacheReport) async -> StaleSample? {
-        guard let port = report.speaker?.port,
+        let busiest = self.ledger.busiest(report)
+        guard let port = report.nodes.first(where: { $0.name == busiest })?.port,
             let entries = await self.entries(at: port, limit: Self.sampleSize)
         else { return nil }
         let stored = await self.stored(entries, in: report.region)

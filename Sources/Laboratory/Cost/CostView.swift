@@ -144,13 +144,14 @@ struct CostView {
     }
 
     private func balance(_ cache: CacheBill) -> String {
+        let cost = "\(cache.cost.text) for \(Figures.count(cache.nodes, "node"))"
+        guard cache.readUnits > 0 else { return "DAX in \(cache.region): \(cost), and no reads.\n" }
         var text = "DAX in \(cache.region)"
         if (cache.cost + cache.saved).isWhole {
             text += cache.saved.dollars > cache.cost.dollars ? " pays" : " does not pay"
         }
-        text += ": \(cache.cost.text) for \(Figures.count(cache.nodes, "node")), in the total; "
-        text += "its hits save \(cache.saved.text).\n"
-        guard let from = cache.paysFrom, !self.bill.observation.isBlank else { return text }
+        text += ": \(cost), in the total; its hits save \(cache.saved.text).\n"
+        guard let from = cache.paysFrom else { return text }
         return text + "  They answer \(cache.hitUnits.figure) of \(cache.readUnits.figure) "
             + "read units a second, and pay from \(from.figure) on.\n"
     }

@@ -57,6 +57,7 @@ extension Moment.Cache {
 
     fileprivate var staleText: String {
         guard let stale = self.stale, let compared = self.compared else { return "–" }
+        guard compared > 0 else { return "holds no item" }
         return "\(stale) of \(compared)" + (stale > 0 ? ", " + self.leftText : "")
     }
 }
