@@ -2,6 +2,7 @@
 import copy
 import decimal
 import os
+import pathlib
 import signal
 import socket
 
@@ -62,10 +63,10 @@ def create(cluster, *types, **more):
     """A table whose key attributes, and then `g` and `l`, have these types."""
     name, names = unique("dax"), ["pk", "sk", "g", "l"]
     cluster.client(STEADY).create_table(
-        TableName=name, BillingMode="PAY_PER_REQUEST", KeySchema=key_of(*names[:len(types)][:2]),
+        TableName=name, KeySchema=key_of(*names[:len(types)][:2]),
         AttributeDefinitions=[
             {"AttributeName": name, "AttributeType": type} for name, type in zip(names, types)],
-        **more)
+        **{"BillingMode": "PAY_PER_REQUEST", **more})
     wait_until(lambda: cluster.status(name, STEADY) == "ACTIVE", what=f"{name} being active")
     return name
 
@@ -317,6 +318,31 @@ def test_refusals(dax, alike, table, key):
     assert error_of(dax.batch_get_item, RequestItems={table: {"Keys": keys}})[0] == "ValidationException"
     twice = [key, {**key, "sk": {"N": "1.0"}}]
     assert "duplicates" in alike("batch_get_item", RequestItems={table: {"Keys": twice}})[1]
+
+
+def test_what_a_batch_leaves_can_be_sent_again(cluster, dax, db):
+    table = create(
+        cluster, "S", "N", BillingMode="PROVISIONED",
+        ProvisionedThroughput={"ReadCapacityUnits": 1, "WriteCapacityUnits": 1})
+    keys = [typed({"pk": "a", "sk": n}) for n in range(25)]
+    items = [{**key, "n": key["sk"]} for key in keys]
+
+    def capacity(scale):
+        pathlib.Path(cluster.topology).write_text(f"{TOPOLOGY}capacity: {scale}\n")
+        cluster.atoll("apply")
+
+    # A burst of three requests, and one more in 100 seconds.
+    capacity("×0.01")
+    try:
+        left = dax.batch_write_item(
+            RequestItems={table: [{"PutRequest": {"Item": item}} for item in items]})
+        unread = dax.batch_get_item(RequestItems={table: {"Keys": keys, "ConsistentRead": True}})
+    finally:
+        capacity("off")
+    assert all(key in keys for key in unread["UnprocessedKeys"][table]["Keys"])
+    assert 0 < db.scan(TableName=table, ConsistentRead=True)["Count"] < 25
+    assert dax.batch_write_item(RequestItems=left["UnprocessedItems"])["UnprocessedItems"] == {}
+    assert db.scan(TableName=table, ConsistentRead=True)["Items"] == items
 
 
 def test_the_resource(cluster, table):
