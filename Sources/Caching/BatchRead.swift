@@ -12,8 +12,16 @@ struct BatchRead: Sendable {
     private(set) var misses: [CacheKey] = []
     /// What the database is asked; nil for nothing.
     private(set) var rest: BatchGetItemRequest?
-    /// For each table, its items from the cache; no projection where the database applies it.
-    private var parts: [(projection: Projection?, items: [Item])] = []
+    /// One for each table.
+    private var parts: [Part] = []
+
+    private struct Part {
+        /// Nil where the database applies it.
+        var projection: Projection?
+        var items: [Item] = []
+        /// Keys for which the answer has no room.
+        var left: [Item] = []
+    }
 
     /// Nil when the database would refuse the request.
     init?(_ request: BatchGetItemRequest, _ store: CacheStore, now: Instant) {
@@ -23,17 +31,26 @@ struct BatchRead: Sendable {
         for table in request.tables {
             guard table.consistentRead != true else {
                 asked.append(table)
-                self.parts.append((nil, []))
+                self.parts.append(Part())
                 continue
             }
             let keys = table.keys.map { CacheKey(table.table, key: $0) }
             guard !keys.isEmpty, Set(keys).count == keys.count,
-                let projection = Projection(table.projection, table.attributesToGet, table.bindings)
+                let projection = Projection(
+                    table.projection,
+                    table.attributesToGet,
+                    table.bindings,
+                    key: table.keys[0]
+                )
             else { return nil }
-            var (items, missing) = ([Item](), [Item]())
+            var (part, missing) = (Part(projection: projection), [Item]())
             for key in keys {
-                guard bytes < CacheLimits.batchBytesMax, let entry = store.entry(key, now: now)
-                else {
+                let entry = store.entry(key, now: now)
+                guard bytes + (entry?.bytes ?? 0) <= CacheLimits.batchBytesMax else {
+                    part.left.append(key.attributes)
+                    continue
+                }
+                guard let entry else {
                     self.misses.append(key)
                     missing.append(key.attributes)
                     continue
@@ -41,9 +58,9 @@ struct BatchRead: Sendable {
                 self.hits.append(key)
                 self.oldest = min(self.oldest, entry.born)
                 bytes += entry.bytes
-                if let item = entry.item { items.append(projection.apply(to: item)) }
+                if let item = entry.item { part.items.append(projection.apply(to: item)) }
             }
-            self.parts.append((projection, items))
+            self.parts.append(part)
             if !missing.isEmpty { asked.append(BatchGetTable(table: table.table, keys: missing)) }
         }
         guard !self.parts.isEmpty else { return nil }
@@ -77,7 +94,7 @@ struct BatchRead: Sendable {
             let read = response.results.first { $0.table == name }?.items ?? []
             let items = part.items + read.map { part.projection?.apply(to: $0) ?? $0 }
             whole.results.append(BatchGetResult(table: name, items: items))
-            table.keys = response.unprocessed.first { $0.table == name }?.keys ?? []
+            table.keys = part.left + (response.unprocessed.first { $0.table == name }?.keys ?? [])
             if !table.keys.isEmpty { whole.unprocessed.append(table) }
             let consumed = response.consumed.first { $0.table == name }
             if let consumed = consumed ?? .nothing(of: name, self.request.returnConsumedCapacity) {

@@ -6,7 +6,12 @@ import Service
 extension CacheNode {
     mutating func read(_ get: GetItemRequest, _ call: Call, into effects: inout [CacheEffect]) {
         guard !get.consistentRead || self.bug == .cacheAnswersStrongReads,
-            let projection = Projection(get.projection, get.attributesToGet, get.bindings)
+            let projection = Projection(
+                get.projection,
+                get.attributesToGet,
+                get.bindings,
+                key: get.key
+            )
         else { return self.pass(call, [get.table], into: &effects) }
         let key = CacheKey(get.table, key: get.key)
         if let entry = self.hit(key, call, into: &effects) {

@@ -28,7 +28,7 @@ public enum CacheLimits {
     static let refreshesMax = 256
     /// Slots that a tick looks at for entries whose time is up.
     static let sweptSlots = 1_024
-    /// What a batch takes from the cache; its other keys go to the database, which has this limit.
+    /// What a batch takes from the cache, as from the database; its other keys are unprocessed.
     static let batchBytesMax = 16 << 20
     /// Tables with figures of their own.
     static let tablesMax = 256

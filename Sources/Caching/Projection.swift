@@ -7,7 +7,7 @@ struct Projection: Sendable {
     private var expression: ProjectionExpression?
 
     /// Nil when the database would refuse it; so it is left to the database to say why.
-    init?(_ text: [UInt8]?, _ attributes: [[UInt8]]?, _ bindings: ExpressionBindings) {
+    init?(_ text: [UInt8]?, _ attributes: [[UInt8]]?, _ bindings: ExpressionBindings, key: Item) {
         guard let text else {
             guard bindings.names == nil else { return nil }
             self.expression = attributes.map { ProjectionExpression(attributes: $0) }
@@ -20,6 +20,10 @@ struct Projection: Sendable {
             )
             self.expression = try ProjectionExpression(parsing: text, &substitutions)
             try substitutions.requireAllUsed()
+            for name in key.entries.map(\.name) {
+                let attribute = KeyAttribute(name: name, type: .string)
+                try self.expression?.check(schema: KeySchema(partitionKey: attribute))
+            }
         } catch {
             return nil
         }
