@@ -240,6 +240,9 @@ import Topology
             )
         case .load(let load):
             self.progress.say("load: \(load.text)")
+            if !self.plan.cachedRegions.isEmpty {
+                self.progress.say("through caches: the rates below are of what reaches the tables")
+            }
             let generator = try LoadGenerator(
                 load,
                 self.cluster.state,

@@ -119,8 +119,13 @@ import Primitives
 
     private func rows(of table: Customer, readsCache: Bool, _ stage: Stage) async -> [Picture.Row] {
         guard let cache = try? stage.cache(of: table) else { return [] }
-        let cached = readsCache ? await cache.customer.read("ring", strongly: false) : nil
-        let entry = await cache.entry()
+        var cached: Int?
+        var entry: (age: Nanoseconds, left: Nanoseconds)?
+        // Its time may be up between the two questions.
+        for _ in 0..<2 where entry == nil {
+            if readsCache { cached = await cache.customer.read("ring", strongly: false) }
+            entry = await cache.entry()
+        }
         let (strong, stored) = (await cache.customer.read("ring"), await table.read("ring"))
         let isStale = cached != nil && stored != nil && cached != stored
         let seconds = { (time: Nanoseconds) in Int(time / .seconds(1)) }
