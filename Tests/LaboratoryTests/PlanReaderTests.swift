@@ -119,6 +119,10 @@ import Topology
             ("steps: [{at: 1s, do: failover us-east-1}]", "write fail-over REGION to OTHER"),
             ("steps: [{at: 1s, do: fail-over us-east-1 to eu-wst-1}]", "did you mean 'eu-west-1'?"),
             ("steps: [{at: 1s, do: fail-over us-east-1 to eu-west-1}]", "a load of Atoll's own"),
+            (
+                "load: {eu-west-1: 5/s}\nsteps: [{at: 1s, do: fail-over us-east-1 to eu-west-1}]",
+                "no clients are in us-east-1"
+            ),
             ("load: {us-east-1: 5/s, writers: [us-east-1]}", "goes with items: shared"),
             ("dax: {item-tl: 4s}", "did you mean 'item-ttl'?"),
             ("load: {us-east-1: 200}", "requests a second such as 200/s"),

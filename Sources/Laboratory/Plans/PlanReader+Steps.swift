@@ -35,6 +35,25 @@ extension PlanReader {
         return steps
     }
 
+    /// Finds failovers that would move nobody.
+    mutating func checkFailovers(_ plan: ExperimentPlan, _ line: Int?) {
+        let failovers = plan.steps.filter { $0.failover != nil }.sorted { $0.at < $1.at }
+        guard case .load(let load) = plan.traffic else {
+            if !failovers.isEmpty { self.report(line, "do: " + StepTaker.lackOfLoad) }
+            return
+        }
+        var occupied = Set(load.rates.map(\.region))
+        for (from, to) in failovers.compactMap(\.failover) {
+            if occupied.remove(from) == nil {
+                self.report(
+                    line,
+                    "do: fail-over \(from) to \(to): no clients are in \(from) by then"
+                )
+            }
+            occupied.insert(to)
+        }
+    }
+
     /// Finds restores to a moment that will not have come.
     private mutating func checkRestores(_ steps: [ExperimentPlan.Step], _ line: Int) {
         let spoils = steps.contains { $0.table?.action == .spoil }

@@ -89,9 +89,7 @@ public struct PlanReader: FileReader {
         plan.setup = self.text(fields["setup"], of: "setup", allowed: "a command")
         plan.traffic = self.traffic(fields, topology)
         plan.steps = self.steps(fields["steps"], topology)
-        if fields["load"] == nil, plan.steps.contains(where: { $0.failover != nil }) {
-            self.report(fields["steps"]?.line, "do: " + StepTaker.lackOfLoad)
-        }
+        self.checkFailovers(plan, fields["steps"]?.line)
         plan.alarms = self.alarms(fields["alarms"], regions: topology.regions.map(\.name))
         let expectations = ExpectationReader(plan)
         for (text, line) in self.texts(
