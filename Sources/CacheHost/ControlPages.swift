@@ -84,8 +84,7 @@ struct ControlPages {
         let text = { (item: Item) in
             (try? JSONValue(parsing: ResponseEncoder.encode(item))) ?? .null
         }
-        let recent = store.recent(Self.sampleMax, now: now).filter { !$0.key.isPage }
-        let entries = recent.prefix(max(0, limit)).map { held -> JSONValue in
+        let entries = store.recent(limit, withPages: false, now: now).map { held -> JSONValue in
             let (entry, end) = (held.entry, store.end(of: held.key, born: held.entry.born))
             var json: JSONValue = [
                 "table": .string(held.key.table), "key": text(held.key.attributes),

@@ -47,11 +47,12 @@ public struct CacheStore: Sendable {
     }
 
     /// The entries that are served, the most recently used first.
-    public func recent(_ countMax: Int, now: Instant) -> [Held] {
+    public func recent(_ countMax: Int, withPages: Bool = true, now: Instant) -> [Held] {
         var found: [Held] = []
         var slot = self.slots[0].older
         while slot != 0, found.count < countMax {
-            if self.isLive(slot, now: now) { found.append(self.slots[slot].held!) }
+            let held = self.slots[slot].held!
+            if withPages || !held.key.isPage, self.isLive(slot, now: now) { found.append(held) }
             slot = self.slots[slot].older
         }
         return found

@@ -121,6 +121,11 @@ import Views
         #expect(ledger.busiest(Self.report(Self.node("a", hits: 1), Self.silent)) == "a")
         ledger.take([report], now: 11 * Self.second)
         #expect(ledger.busiest(report) == "a")
+        var full = Self.node("c", hits: 0)
+        full["status"]?["items"] = 1
+        let restarted = Self.report(Self.node("a", pid: 2, hits: 5), full)
+        ledger.take([restarted], now: 12 * Self.second)
+        #expect(ledger.busiest(restarted) == "c")
     }
 
     @Test func eventsAreFewAndNeverOfWhatIsUnknown() {

@@ -94,15 +94,19 @@ public struct CacheLedger {
         return (hits, growths.reduce(0) { $0 &+ $1.misses })
     }
 
-    /// Of the nodes that answer the one with the most hits of late, or else the primary.
+    /// Of the nodes that hold items the one with the most hits of late, and then with the most items.
     ///
-    /// Only the node that has served an entry knows that it is used.
+    /// Only the node that has served an entry knows that it is used. The primary need not hold
+    /// anything: it may have been started after the others.
     public func busiest(_ report: CacheReport) -> String? {
         let growths = self.growths[report.id] ?? []
-        func hits(_ name: String) -> UInt64 { growths.reduce(0) { $0 &+ ($1.hits[name] ?? 0) } }
+        func weight(_ node: CacheReport.Node) -> (Int, UInt64, UInt64) {
+            let hits = growths.reduce(0) { $0 &+ ($1.hits[node.name] ?? 0) }
+            return (node.items ?? 0 > 0 ? 1 : 0, hits, node.items ?? 0)
+        }
         guard let speaker = report.speaker else { return nil }
-        return report.nodes.filter { $0.status != nil }.map(\.name)
-            .reduce(speaker.name) { hits($1) > hits($0) ? $1 : $0 }
+        return report.nodes.filter { $0.status != nil }
+            .reduce(speaker) { weight($1) > weight($0) ? $1 : $0 }.name
     }
 
     /// What was saved since the last call, and which nodes have taken their last counts along.
