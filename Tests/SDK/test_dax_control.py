@@ -138,8 +138,10 @@ def test_a_cluster_is_made_changed_and_deleted(cluster):
     wait_until(lambda: [n["status"] and n["status"]["itemLifetimeNs"] for n in cache(cluster, "shop")["nodes"]]
                == [900 * 10**9] * 2)
     both = pids(cluster, "shop")
+    cluster.fault("freeze", f"{HOME}-dax-shop-a")
     dax.decrease_replication_factor(ClusterName="shop", NewReplicationFactor=1, NodeIdsToRemove=["shop-a"])
     assert [is_running(pid) for pid in both] == [False, True]
+    assert cluster.json("faults")["faults"] == [], "a fault goes with its node"
     wait_until(lambda: cache(cluster, "shop")["primary"] == f"{HOME}-dax-shop-b")
 
     assert dax.delete_cluster(ClusterName="shop")["Cluster"]["Status"] == "deleting"

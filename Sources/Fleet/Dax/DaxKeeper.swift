@@ -15,6 +15,8 @@ import Primitives
         /// The binary to start; throws when the directory is not the cluster's any more.
         let program: () throws(ClusterError) -> String
         let hold: (DaxPlan.Node) -> ProcessEffect?
+        /// A node is in no plan any more.
+        let left: (DaxPlan.Node) -> Void
         let note: (String) -> Void
         /// A process has come or gone.
         let changed: () -> Void
@@ -48,6 +50,7 @@ import Primitives
         guard former.count != plans.count || !former.allSatisfy({ plans.contains($0.plan) })
         else { return }
         self.dismissed.removeAll { $0.pid == nil }
+        let earlier = self.dismissed.count
         for cluster in former {
             if let plan = plans.first(where: { $0.label == cluster.plan.label }) {
                 self.dismissed += cluster.follow(plan)
@@ -62,6 +65,7 @@ import Primitives
             self.clusters.append(DaxCluster(plan))
         }
         self.clusters.sort { ($0.plan.database, $0.plan.label) < ($1.plan.database, $1.plan.label) }
+        for process in self.dismissed[earlier...] { self.surroundings.left(process.node) }
         for node in self.dismissed { node.kill() }
         self.settle()
     }
@@ -139,8 +143,7 @@ import Primitives
 
     /// Returns the path of the configuration.
     private func write(_ plan: DaxPlan) throws(ClusterError) -> String {
-        // Clients remember its entries for as long as they use the port, so it outlives clusters.
-        let lists = "\(self.surroundings.folder)/\(plan.port).lists"
+        let lists = self.folder(of: plan) + "/attribute-lists"
         let bytes = plan.configuration(lists: lists).serialized()
         let path = self.folder(of: plan) + "/configuration.json"
         do throws(FileError) {

@@ -39,7 +39,16 @@ public struct DaxHolds: Sendable {
     ///
     /// - Returns: the faults of which nothing is left by that.
     public mutating func forgetKills(of node: String) -> [Int] {
-        for index in self.all.indices where self.all[index].effect == .killed {
+        self.forget(node) { $0 == .killed }
+    }
+
+    /// A node that has left is held no more: a later one may have its name.
+    ///
+    /// - Returns: the faults of which nothing is left by that.
+    mutating func forget(_ node: String, where isMeant: (ProcessEffect) -> Bool = { _ in true })
+        -> [Int]
+    {
+        for index in self.all.indices where isMeant(self.all[index].effect) {
             self.all[index].nodes?.remove(node)
         }
         let over = self.all.filter { $0.nodes?.isEmpty == true }.map(\.fault)

@@ -184,6 +184,16 @@ extension Supervisor {
             if !plan.holds(fault: active.id) { over.append(active) }
         }
         self.plan = plan
+        self.endAsRemoved(over)
+    }
+
+    /// The faults that have nobody left once this DAX node has gone are over.
+    func forgetFaults(on node: DaxPlan.Node) {
+        let over = self.plan.dax.forget(node.name)
+        self.endAsRemoved(self.faults.filter { over.contains($0.id) })
+    }
+
+    private func endAsRemoved(_ over: [ActiveFault]) {
         for active in over {
             active.timer?.cancel()
             active.end = .removed

@@ -35,7 +35,8 @@ export function aim(film, { line, region, node, triggers, cacheNode }) {
   const name = (place) => film.regions[place].name;
   if (triggers !== undefined) return { title: `Functions called in ${name(triggers)}`, offers: [], touching: () => [] };
   if (cacheNode) {
-    const touches = ({ title }) => title.split(/[ ,]/).some((word) => word.includes("-dax") && cacheNode.startsWith(word));
+    const names = [cacheNode, cacheNode.slice(0, -"-a".length)];
+    const touches = ({ title }) => title.split(/[ ,]/).some((word) => names.includes(word));
     return { title: cacheNode, offers: ofProcess(cacheNode), touching: (faults) => faults.filter(touches) };
   }
   if (line) {
