@@ -17,6 +17,9 @@ public struct CacheKey: Hashable, Sendable {
         self.bytes = bytes
     }
 
+    /// As it is kept: see ``Item/tight``.
+    var tight: CacheKey { self.isPage ? self : CacheKey(self.table, key: self.attributes.tight) }
+
     /// The key attributes of an item.
     public var attributes: Item {
         precondition(!self.isPage)
@@ -46,7 +49,13 @@ public struct CacheEntry: Equatable, Sendable {
     public internal(set) var born: Instant
 
     init(_ content: Content, note: VersionNote? = nil, born: Instant) {
-        self.content = content
+        switch content {
+        case .item(let item): self.content = .item(item?.tight)
+        case .page(var page):
+            page.items = page.items?.map(\.tight)
+            page.lastEvaluatedKey = page.lastEvaluatedKey?.tight
+            self.content = .page(page)
+        }
         // What a write has replaced is nothing that a later read has seen.
         self.note = note.map { VersionNote(stamp: $0.stamp, write: $0.write) }
         self.born = born
@@ -72,5 +81,13 @@ public struct CacheEntry: Equatable, Sendable {
         case .item(let item): Capacity.readHalfUnits(bytes: item?.size ?? 0, isConsistent: false)
         case .page(let page): page.consumed?.halfUnits ?? 1
         }
+    }
+}
+
+extension Item {
+    /// Without the room that its reader has reserved, which would be kept and not counted.
+    fileprivate var tight: Item {
+        guard self.bytes.capacity > self.bytes.count + 16 else { return self }
+        return Item(trusted: self.bytes.withUnsafeBufferPointer { Array($0) })
     }
 }

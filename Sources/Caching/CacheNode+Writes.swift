@@ -46,8 +46,10 @@ extension CacheNode {
             if case .known(let item) = fate, asked.isCurrent || self.bug == .cacheLastAnswerWins {
                 let entry = CacheEntry(.item(item), note: answer.note, born: end.sentAt)
                 self.shared.publish(.store(asked.key, entry), into: &effects)
+                self.owed.remove(asked.key)
             } else {
                 doubtful.append(asked.key)
+                if answer.response != nil { self.owed.insert(asked.key) }
             }
         }
         if case .write(let write) = operation, write.terms.returnValues == .none,
@@ -57,10 +59,11 @@ extension CacheNode {
             reply.outcome = .success(.itemChanged(response))
         }
         if !doubtful.isEmpty { self.shared.publish(.drop(doubtful), into: &effects) }
-        // Of writes that overlap the last to end does this.
-        let settled =
-            answer.response == nil ? [] : doubtful.filter { !self.shared.watch.isWritten($0) }
-        self.refresh(settled, after: operation, end, reply, into: &effects)
+        var waiting: (id: UInt64, reply: CacheReply)? = end.request.map { ($0, reply) }
+        let isSingle = if case .write = operation { true } else { false }
+        // A transaction is answered first, as by the service; so is a batch.
+        if !isSingle, let (id, reply) = waiting.take() { effects.append(.answer(id, reply)) }
+        self.refresh(after: end, isSingle: isSingle, answering: waiting, into: &effects)
     }
 
     private enum Fate {
@@ -93,50 +96,6 @@ extension CacheNode {
             case .itemChanged(let response) = reply.response, let item = response.attributes
         else { return .unknown }
         return .known(item)
-    }
-
-    /// Reads strongly what a write has left, and answers the write.
-    ///
-    /// A single write is answered afterwards; others at once, as a transaction is by the service.
-    private mutating func refresh(
-        _ keys: [CacheKey],
-        after write: Operation,
-        _ end: End,
-        _ reply: CacheReply,
-        into effects: inout [CacheEffect]
-    ) {
-        let isWanted = !keys.isEmpty && self.isPrimary && self.refreshes < CacheLimits.refreshesMax
-        var errand = Errand(purpose: .refresh(then: nil), sentAt: end.now)
-        let operation: Operation
-        if case .write = write, isWanted {
-            (errand.purpose, errand.request) = (.refresh(then: reply), end.request)
-            var get = GetItemRequest(table: keys[0].table, key: keys[0].attributes)
-            get.consistentRead = true
-            operation = .getItem(get)
-        } else {
-            if let id = end.request { effects.append(.answer(id, reply)) }
-            guard isWanted else { return }
-            let gets = keys.map { TransactGet(table: $0.table, key: $0.attributes) }
-            operation = .transactGetItems(TransactGetItemsRequest(gets: gets))
-        }
-        errand.tickets = keys.map { self.shared.watch.begin($0, isWrite: false) }
-        self.refreshes += 1
-        self.ask(operation.tellingVersions(), errand, into: &effects)
-    }
-
-    mutating func refreshed(_ end: End, _ reply: CacheReply, into effects: inout [CacheEffect]) {
-        self.refreshes -= 1
-        var read: [(item: Item?, note: VersionNote?)] = []
-        if case .getItem(let response) = reply.response { read = [(response.item, reply.note)] }
-        if case .transactGetItems(let response) = reply.response {
-            read = response.items.enumerated().map { place, item in
-                (item, place < response.notes.count ? response.notes[place] : nil)
-            }
-        }
-        for (asked, found) in zip(end.keys, read) where asked.isCurrent {
-            let entry = CacheEntry(.item(found.item), note: found.note, born: end.sentAt)
-            self.shared.publish(.store(asked.key, entry), into: &effects)
-        }
     }
 }
 

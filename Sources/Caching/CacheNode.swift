@@ -28,6 +28,8 @@ public struct CacheNode: Sendable {
     var shared: SharedStore
     private var errands: [UInt64: Errand] = [:]
     private var nextAsk: UInt64 = 0
+    /// Keys that are being written, and are read strongly when that ends.
+    var owed: Set<CacheKey> = []
     var refreshes = 0
 
     public init(place: Int, members: [Int], settings: CacheSettings, now: Instant) {
@@ -71,7 +73,8 @@ public struct CacheNode: Sendable {
     /// What does not hold, in words; walks over all entries.
     public func checkInvariants() -> [String] {
         let isWatchLeft =
-            self.errands.isEmpty && (!self.shared.watch.isEmpty || self.refreshes != 0)
+            self.errands.isEmpty
+            && (!self.shared.watch.isEmpty || self.refreshes != 0 || !self.owed.isEmpty)
         return self.store.checkInvariants() + (isWatchLeft ? ["a key is watched for nobody"] : [])
     }
 
@@ -165,7 +168,10 @@ public struct CacheNode: Sendable {
         case .batch(let batch): self.filled(batch, end, &reply, into: &effects)
         case .page(let tellsCapacity): self.filledPage(tellsCapacity, end, &reply, into: &effects)
         case .write(let operation):
-            guard answer != nil else { break }
+            if answer == nil {
+                self.refresh(after: end, isSingle: keys.count == 1, answering: nil, into: &effects)
+                break
+            }
             return self.written(operation, end, reply, into: &effects)
         case .refresh(let waiting):
             self.refreshed(end, reply, into: &effects)

@@ -25,6 +25,8 @@ public struct CacheStore: Sendable {
 
     public internal(set) var settings: CacheSettings { didSet { self.makeRoom(for: 0) } }
     public private(set) var bytes = 0
+    /// How many entries each table has that has any.
+    public private(set) var tables: [String: Int] = [:]
     public private(set) var pages = 0
     /// Entries that say that there is no such item.
     public private(set) var negative = 0
@@ -78,9 +80,9 @@ public struct CacheStore: Sendable {
         self.makeRoom(for: bytes)
         let slot = self.free.popLast() ?? self.slots.count
         if slot == self.slots.count { self.slots.append(Slot()) }
-        let held = Held(key: key, entry: entry, bytes: bytes)
+        let held = Held(key: key.tight, entry: entry, bytes: bytes)
         self.slots[slot].held = held
-        self.index[key] = slot
+        self.index[held.key] = slot
         self.link(slot)
         self.count(held, 1)
     }
@@ -135,6 +137,8 @@ public struct CacheStore: Sendable {
 
     private mutating func count(_ held: Held, _ sign: Int) {
         self.bytes += sign * held.bytes
+        let count = self.tables[held.key.table, default: 0] + sign
+        self.tables[held.key.table] = count == 0 ? nil : count
         if held.key.isPage {
             self.pages += sign
         } else if held.entry.item == nil {

@@ -140,6 +140,20 @@ import Testing
         #expect(bench.held("a") == 2)
     }
 
+    @Test("what the winner of a race has written, although the loser ends last") func race() {
+        var bench = Bench()
+        for value in [1, 2] { bench.send(.put("a", value)) }
+        bench.answer(.changed)
+        bench.answer(.failure(.conditionFailed(item: nil)))
+        // A third loses too, while the item is read.
+        bench.send(.put("a", 3))
+        bench.answer(.failure(.conditionFailed(item: nil)), at: 1)
+        bench.answer(.found("a", 1))
+        #expect(bench.held("a") == nil)
+        bench.answer(.found("a", 1))
+        #expect(bench.held("a") == 1 && bench.asks.isEmpty)
+    }
+
     @Test("what a transaction has written, read after its answer") func transaction() {
         var bench = Bench()
         for name in ["a", "b"] { bench.warm(name, 1) }
