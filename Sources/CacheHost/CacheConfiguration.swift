@@ -88,6 +88,8 @@ enum HostLimits {
     static let connectionsMax = 256
     static let idleConnectionsMax = 64
     static let waitingAsksMax = 8_192
+    /// Of the asks that one server has not answered, whether or not their clients still wait.
+    static let askedBytesMax = 256 << 20
     /// After so long the fate of an ask is unknown.
     static let askPatience: Nanoseconds = .seconds(15)
     /// A replica that leaves more unread loses its stream, and so its entries.
@@ -97,4 +99,6 @@ enum HostLimits {
     static let schemasMax = 4_096
     /// A table's key is asked for again after so long: the table may have been made anew.
     static let schemaLifetime: Nanoseconds = .seconds(10)
+    /// How long a client waits for that before it is told the key that is known.
+    static let schemaPatience: Nanoseconds = .milliseconds(200)
 }

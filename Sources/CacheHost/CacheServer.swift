@@ -145,6 +145,7 @@ final class CacheServer {
         self.peers.tick()
         self.database.giveUpOverdue()
         self.clients.sweep()
+        self.schemas.prepare(self.node.store.tables.keys)
         self.step(.tick)
     }
 }

@@ -53,6 +53,7 @@ struct ControlPages {
             "region": .string(self.server.configuration.region),
             "term": .integer(node.term), "primary": node.primary.map { .integer($0) } ?? .null,
             "uptimeNs": .integer(now.since(self.server.startedAt)),
+            "keysMissing": .integer(store.tables.keys.count(where: self.server.schemas.lacks)),
             "connections": .integer(self.server.clients.count),
             "items": .integer(store.items), "negative": .integer(store.negative),
             "pages": .integer(store.pages), "bytes": .integer(store.bytes),

@@ -81,6 +81,8 @@ final class PlainConnection: Conversation {
         }
         self.server.schemas.find(CacheRequest.tablesWithPuts(of: operation) ?? []) { schemas in
             switch schemas {
+            // The database may find something else wrong first.
+            case .failure(let error) where error.kind == .resourceNotFound: self.pass(request)
             case .failure(let error): self.answer(CacheReply(.failure(error)))
             case .success(let schemas):
                 self.server.serve(

@@ -1,5 +1,6 @@
 import Caching
 import DataModel
+import EventLoop
 import HTTP
 import Primitives
 import Service
@@ -11,6 +12,8 @@ final class SchemaShelf {
     private unowned let server: CacheServer
     private var schemas: [String: (schema: KeySchema, askedAt: Instant)] = [:]
     private var waiting: [String: [(Result<KeySchema, ServiceError>) -> Void]] = [:]
+
+    private var preparedAt = Instant.zero
 
     init(_ server: CacheServer) { self.server = server }
 
@@ -24,9 +27,23 @@ final class SchemaShelf {
         return schema
     }
 
+    /// Asks for the keys of tables of which the node has entries and no key, five times a second.
+    ///
+    /// A DAX client needs the key for every hit, and later the database may be down.
+    func prepare(_ tables: some Sequence<String>) {
+        let now = self.server.now
+        guard now.since(self.preparedAt) >= HostLimits.schemaPatience else { return }
+        self.preparedAt = now
+        for table in tables where self.lacks(table) && self.waiting[table] == nil {
+            self.describe(table) { _ in }
+        }
+    }
+
+    func lacks(_ table: String) -> Bool { self.schemas[table] == nil }
+
     func forget(_ table: String) { self.schemas[table] = nil }
 
-    /// With `isFresh`, what is known counts only if the database does not answer.
+    /// With `isFresh`, what is known counts only if the database does not answer soon.
     func find(
         _ tables: [String],
         isFresh: Bool = false,
@@ -39,7 +56,10 @@ final class SchemaShelf {
                 found[table] = schema
                 continue
             }
-            return self.describe(table) { result in
+            var isOver = false
+            let goOn = { (result: Result<KeySchema, ServiceError>) in
+                guard !isOver else { return }
+                isOver = true
                 switch self.schemas[table].map({ .success($0.schema) }) ?? result {
                 case .failure(let error): done(.failure(error))
                 case .success(let schema):
@@ -47,6 +67,12 @@ final class SchemaShelf {
                     self.find(tables, isFresh: isFresh, found: found, done: done)
                 }
             }
+            if let known = self.schemas[table]?.schema {
+                self.server.loop.timer(afterNanoseconds: HostLimits.schemaPatience) {
+                    goOn(.success(known))
+                }
+            }
+            return self.describe(table, done: goOn)
         }
         done(.success(found))
     }
@@ -74,7 +100,8 @@ final class SchemaShelf {
         let (former, schema) = (self.schemas[table]?.schema, try? result.get())
         if former == nil, self.schemas.count >= HostLimits.schemasMax { self.schemas = [:] }
         self.schemas[table] = schema.map { ($0, self.server.now) }
-        if former != nil, former != schema { self.server.step(.flush(table)) }
+        let isGone = schema == nil && self.server.node.store.tables[table] != nil
+        if isGone || former != nil && former != schema { self.server.step(.flush(table)) }
     }
 
     private static func read(_ body: [UInt8], status: Int) -> Result<KeySchema, ServiceError> {

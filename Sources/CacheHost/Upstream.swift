@@ -39,17 +39,23 @@ final class Upstream {
     private var connections: [ObjectIdentifier: Connection] = [:]
     private var idle: [Connection] = []
     private var dialling = 0
+    private var askedBytes = 0
     private var waiting: ArraySlice<Ask> = []
     private var isClosed = false
 
     init(port: UInt16, _ loop: EventLoop) { (self.port, self.loop) = (port, loop) }
 
     func ask(_ request: [UInt8], done: @escaping (Outcome) -> Void) {
-        guard self.waiting.count < HostLimits.waitingAsksMax, !self.isClosed else {
-            return done(.unreached)
+        let bytes = request.count
+        guard self.waiting.count < HostLimits.waitingAsksMax, !self.isClosed,
+            self.askedBytes + bytes <= HostLimits.askedBytesMax
+        else { return done(.unreached) }
+        self.askedBytes += bytes
+        let ask = Ask(bytes: request, deadline: self.loop.now + HostLimits.askPatience) { outcome in
+            self.askedBytes -= bytes
+            done(outcome)
         }
-        let deadline = self.loop.now + HostLimits.askPatience
-        self.waiting.append(Ask(bytes: request, deadline: deadline, done: done))
+        self.waiting.append(ask)
         self.proceed()
     }
 

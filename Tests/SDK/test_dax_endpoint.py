@@ -2,6 +2,8 @@
 import concurrent.futures
 
 import pytest
+from amazondax import AmazonDaxClient
+from botocore.config import Config
 
 from conftest import Cluster, error_of, plain, regions_text, typed, unique, wait_until
 
@@ -67,17 +69,28 @@ def test_writes_that_meet_leave_every_node_with_the_last(cluster, table):
                 wait_until(lambda: read(client, table) == (4 * turn, "hit"), 10, "the last value")
 
 
-def test_hits_go_on_while_the_database_refuses(cluster, table):
+@pytest.mark.parametrize("shape", ["refuse", "silent"])
+def test_hits_go_on_while_the_database_does_not_answer(cluster, table, shape):
+    cluster.put(table, US, "a", v=1)
     client = cluster.cached(US, retries=0)
-    client.put_item(TableName=table, Item=typed({"pk": "a", "v": 1}))
-    fault = cluster.fault("endpoint", US, "--shape", "refuse")
+    for node in nodes(cluster):
+        wait_until(lambda: read(node, table) == (1, "hit"), 10, "a hit")
+    # No DAX client has asked for the table's key so far, and each of its hits needs that.
+    wait_until(lambda: all(node["status"]["keysMissing"] == 0 for node in cluster.dax()[0]["nodes"]))
+    fault = cluster.fault("endpoint", US, "--shape", shape)
     try:
         assert read(client, table) == (1, "hit")
-        assert error_of(read, client, table, "b") == (
-            "ServiceUnavailableException", "The cache cannot reach DynamoDB in its region")
+        with AmazonDaxClient(
+                endpoint_url=cluster.dax_url(US), region_name=US, aws_access_key_id="local",
+                aws_secret_access_key="local", config=Config(read_timeout=10)) as dax:
+            for _ in range(6):
+                assert plain(dax.get_item(TableName=table, Key=typed({"pk": "a"}))["Item"])["v"] == 1
+        if shape == "refuse":
+            assert error_of(read, client, table, "b") == (
+                "ServiceUnavailableException", "The cache cannot reach DynamoDB in its region")
     finally:
         cluster.heal(fault)
-    assert read(client, table, "b") == (None, "miss")
+    assert read(cluster.cached(US), table, "b") == (None, "miss")
 
 
 def test_all_else_goes_past_it_and_a_deleted_table_is_forgotten(cluster, table):
