@@ -1,9 +1,11 @@
 """What a DAX cache costs: a hit against GetItem at a node, a miss, a write, memory, a new primary.
 
 Hits and the node are driven by `repeat.c`, which sends any bytes and holds each answer against the
-item; the cache's own counters must say that all were hits. Misses and writes go by `wrk` to the
+item; the cache's own counters must say that all were hits; `answer.c` shows what the sockets alone
+cost. Misses and writes go by `wrk` to the
 plain endpoint, and are held against the same requests to the gateway, which the cache asks.
 """
+import contextlib
 import json
 import os
 import pathlib
@@ -134,11 +136,27 @@ def repeat(program, port, pids, parts, seconds):
     }
 
 
+def compiled(name, directory):
+    # clang comes with Swift.
+    source = pathlib.Path(__file__).with_name(f"{name}.c")
+    subprocess.run(["clang", "-O2", "-o", directory / name, source], check=True)
+    return directory / name
+
+
+@contextlib.contextmanager
+def bare_server(answer, directory):
+    """Port and process of a server that does nothing but send `answer`."""
+    (directory / "answer.bin").write_bytes(answer)
+    command = [compiled("answer", directory), directory / "answer.bin"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as server:
+        try:
+            yield int(server.stdout.readline()), [server.pid]
+        finally:
+            server.kill()
+
+
 def hits(settings, cluster, cache, directory):
-    program = directory / "repeat"
-    source = pathlib.Path(__file__).with_name("repeat.c")
-    # It comes with Swift.
-    subprocess.run(["clang", "-O2", "-o", program, source], check=True)
+    program = compiled("repeat", directory)
     cluster.wait_led(TABLE, REGION)
     id = cluster.place(TABLE, REGION, item(0))
     name = cluster.led(TABLE, REGION)[id]["node"]
@@ -153,17 +171,20 @@ def hits(settings, cluster, cache, directory):
         "a hit, DAX protocol": (port, cache.pids(), [GREETING, DAX_GET, b"\x80", dax_answer(port, data)]),
         "a hit, plain endpoint": (port, cache.pids(), [b"", get, b"x-atoll-cache: hit", http_answer(port)]),
     }
-    rounds = {name: [] for name in driven}
-    for number in range(settings.rounds + 1):
-        for name, target in driven.items():
-            before = cache.counted("itemHits")
-            result = repeat(program, *target, settings.seconds if number else 1)
-            counted = cache.counted("itemHits") - before
-            if counted != (result["requests"] if target[0] == port else 0):
-                raise BenchError(f"{name}: {counted} hits in {result['requests']} requests")
-            # The first round warms up.
-            if number:
-                rounds[name].append(result)
+    hit = dax_answer(port, data)
+    with bare_server(hit, directory) as bare:
+        driven["the sockets alone"] = (*bare, [b"", DAX_GET, b"\x80", hit])
+        rounds = {name: [] for name in driven}
+        for number in range(settings.rounds + 1):
+            for name, target in driven.items():
+                before = cache.counted("itemHits")
+                result = repeat(program, *target, settings.seconds if number else 1)
+                counted = cache.counted("itemHits") - before
+                if counted != (result["requests"] if target[0] == port else 0):
+                    raise BenchError(f"{name}: {counted} hits in {result['requests']} requests")
+                # The first round warms up.
+                if number:
+                    rounds[name].append(result)
     return compared(rounds)
 
 
@@ -281,6 +302,8 @@ def run(settings):
     targets = Targets()
     for one in entries[1:3]:
         targets.at_most(f"{one['name']}: CPU, × GetItem at the node", one["cpuRatio"], 0.5, "", 2)
+    node, hit, _, bare = (one["cpu"] for one in entries[:4])
+    targets.at_most("a hit, DAX protocol: the same without the sockets' share", (hit - bare) / (node - bare), 0.5, "", 2)
     targets.at_most("memory that a full cache has taken, × its limit",
                     (memory[-1]["resident"] - memory[0]["resident"]) / memory[-1]["bytesMax"], 2, "", 2)
     targets.below("without a primary after kill -9, p50", median(gaps), 1, "s", 3)
