@@ -77,7 +77,7 @@ struct CacheConfiguration {
 /// The bounds and times of a cache's host.
 enum HostLimits {
     static let clientsMax = 4_096
-    /// What all clients have sent and is not yet answered; beyond it the largest senders are closed.
+    /// What all clients have sent and is not answered; beyond it the largest senders are closed.
     static let requestBytesMax = 512 << 20
     /// Answers that nobody reads, of all clients together.
     static let unreadBytesMax = 128 << 20

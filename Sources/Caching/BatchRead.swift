@@ -69,7 +69,7 @@ struct BatchRead: Sendable {
         self.rest?.returnConsumedCapacity = request.returnConsumedCapacity
     }
 
-    /// What the database has said of each miss that it has processed: the item, or that there is none.
+    /// Of each miss that the database has processed: the item, or that there is none.
     func findings(in response: BatchGetItemResponse) -> [CacheKey: Item?] {
         var found: [CacheKey: Item?] = [:]
         for key in self.misses { found.updateValue(nil, forKey: key) }

@@ -119,13 +119,7 @@ extension Swarm.Given {
             Self(tables: .plain, requests: .single, faults: [.stall], reshapes: true)
         case .heirOvertakesIndex, .heirOvertakesTrigger:
             Self(tables: .full, requests: .single, faults: [.stall, .partition], reshapes: true)
-        case .parentDropsBacklog:
-            Self(
-                tables: .plain,
-                requests: .single,
-                faults: [.regionCut, .replication],
-                reshapes: true
-            )
+        case .parentDropsBacklog: .reshapedApart
         case .throttledWriteHappens, .throttledChangesDropped: .scarce
         case .archiveCursorEarly, .lateLoadOverwrites: .archived(.single, .crash)
         case .heirsForgetArchive: .archived(.single, .stall, reshapes: true)
@@ -150,6 +144,10 @@ extension Swarm.Given {
         var given = Self(tables: .plain, requests: .single, faults: [.replication])
         given.throttles = true
         return given
+    }
+
+    private static var reshapedApart: Self {
+        Self(tables: .plain, requests: .single, faults: [.regionCut, .replication], reshapes: true)
     }
 
     private static var cached: Self {

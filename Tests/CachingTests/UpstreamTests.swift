@@ -27,18 +27,23 @@ import Testing
         [
             "UpdateItem",
             "{$T,'Key':$K,'AttributeUpdates':{'a':{'Action':'ADD','Value':{'NS':['1']}},"
-                + "'b':{'Action':'DELETE'}},'Expected':{'a':{'Exists':false},'b':{'Value':{'B':'AA=='}}},"
+                + "'b':{'Action':'DELETE'}},'Expected':{'a':{'Exists':false},"
+                + "'b':{'Value':{'B':'AA=='}}},"
                 + "'ConditionalOperator':'OR','ReturnValues':'UPDATED_OLD',"
                 + "'ReturnItemCollectionMetrics':'SIZE','ReturnConsumedCapacity':'INDEXES'}",
-            "{'Attributes':$K,'ConsumedCapacity':{$T,'CapacityUnits':3.0,'Table':{'CapacityUnits':1.0},"
+            "{'Attributes':$K,'ConsumedCapacity':{$T,'CapacityUnits':3.0,"
+                + "'Table':{'CapacityUnits':1.0},"
                 + "'GlobalSecondaryIndexes':{'by':{'CapacityUnits':2.0}}},"
-                + "'ItemCollectionMetrics':{'ItemCollectionKey':$K,'SizeEstimateRangeGB':[2.0,3.0]}}",
+                + "'ItemCollectionMetrics':{'ItemCollectionKey':$K,"
+                + "'SizeEstimateRangeGB':[2.0,3.0]}}",
         ],
         [
             "Query",
             "{$T,'IndexName':'idx','KeyConditionExpression':'pk = :a','FilterExpression':'b = :b',"
-                + "'ExpressionAttributeValues':{':a':{'S':'a'},':b':{'L':[{'NULL':true}]}},'Limit':3,"
-                + "'ScanIndexForward':false,'ExclusiveStartKey':$K,'Select':'ALL_PROJECTED_ATTRIBUTES'}",
+                + "'ExpressionAttributeValues':{':a':{'S':'a'},':b':{'L':[{'NULL':true}]}},"
+                + "'Limit':3,"
+                + "'ScanIndexForward':false,'ExclusiveStartKey':$K,"
+                + "'Select':'ALL_PROJECTED_ATTRIBUTES'}",
             "{'Items':[$K],'Count':1,'ScannedCount':3,'LastEvaluatedKey':$K}",
         ],
         [
@@ -54,8 +59,10 @@ import Testing
         ],
         [
             "BatchWriteItem",
-            "{'RequestItems':{'things':[{'PutRequest':{'Item':$K}}],'others':[{'DeleteRequest':{'Key':$K}}]}}",
-            "{'UnprocessedItems':{'things':[{'PutRequest':{'Item':$K}},{'DeleteRequest':{'Key':$K}}]}}",
+            "{'RequestItems':{'things':[{'PutRequest':{'Item':$K}}],"
+                + "'others':[{'DeleteRequest':{'Key':$K}}]}}",
+            "{'UnprocessedItems':{'things':[{'PutRequest':{'Item':$K}},"
+                + "{'DeleteRequest':{'Key':$K}}]}}",
         ],
         [
             "TransactGetItems", "{'TransactItems':[{'Get':{$T,'Key':$K}}]}",

@@ -94,7 +94,7 @@ public struct CacheLedger {
         return (hits, growths.reduce(0) { $0 &+ $1.misses })
     }
 
-    /// Of the nodes that hold items the one with the most hits of late, and then with the most items.
+    /// Of the nodes that hold items the one with the most hits of late, then with the most items.
     ///
     /// Only the node that has served an entry knows that it is used. The primary need not hold
     /// anything: it may have been started after the others.
