@@ -9,7 +9,7 @@ public struct CacheNode: Sendable {
     /// An ask that is under way, and what follows from its answer.
     struct Errand {
         enum Purpose {
-            case forwarded(CacheRequest)
+            case forwarded(CacheRequest, to: Int)
             case passed(tables: [String])
             case item(Projection)
             case batch(BatchRead)
@@ -67,7 +67,7 @@ public struct CacheNode: Sendable {
         case .flush(let table): self.shared.publish(.flush(table), into: &effects)
         case .settings(let settings): self.shared.store.settings = settings
         }
-        if self.primary != primary { self.takeBackReads(now: now, into: &effects) }
+        if self.primary != primary { self.takeBack(now: now, into: &effects) }
     }
 
     /// What does not hold, in words; walks over all entries.
@@ -117,7 +117,11 @@ public struct CacheNode: Sendable {
 
     mutating func forward(_ call: Call, to place: Int, into effects: inout [CacheEffect]) {
         self.shared.figures.forwarded += 1
-        let errand = Errand(purpose: .forwarded(call.request), request: call.id, sentAt: call.now)
+        let errand = Errand(
+            purpose: .forwarded(call.request, to: place),
+            request: call.id,
+            sentAt: call.now
+        )
         self.ask(call.request.operation, of: place, errand, into: &effects)
     }
 
@@ -132,13 +136,22 @@ public struct CacheNode: Sendable {
         self.nextAsk += 1
     }
 
-    /// Reads need not wait for a primary that stands still; writes must, since it may make them.
-    private mutating func takeBackReads(now: Instant, into effects: inout [CacheEffect]) {
+    private static let primaryLost = ServiceError(
+        .internalServer,
+        "Internal server error: the cache's primary was lost, and may have made the write"
+    )
+
+    /// Nobody shall wait for a primary that stands still: reads are made again, writes are unknown.
+    private mutating func takeBack(now: Instant, into effects: inout [CacheEffect]) {
         for ask in self.errands.keys.sorted() {
-            guard case .forwarded(let request) = self.errands[ask]?.purpose,
-                request.operation.isRead
-            else { continue }
-            self.end(ask, nil, now: now, into: &effects)
+            guard case .forwarded(let request, let place) = self.errands[ask]?.purpose else {
+                continue
+            }
+            if request.operation.isRead {
+                self.end(ask, nil, now: now, into: &effects)
+            } else if !self.living.contains(place) {
+                self.end(ask, CacheReply(.failure(Self.primaryLost)), now: now, into: &effects)
+            }
         }
     }
 
@@ -154,7 +167,7 @@ public struct CacheNode: Sendable {
         let keys = errand.tickets.map { (key: $0.key, isCurrent: self.shared.watch.end($0)) }
         let end = End(keys: keys, request: errand.request, sentAt: errand.sentAt, now: now)
         switch errand.purpose {
-        case .forwarded(var request):
+        case .forwarded(var request, _):
             if answer == nil, let id = errand.request {
                 request.isForwarded = true
                 return self.take(id, request, now: now, into: &effects)

@@ -43,12 +43,14 @@ import Testing
         #expect(bench.replies[read]?.source == .hit(age: .seconds(3)) && bench.held("a") == 1)
     }
 
-    @Test("a primary that stands still is replaced; reads that waited for it go on") func freeze() {
+    @Test("a primary that stands still is replaced; nobody goes on waiting for it") func freeze() {
         var bench = Bench(nodes: 3)
         bench.warm("a", 1)
         bench.frozen = [0]
         let read = bench.send(.get("b"), to: 2)
+        let write = bench.send(.put("c", 1), to: 2)
         bench.pass(CacheLimits.silence + CacheLimits.tick)
+        #expect(throws: ServiceError.self) { try bench.replies[write]?.outcome.get() }
         #expect(bench.primaries == [0, 1, 1])
         bench.answer(.found("b", 1))
         #expect(bench.response(read) == .found("b", 1))
