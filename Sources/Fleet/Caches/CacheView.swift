@@ -76,10 +76,10 @@ public struct CacheView {
         var table = ReportTable(
             indent: 2,
             headings: [
-                "table", "hit rate", "item hits", "misses", "query hits", "misses", "strong",
+                "table", "hit rate", "item hits", "misses", "query hits", "misses", "passed",
                 "writes", "RCU saved",
             ],
-            conceding: [.drop("strong"), .drop("writes"), .shorten("table", to: 12)]
+            conceding: [.drop("passed"), .drop("writes"), .shorten("table", to: 12)]
         )
         for row in totals.list("tables") {
             let counts = CacheReport.counters.dropLast().map { "\(row.count($0))" }

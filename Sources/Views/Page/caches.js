@@ -61,7 +61,7 @@ function makeCluster(open) {
 
   function draw(cache) {
     const { word, tone } = staleState(cache);
-    title.title = cache.name;
+    put(title, cache.name === "cache" ? "DAX" : `DAX ${cache.name}`);
     showNodes(cache.nodes.map((name, i) => ({ name, state: cache.states[i] })));
     put(hits, hitText(cache));
     put(stale, word);
