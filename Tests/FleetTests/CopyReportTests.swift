@@ -140,6 +140,19 @@ private enum Answers {
         #expect(none.losses(without: ["r-a"]).count == 1)
     }
 
+    @Test("it is lost at once, although the survivor still has a lease")
+    func leased() {
+        let accounts = [0, 5, 7].map { Answers.account($0, self.first, silent: 1) }
+        var report = Answers.report([
+            .null, .null, Answers.node(1, led: [0, 5], accounts: accounts),
+        ])
+        #expect(report.doubted(in: "r") == [7])
+        report.erased = ["r-a"]
+        #expect(Set(report.doubted(in: "r")) == [0, 5, 7] && report.unled(in: "r") == [7])
+        report.erased = ["r-a", "r-b"]
+        #expect(report.isDead("r") && report.leaderless.filter(\.isLost).map(\.id) == [0, 5, 7])
+    }
+
     @Test("many that are lost for one reason are told in one line") func toldTogether() {
         let ids = Array(1...12)
         let rest = Answers.node(

@@ -104,8 +104,34 @@ public struct CopyReport: Sendable {
             // Nobody is left who could name more than the catalog.
             return self.isHeard(region) ? [0] : []
         }
-        let led = answers.reduce(into: Set<Int>()) { $0.formUnion($1.led) }
+        // A leader's lease outlasts the disks of its majority, but it will commit nothing more.
+        let led = answers.reduce(into: Set<Int>()) { led, answer in
+            led.formUnion(answer.led.filter { answer.accounts[$0].map(self.mayBeLed) ?? true })
+        }
         return latest.groups.filter { !led.contains($0) }
+    }
+
+    /// The groups of a region whose accounts are needed: the unled, and all while a disk is lost.
+    public func doubted(in region: String) -> [Int] {
+        let lacksDisk = self.members.contains {
+            $0.region == region
+                && (self.erased.contains($0.node) || self.answers[$0.node]?.incarnation == 0)
+        }
+        return self.unled(in: region) + (lacksDisk ? self.answers(in: region).flatMap(\.led) : [])
+    }
+
+    private func mayBeLed(_ account: NodeCopies.Account) -> Bool {
+        !account.isHeld || self.chance(by: account).spare >= 0
+    }
+
+    /// The voters that went with their disks, and how many more a majority could do without.
+    private func chance(by account: NodeCopies.Account) -> (spare: Int, lost: [String]) {
+        let lost = account.voters.filter { voter in
+            self.answers[voter.node].map { $0.incarnation != voter.incarnation }
+                ?? self.erased.contains(voter.node)
+        }
+        let needed = account.voters.count / 2 + 1
+        return (account.voters.count - lost.count - needed, lost.map(\.node))
     }
 
     public var leaderless: [LeaderlessGroup] {
@@ -138,15 +164,7 @@ public struct CopyReport: Sendable {
             return group
         }
         // A copy may not know the latest members: the most hopeful account counts.
-        let chances = held.map { account in
-            let lost = account.voters.filter { voter in
-                self.answers[voter.node].map { $0.incarnation != voter.incarnation }
-                    ?? self.erased.contains(voter.node)
-            }
-            let needed = account.voters.count / 2 + 1
-            return (spare: account.voters.count - lost.count - needed, lost: lost.map(\.node))
-        }
-        let best = chances.max { $0.spare < $1.spare }!
+        let best = held.map(self.chance).max { $0.spare < $1.spare }!
         group.isLost = best.spare < 0
         group.lostDisks = best.lost.sorted()
         return group

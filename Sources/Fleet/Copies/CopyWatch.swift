@@ -36,17 +36,20 @@ import Primitives
             members: self.nodes.filter { !$0.isGone }.map { ($0.name, $0.region) }
         )
         self.add(await self.ask("/_atoll/copies" + query), to: &report)
+        report.erased = self.erased
         // Ids are each region's own; who is asked of another region's tells of its own.
-        let unled = Set(report.regions.flatMap { report.unled(in: $0) }).sorted()
-        for start in stride(from: 0, to: unled.count, by: Self.askedMax) {
-            let ids = unled[start..<min(start + Self.askedMax, unled.count)]
+        let doubted = Set(report.regions.flatMap { report.doubted(in: $0) }).sorted()
+        for start in stride(from: 0, to: doubted.count, by: Self.askedMax) {
+            let ids = doubted[start..<min(start + Self.askedMax, doubted.count)]
             let list = ids.map { "\($0)" }.joined(separator: ",")
             self.add(await self.ask("/_atoll/copies?groups=" + list), to: &report)
         }
         // As of now: one that was started meanwhile may have been given copies again.
-        report.erased = Set(self.nodes.filter(\.isErased).map(\.name))
+        report.erased = self.erased
         return report
     }
+
+    private var erased: Set<String> { Set(self.nodes.filter(\.isErased).map(\.name)) }
 
     private func add(_ answers: [JSONValue?], to report: inout CopyReport) {
         for (node, answer) in zip(self.nodes, answers) {

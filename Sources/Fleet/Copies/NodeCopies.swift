@@ -15,7 +15,7 @@ struct NodeCopies: Sendable {
         }
     }
 
-    /// What the node knows of a group that it does not lead.
+    /// What the node knows of a group whose leader is in doubt.
     struct Account: Sendable {
         var name: String
         var leader: String?
