@@ -134,6 +134,9 @@ let package = Package(
         // Which backups there are and which jobs run, as a value.
         module("Backups", ["Primitives", "HTTP", "Protocols"]),
 
+        // Where a global name leads, by the rules of Route 53.
+        module("Routing", ["Primitives", "HTTP"]),
+
         // What traffic would cost on the service.
         module("Pricing", ["HTTP", "Primitives"], files: "Data"),
 
@@ -159,7 +162,7 @@ let package = Package(
         module("Tracing", ["EventLoop", "HTTP", "Primitives"]),
         module(
             "Topology",
-            ["CYAML", "HTTP", "Primitives", "Placement"],
+            ["CYAML", "HTTP", "Primitives", "Placement", "Routing"],
             files: "Data"
         ),
         module(
@@ -178,7 +181,10 @@ let package = Package(
                 "Compression", "DaxWire",
             ]
         ),
-        module("Gateway", ["EventLoop", "HTTP", "Compression", "Tracing"]),
+        module(
+            "Gateway",
+            ["EventLoop", "HTTP", "Compression", "Tracing", "Primitives", "Routing"]
+        ),
         module(
             "Recorder",
             [
@@ -192,7 +198,7 @@ let package = Package(
             [
                 "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views",
                 "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
-                "Scaling", "FaultInjection", "Backups", "DaxControl",
+                "Scaling", "FaultInjection", "Backups", "DaxControl", "Routing",
             ]
         ),
 
@@ -237,7 +243,7 @@ let package = Package(
                 "NodeHost", "Gateway", "Recorder", "Fleet", "Laboratory", "Terminal", "Shell",
                 "Porter",
                 "Topology", "Primitives",
-                "HTTP", "Tracing", "Jobs", "CacheHost",
+                "HTTP", "Tracing", "Jobs", "CacheHost", "Routing",
             ],
             exclude: ["README.md"],
             swiftSettings: settings
@@ -292,9 +298,10 @@ let package = Package(
         tests("MonitoringTests", ["Monitoring", "Protocols", "HTTP", "Primitives"]),
         tests("ScalingTests", ["Scaling", "Monitoring", "Protocols", "HTTP", "Primitives"]),
         tests("DaxControlTests", ["DaxControl", "Protocols", "HTTP", "Primitives"]),
+        tests("RoutingTests", ["Routing", "Primitives"]),
         tests("BackupsTests", ["Backups", "HTTP", "Primitives"]),
         tests("PlacementTests", ["Placement", "Primitives"]),
-        tests("TopologyTests", ["Topology", "Placement", "Primitives"]),
+        tests("TopologyTests", ["Topology", "Placement", "Primitives", "Routing"]),
         tests(
             "ServiceTests",
             ["HTTP", "NodeCore", "DataModel", "Primitives", "Replication", "Service"]

@@ -1,4 +1,5 @@
 import Primitives
+import Routing
 
 extension Topology {
     static let keys = [
@@ -7,6 +8,7 @@ extension Topology {
         "ttl-sweep", "item-collection-limit", "eventual-reads", "shard-age", "stream-retention",
         "stream-limit", "kinesis", "split-size", "split-read-units", "split-write-units",
         "split-after", "merge-after", "capacity", "backup-limit", "s3", "export-period", "dax",
+        "global-endpoint",
     ]
 
     /// Every key at every level, each once; the manual names them all.
@@ -15,6 +17,7 @@ extension Topology {
         let nested = TopologyReader.regionKeys + TopologyReader.networkKeys + DaxSettings.keys
         let all =
             Self.keys + nested + TopologyReader.replicationKeys + TopologyReader.clockKeys + ports
+            + RoutingSettings.keys
         return Set(all).sorted()
     }
 
@@ -98,7 +101,9 @@ extension TopologyReader {
         let stamps = self.choice(fields["stamps"], of: "stamps", StampKind.self)
         self.network(fields["network"])
         let clocks = self.clocks(fields["clocks"])
-        let ports = self.ports(fields["ports"], line: root.line)
+        let names = self.hasAllRegions ? self.regions.map(\.name) : nil
+        let routing = self.routing(fields["global-endpoint"], over: nil, regions: names)
+        let ports = self.ports(fields["ports"], line: root.line, isRouted: routing != nil)
         let defaultRegion = self.defaultRegion(fields["default-region"])
         guard self.faults.isEmpty else { return nil }
         var topology = Topology(
@@ -113,6 +118,8 @@ extension TopologyReader {
             defaultRegion: defaultRegion,
             gatewayPort: UInt16(ports.first("gateway")),
             controlPort: UInt16(ports.first("control")),
+            globalPort: UInt16(ports.first("global")),
+            dnsPort: UInt16(ports.first("dns")),
             firstPorts: Topology.FirstPorts(
                 regions: UInt16(ports.first("regions")),
                 clients: UInt16(ports.first("nodes")),
@@ -122,6 +129,7 @@ extension TopologyReader {
             zoneLatency: self.network.zoneLatency,
             regionLinks: self.network.links
         )
+        topology.routing = routing
         topology.tables = self.tables(fields)
         topology.replication = self.replication(fields["replication"])
         guard self.faults.isEmpty else { return nil }

@@ -1,5 +1,6 @@
 public import Placement
 public import Primitives
+public import Routing
 
 /// When an acknowledged write survives: the loss of the process, or the loss of power.
 public enum Durability: String, CaseIterable, Sendable {
@@ -105,6 +106,9 @@ public struct Topology: Equatable, Sendable {
     public internal(set) var defaultRegion: RegionID
     public internal(set) var gatewayPort: UInt16
     public internal(set) var controlPort: UInt16
+    /// Of the global endpoint's proxy and its name server, whether there is one or not.
+    public internal(set) var globalPort: UInt16
+    public internal(set) var dnsPort: UInt16
     var firstPorts: FirstPorts
     /// One-way delay between two zones of a region.
     public internal(set) var zoneLatency: Nanoseconds
@@ -113,6 +117,8 @@ public struct Topology: Equatable, Sendable {
     public internal(set) var tables = TableTopology()
     /// How long changes wait before they are sent to other regions.
     public internal(set) var replication = ReplicationDelay.none
+    /// Nil when it has no global endpoint.
+    public internal(set) var routing: RoutingSettings?
 
     // MARK: Lookup
 

@@ -50,6 +50,14 @@ public enum TopologyLimits {
     public static let daxLifetimeMax: Nanoseconds = .seconds(365 * 86_400)
     public static let daxBytes: ClosedRange<UInt64> = 1_000_000...64_000_000_000
 
+    // MARK: The global endpoint
+
+    /// Route 53 has intervals of 10 and 30 seconds; shorter ones make experiments short.
+    public static let checkTimes: ClosedRange<Nanoseconds> = .milliseconds(50)...(.seconds(3_600))
+    public static let checkThresholds = 1...10
+    public static let timeToLiveMax: Nanoseconds = .seconds(86_400)
+    public static let weights = 0...255
+
     // MARK: Links and clocks
 
     public static let latencyMax: Nanoseconds = .seconds(60)

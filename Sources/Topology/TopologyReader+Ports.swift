@@ -24,7 +24,12 @@ struct PortsDraft {
 
     var runs: [Run]
 
-    static func defaults(regionCount: Int, nodeCount: Int, daxCount: Int = 0) -> PortsDraft {
+    static func defaults(
+        regionCount: Int,
+        nodeCount: Int,
+        daxCount: Int = 0,
+        isRouted: Bool = false
+    ) -> PortsDraft {
         PortsDraft(runs: [
             Run(key: "gateway", first: 8_000, count: 1),
             Run(key: "regions", first: 8_001, count: regionCount),
@@ -32,6 +37,8 @@ struct PortsDraft {
             Run(key: "peers", first: 8_200, count: nodeCount),
             Run(key: "control", first: 8_090, count: 1),
             Run(key: "dax", first: 8_300, count: daxCount * DaxSettings.portsPerCluster),
+            Run(key: "global", first: 8_050, count: isRouted ? 1 : 0),
+            Run(key: "dns", first: 8_053, count: isRouted ? 1 : 0),
         ])
     }
 
@@ -41,12 +48,13 @@ struct PortsDraft {
 extension TopologyReader {
     /// The ports of a cluster; runs are as long as there are regions or nodes, and must not
     /// overlap.
-    mutating func ports(_ node: YAMLNode?, line: Int) -> PortsDraft {
+    mutating func ports(_ node: YAMLNode?, line: Int, isRouted: Bool) -> PortsDraft {
         let nodeCount = self.regions.reduce(0) { $0 + $1.nodeCount }
         var draft = PortsDraft.defaults(
             regionCount: max(self.regions.count, 1),
             nodeCount: max(nodeCount, 1),
-            daxCount: self.regions.lastIndex { $0.dax != nil }.map { $0 + 1 } ?? 0
+            daxCount: self.regions.lastIndex { $0.dax != nil }.map { $0 + 1 } ?? 0,
+            isRouted: isRouted
         )
         if let node {
             let keys = draft.runs.map(\.key)

@@ -10,7 +10,7 @@ import Testing
         "History", "Throttling", "Archive", "Caching",
         "Checkers", "Measures", "Simulation", "Pricing", "Interchange",
         "Protocols", "Monitoring", "Backups",
-        "Scaling", "FaultInjection", "DaxControl", "DaxWire",
+        "Scaling", "FaultInjection", "DaxControl", "DaxWire", "Routing",
     ]
 
     /// What each target may import; system modules included.
@@ -46,6 +46,7 @@ import Testing
         "FaultInjection": ["Primitives", "HTTP", "Protocols"],
         "DaxControl": ["Primitives", "HTTP", "Protocols"],
         "Backups": ["Primitives", "HTTP", "Protocols"],
+        "Routing": ["Primitives", "HTTP"],
         "Pricing": ["HTTP", "Primitives"],
         "Interchange": ["Primitives", "DataModel", "Expressions", "HTTP", "Service"],
         "Caching": ["Primitives", "DataModel", "Expressions", "Replication", "HTTP", "Service"],
@@ -64,7 +65,7 @@ import Testing
         "RocksStore": [
             "CRocksDB", "Primitives", "Tables", "Journaling", "Glibc", "Synchronization",
         ],
-        "Topology": ["CYAML", "HTTP", "Primitives", "Placement", "Glibc"],
+        "Topology": ["CYAML", "HTTP", "Primitives", "Placement", "Routing", "Glibc"],
         "NodeHost": [
             "Primitives", "DataModel", "Placement", "Journaling", "Groups", "Service", "Catalog",
             "NodeCore", "Tables", "HTTP", "EventLoop", "RocksStore", "Topology", "Replication",
@@ -75,7 +76,9 @@ import Testing
             "Primitives", "DataModel", "Replication", "HTTP", "Service", "Caching", "EventLoop",
             "Compression", "Glibc", "DaxWire",
         ],
-        "Gateway": ["EventLoop", "HTTP", "Compression", "Glibc", "Tracing"],
+        "Gateway": [
+            "EventLoop", "HTTP", "Compression", "Glibc", "Tracing", "Primitives", "Routing",
+        ],
         "Recorder": [
             "Gateway", "EventLoop", "HTTP", "DataModel", "Service", "PartiQL", "NodeCore",
             "History", "Glibc",
@@ -91,7 +94,7 @@ import Testing
         "Fleet": [
             "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views", "Glibc",
             "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
-            "Scaling", "FaultInjection", "Backups", "DaxControl",
+            "Scaling", "FaultInjection", "Backups", "DaxControl", "Routing",
         ],
         "Snapshots": ["EventLoop", "HTTP", "Fleet", "Primitives", "Topology", "Glibc"],
         "Porter": [
@@ -111,7 +114,7 @@ import Testing
             "NodeHost", "Gateway", "Recorder", "Service", "Fleet", "Laboratory", "Terminal",
             "Shell", "Porter",
             "Topology", "Primitives",
-            "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs", "CacheHost",
+            "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs", "CacheHost", "Routing",
         ],
     ]
 

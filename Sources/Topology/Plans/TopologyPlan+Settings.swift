@@ -1,4 +1,5 @@
 import Primitives
+import Routing
 
 /// What two files say otherwise of links, clocks and settings.
 extension TopologyPlan {
@@ -86,10 +87,12 @@ extension Topology {
     /// All that is not about regions, nodes, the links between regions and clocks.
     fileprivate var settings: [Setting] {
         let (tables, time) = (self.tables, Quantity.text(nanoseconds:))
-        let ports = [
-            self.gatewayPort, self.firstPorts.regions, self.controlPort, self.firstPorts.clients,
-            self.firstPorts.peers, self.firstPorts.dax,
-        ]
+        let ports =
+            [
+                self.gatewayPort, self.firstPorts.regions, self.controlPort,
+                self.firstPorts.clients,
+                self.firstPorts.peers, self.firstPorts.dax,
+            ] + (self.routing == nil ? [] : [self.globalPort, self.dnsPort])
         return [
             Setting(key: "link between zones", text: time(self.zoneLatency)),
             Setting(key: "replication", text: self.replication.text),
@@ -109,6 +112,7 @@ extension Topology {
             Setting(key: "backup-limit", text: "\(tables.backupLimit)"),
             Setting(key: "s3", text: tables.s3Port.map { "http://localhost:\($0)" } ?? "none"),
             Setting(key: "export-period", text: time(tables.exportPeriod)),
+            Setting(key: "routing", text: self.routing?.text ?? "none"),
             Setting(key: "split-size", text: String(tables.splits.bytes)),
             Setting(key: "split-read-units", text: String(tables.splits.readUnits)),
             Setting(key: "split-write-units", text: String(tables.splits.writeUnits)),
@@ -122,6 +126,11 @@ extension Topology {
             Setting(
                 key: "kinesis",
                 text: tables.kinesisPort.map { "http://localhost:\($0)" } ?? "none",
+                isLive: false
+            ),
+            Setting(
+                key: "global-endpoint",
+                text: self.routing == nil ? "off" : "on",
                 isLive: false
             ),
             Setting(key: "durability", text: self.durability.rawValue, isLive: false),
