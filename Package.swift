@@ -243,7 +243,7 @@ let package = Package(
                 "NodeHost", "Gateway", "Recorder", "Fleet", "Laboratory", "Terminal", "Shell",
                 "Porter",
                 "Topology", "Primitives",
-                "HTTP", "Tracing", "Jobs", "CacheHost", "Routing",
+                "HTTP", "Tracing", "Jobs", "CacheHost",
             ],
             exclude: ["README.md"],
             swiftSettings: settings
@@ -301,7 +301,7 @@ let package = Package(
         tests("RoutingTests", ["Routing", "Primitives"]),
         tests("BackupsTests", ["Backups", "HTTP", "Primitives"]),
         tests("PlacementTests", ["Placement", "Primitives"]),
-        tests("TopologyTests", ["Topology", "Placement", "Primitives", "Routing"]),
+        tests("TopologyTests", ["Topology", "Placement", "Primitives"]),
         tests(
             "ServiceTests",
             ["HTTP", "NodeCore", "DataModel", "Primitives", "Replication", "Service"]

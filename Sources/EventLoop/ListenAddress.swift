@@ -10,6 +10,8 @@ public struct ListenAddress: Equatable, Sendable {
 
     private init(bits: UInt32) { self.bits = bits }
 
+    init(_ socket: sockaddr_in) { self.bits = UInt32(bigEndian: socket.sin_addr.s_addr) }
+
     /// Reads four numbers with dots; nil for anything else.
     public init?(_ text: String) {
         var address = in_addr()

@@ -13,6 +13,7 @@ extension EventLoop {
     ///
     /// - Parameters:
     ///   - port: who is asked.
+    ///   - address: where, of this machine's.
     ///   - question: all that is sent.
     ///   - patience: for connection and answer together, in nanoseconds.
     ///   - read: takes what arrives, until it says that the answer is whole.
@@ -21,6 +22,7 @@ extension EventLoop {
     @discardableResult
     public func ask(
         port: UInt16,
+        at address: ListenAddress = .loopback,
         _ question: [UInt8],
         patience: UInt64,
         read: @escaping (UnsafeRawBufferPointer) -> Bool,
@@ -28,7 +30,7 @@ extension EventLoop {
     ) -> OpenQuestion {
         let open = OpenQuestion(done)
         open.timer = self.timer(afterNanoseconds: patience) { open.end(.timedOut) }
-        self.connect(port: port) { result in
+        self.connect(port: port, at: address) { result in
             switch result {
             case .success(let tcp):
                 guard open.done != nil else { return tcp.abort() }

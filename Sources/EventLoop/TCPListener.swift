@@ -93,16 +93,19 @@ public final class TCPListener: LoopHandle {
 /// One attempt to connect.
 private final class ConnectRequest {
     private let connection: TCPConnection
+    private let address: ListenAddress
     private let port: UInt16
     private let done: (Result<TCPConnection, LoopError>) -> Void
     private let request: UnsafeMutablePointer<uv_connect_t>
 
     init(
         _ connection: TCPConnection,
+        _ address: ListenAddress,
         _ port: UInt16,
         _ done: @escaping (Result<TCPConnection, LoopError>) -> Void
     ) {
         self.connection = connection
+        self.address = address
         self.port = port
         self.done = done
         self.request = .allocate(capacity: 1)
@@ -114,7 +117,7 @@ private final class ConnectRequest {
         guard let tcp = self.connection.pointer(as: uv_tcp_t.self) else { return }
         let retained = Unmanaged.passRetained(self)
         self.request.pointee.data = retained.toOpaque()
-        let status = withLoopback(self.port) {
+        let status = withAddress(self.address, self.port) {
             uv_tcp_connect(self.request, tcp, $0) { request, status in
                 guard let data = request?.pointee.data else { return }
                 let connect = Unmanaged<ConnectRequest>.fromOpaque(data).takeRetainedValue()
@@ -135,7 +138,8 @@ private final class ConnectRequest {
         if self.connection.state.isShutDown { return }
         if status < 0 {
             self.connection.abort()
-            self.done(.failure(LoopError(status, while: "connect to 127.0.0.1:\(self.port)")))
+            let action = "connect to \(self.address.text):\(self.port)"
+            self.done(.failure(LoopError(status, while: action)))
             return
         }
         self.connection.disableDelay()
@@ -160,9 +164,12 @@ extension EventLoop {
         try TCPListener.start(self.state, address, port: port, isShared: isShared, onAccept)
     }
 
-    /// Connects to 127.0.0.1; `done` is called from the loop and sets the connection's callbacks.
-    public func connect(port: UInt16, _ done: @escaping (Result<TCPConnection, LoopError>) -> Void)
-    {
+    /// Connects to a local port; `done` is called from the loop and sets the callbacks.
+    public func connect(
+        port: UInt16,
+        at address: ListenAddress = .loopback,
+        _ done: @escaping (Result<TCPConnection, LoopError>) -> Void
+    ) {
         let connection: TCPConnection
         do {
             connection = try TCPConnection(self.state)
@@ -170,14 +177,17 @@ extension EventLoop {
             self.timer(afterNanoseconds: 0) { done(.failure(error)) }
             return
         }
-        ConnectRequest(connection, port, done).submit()
+        ConnectRequest(connection, address, port, done).submit()
     }
 }
 
 extension TCPConnection {
     /// Whether this machine asks, by its loopback address.
-    public var isFromHere: Bool {
-        guard let tcp = self.pointer(as: uv_tcp_t.self) else { return false }
+    public var isFromHere: Bool { self.peer?.isLoopback ?? false }
+
+    /// The address of the other end; nil once it has gone.
+    public var peer: ListenAddress? {
+        guard let tcp = self.pointer(as: uv_tcp_t.self) else { return nil }
         var address = sockaddr_in()
         var length = Int32(MemoryLayout<sockaddr_in>.size)
         let status = withUnsafeMutablePointer(to: &address) {
@@ -185,7 +195,7 @@ extension TCPConnection {
                 uv_tcp_getpeername(tcp, $0, &length)
             }
         }
-        return status == 0 && UInt32(bigEndian: address.sin_addr.s_addr) >> 24 == 127
+        return status == 0 ? ListenAddress(address) : nil
     }
 
     fileprivate func disableDelay() {

@@ -21,6 +21,10 @@ final class ClientConnection {
     let tcp: TCPConnection
     /// The region whose port was called; nil on the shared port.
     let portRegion: Region?
+    /// It came to the proxy of the global endpoint.
+    private let isProxied: Bool
+    /// Where the proxy sent its latest request.
+    private var routedTo: Region?
     private var parser = RequestParser()
     private(set) var pace: ClientPace
     private var state = State.idle
@@ -44,10 +48,11 @@ final class ClientConnection {
     /// long as it waits or a node has it.
     private var held: RequestBytes.Share
 
-    init(_ gateway: Gateway, _ tcp: TCPConnection, portRegion: Region?) {
+    init(_ gateway: Gateway, _ tcp: TCPConnection, portRegion: Region?, isProxied: Bool) {
         self.gateway = gateway
         self.tcp = tcp
         self.portRegion = portRegion
+        self.isProxied = isProxied
         self.held = RequestBytes.Share(of: gateway.requestBytes)
         self.pace = ClientPace(now: gateway.loop.now)
         tcp.onRead = { self.received($0) }
@@ -256,7 +261,7 @@ final class ClientConnection {
 
     private func route() {
         if self.isControlPath {
-            guard self.portRegion == nil, self.tcp.isFromHere else {
+            guard self.portRegion == nil, !self.isProxied, self.tcp.isFromHere else {
                 let place = "not here: use the shared port, on the gateway's own machine\n"
                 self.answer(status: 404, .text, Array(place.utf8))
                 return
@@ -266,6 +271,8 @@ final class ClientConnection {
         }
         guard let region = self.targetRegion() else { return }
         if self.passesToService(in: region) { return }
+        // It meets what clients meet, and is in no figure or history of theirs.
+        if self.isRouteCheck { return self.proceed(for: region) }
         self.region = region
         if let tracer = self.gateway.tracer, let request = self.request {
             self.trace = TracedRequest(
@@ -324,6 +331,11 @@ final class ClientConnection {
     private func targetRegion() -> Region? {
         if let region = self.portRegion { return region }
         let scope = self.request?.credentialRegion ?? 0..<0
+        if self.isProxied, let request = self.request,
+            ServiceRelay.service(of: request, self.parser.bytes) == nil
+        {
+            return self.routedRegion(from: self.parser.bytes[scope])
+        }
         if scope.isEmpty { return self.gateway.regions[0] }
         let name = self.parser.bytes[scope]
         if let region = self.gateway.regions.first(where: { $0.nameBytes.elementsEqual(name) }) {
@@ -336,6 +348,17 @@ final class ClientConnection {
             )
         )
         return nil
+    }
+
+    /// Where the global endpoint sends a client that is in the region of its signature.
+    private func routedRegion(from scope: ArraySlice<UInt8>) -> Region? {
+        let regions = self.gateway.regions
+        let origin = regions.first { $0.nameBytes.elementsEqual(scope) }
+        let name = self.gateway.global?.route(from: origin, connectedTo: self.routedTo)
+        self.routedTo = regions.first { $0.name == name }
+        // A name without an address fails as a connection does, and not with an answer.
+        if self.routedTo == nil { self.tcp.abort() }
+        return self.routedTo
     }
 
     private static let controlPrefix = Array("/_atoll/".utf8)
@@ -354,6 +377,13 @@ final class ClientConnection {
 
     /// `GET /`, by which load balancers and people see whether the service is there.
     var isHealthCheck: Bool { self.method == .get && self.pathRange.count == 1 }
+
+    /// One of the global endpoint, which goes on to a node.
+    var isRouteCheck: Bool {
+        self.isHealthCheck
+            && self.parser.bytes[self.request?.query ?? 0..<0]
+                .elementsEqual(GlobalEndpoint.checkQuery.utf8)
+    }
 
     // MARK: Patience
 

@@ -12,6 +12,8 @@ public struct EndpointFaults: Equatable, Sendable {
     public var rules: [ErrorRule] = []
     /// Delay before a request goes on, in nanoseconds.
     public var latency: UInt64
+    /// The name server has no address for the region.
+    public var hasEmptyRecord = false
 
     public init(refuses: Bool = false, isSilent: Bool = false, latency: UInt64 = 0) {
         self.refuses = refuses
@@ -23,9 +25,10 @@ public struct EndpointFaults: Equatable, Sendable {
     /// The longest delay, in nanoseconds.
     public static let latencyMax: UInt64 = 600_000_000_000
 
-    /// Reads `{"refuse", "silent", "error": name or status, "rules", "latencyUs"}`, all optional.
+    /// Reads `{"refuse", "silent", "error", "rules", "latencyUs", "emptyRecord"}`, all optional.
     public init(json: JSONValue) throws(GatewayError) {
         self.init(refuses: json["refuse"]?.bool ?? false, isSilent: json["silent"]?.bool ?? false)
+        self.hasEmptyRecord = json["emptyRecord"]?.bool ?? false
         if let error = json["error"], error != .null { self.answer = try ErrorAnswer(json: error) }
         for rule in json["rules"]?.array ?? [] { self.rules.append(try ErrorRule(json: rule)) }
         guard let latency = json["latencyUs"], latency != .null else { return }

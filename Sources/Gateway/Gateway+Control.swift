@@ -3,8 +3,8 @@ import HTTP
 import Tracing
 
 /// The gateway's own endpoints, on the shared port only: `GET /_atoll/status`,
-/// `GET /_atoll/usage`, `POST /_atoll/endpoint`, `POST /_atoll/drain`, `POST /_atoll/reload` and
-/// `POST /_atoll/remark`.
+/// `GET /_atoll/usage`, `POST /_atoll/endpoint`, `POST /_atoll/drain`, `POST /_atoll/reload`,
+/// `POST /_atoll/remark` and `/_atoll/route`.
 extension Gateway {
     func control(_ client: ClientConnection) {
         switch (client.method, client.path) {
@@ -14,6 +14,7 @@ extension Gateway {
         case (.post, "/_atoll/endpoint") where !client.isControl,
             (.post, "/_atoll/drain") where !client.isControl,
             (.post, "/_atoll/reload") where !client.isControl,
+            (.post, "/_atoll/route") where !client.isControl,
             (.post, "/_atoll/remark") where !client.isControl:
             // Only a program sends this header; a page in a browser cannot.
             self.reply(client, 403, ["error": "POST needs the header x-atoll-control: 1"])
@@ -27,10 +28,11 @@ extension Gateway {
         case (.post, "/_atoll/drain"): self.drain(client)
         case (.post, "/_atoll/reload"): self.reload(client)
         case (.post, "/_atoll/remark"): self.remark(client)
+        case (.get, "/_atoll/route"), (.post, "/_atoll/route"): self.route(client)
         default:
             let known =
                 "known are /_atoll/status, /_atoll/endpoint, /_atoll/drain, /_atoll/reload, "
-                + "/_atoll/usage and /_atoll/remark"
+                + "/_atoll/usage, /_atoll/route and /_atoll/remark"
             self.reply(client, 404, ["error": .string(known)])
         }
     }
@@ -40,10 +42,27 @@ extension Gateway {
             return self.reply(client, 409, ["error": "this gateway has nothing to read again"])
         }
         do throws(GatewayError) {
-            try self.follow(try read())
+            let wanted = try read()
+            if let routes = wanted.routes {
+                self.global?.follow(routes, home: wanted.regions[0].name)
+            }
+            try self.follow(wanted.regions)
             self.reply(client, 200, ["ok": true])
         } catch {
             self.reply(client, 409, ["error": .string(error.message)])
+        }
+    }
+
+    /// How the global endpoint stands, after the ``RouteOrders`` of a `POST`.
+    private func route(_ client: ClientConnection) {
+        guard let global = self.global else {
+            return self.reply(client, 409, ["error": "there is no global endpoint"])
+        }
+        do throws(GatewayError) {
+            if client.method == .post { global.obey(try RouteOrders(client.body)) }
+            self.reply(client, 200, global.status)
+        } catch {
+            self.reply(client, 400, ["error": .string(error.message)])
         }
     }
 

@@ -33,6 +33,7 @@ public final class Gateway {
     /// What the connections of clients hold of their requests.
     let requestBytes = RequestBytes()
     let services: ServiceRelay?
+    let global: GlobalEndpoint?
 
     public init(
         _ configuration: GatewayConfiguration,
@@ -50,6 +51,9 @@ public final class Gateway {
         self.services = configuration.servicesPort.map {
             ServiceRelay(port: $0, loop, configuration)
         }
+        self.global = configuration.routes.map {
+            GlobalEndpoint($0, home: configuration.regions[0].name, on: loop)
+        }
         self.tracer = configuration.traces.map {
             Tracer($0, resource: [.init("service.name", .text("atoll-gateway"))], on: loop)
         }
@@ -64,7 +68,15 @@ public final class Gateway {
         self.sweeper = self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
             self.sweep()
         }
+        if let global = self.global {
+            try global.start()
+            let proxy = try self.loop.listen(port: global.port) {
+                self.accept($0, for: nil, isProxied: true)
+            }
+            self.listeners.append(proxy)
+        }
         for region in self.regions {
+            self.global?.noteFaults(of: region)
             if !region.faults.refuses { try self.listen(for: region) }
             for node in region.nodes { node.start() }
         }
@@ -74,6 +86,7 @@ public final class Gateway {
     public func stop() {
         for listener in self.listeners { listener.close() }
         self.sweeper?.cancel()
+        self.global?.stop()
         for region in self.regions {
             region.close()
             for node in region.nodes { node.stop() }
@@ -123,6 +136,18 @@ public final class Gateway {
     private func listen(for region: Region) throws(LoopError) {
         region.listeners = try self.listen(port: region.port) { self.accept($0, for: region) }
         region.port = region.listeners[0].port
+        guard let global = self.global, let address = global.address(of: region.name) else {
+            return
+        }
+        do throws(LoopError) {
+            let named = try self.loop.listen(port: global.port, at: address) {
+                self.accept($0, for: region)
+            }
+            region.listeners.append(named)
+        } catch {
+            region.close()
+            throw error
+        }
     }
 
     /// Listens for this machine, and at the address that lets others in, if there is one.
@@ -146,12 +171,12 @@ public final class Gateway {
         }
     }
 
-    private func accept(_ tcp: TCPConnection, for region: Region?) {
+    private func accept(_ tcp: TCPConnection, for region: Region?, isProxied: Bool = false) {
         guard self.clients.count < self.limits.clientsMax || self.makeRoom() else {
             tcp.abort()
             return
         }
-        let client = ClientConnection(self, tcp, portRegion: region)
+        let client = ClientConnection(self, tcp, portRegion: region, isProxied: isProxied)
         self.clients[ObjectIdentifier(client)] = client
     }
 
@@ -216,7 +241,7 @@ public final class Gateway {
             client.answer(answer)
         } else if !region.faults.rules.isEmpty, let answer = self.ruled(client, in: region) {
             client.answer(answer)
-        } else if client.isHealthCheck {
+        } else if client.isHealthCheck, !client.isRouteCheck {
             client.answer(
                 status: 200,
                 .text,
@@ -231,6 +256,9 @@ public final class Gateway {
 
     /// The error that a rule has for this request.
     private func ruled(_ client: ClientConnection, in region: Region) -> ErrorAnswer? {
+        if client.isRouteCheck {
+            return region.faults.rules.first { $0.strikes("", on: { [] }) }?.answer
+        }
         guard client.isWaiting, let (bytes, target, body) = client.operation else { return nil }
         let operation = RequestNames.operation(of: bytes[target])
         // The body is read once at most, however many rules there are.
@@ -256,6 +284,7 @@ public final class Gateway {
             }
         }
         region.faults = faults
+        self.global?.noteFaults(of: region)
         if faults.refuses && !before.refuses {
             region.close()
         }

@@ -1,5 +1,6 @@
 public import EventLoop
 public import HTTP
+public import Routing
 public import Tracing
 
 /// What a gateway serves: regions with their ports and nodes.
@@ -32,6 +33,34 @@ public struct GatewayConfiguration: Sendable {
         }
     }
 
+    /// A global endpoint, for this machine alone.
+    public struct Routes: Sendable {
+        var settings: RoutingSettings
+        var regions: [RoutedRegion]
+        /// Of the proxy at 127.0.0.1, and of each region at its own address.
+        var port: UInt16
+        var dnsPort: UInt16
+        /// In force from the start.
+        var orders = RouteOrders()
+
+        public init(
+            _ settings: RoutingSettings,
+            regions: [RoutedRegion],
+            port: UInt16,
+            dnsPort: UInt16
+        ) {
+            self.settings = settings
+            self.regions = regions
+            self.port = port
+            self.dnsPort = dnsPort
+        }
+
+        /// Takes the body of `POST /_atoll/route`.
+        public mutating func setOrders(_ text: String) throws(GatewayError) {
+            self.orders = try RouteOrders(Array(text.utf8))
+        }
+    }
+
     /// The port for all regions; zero takes any free port.
     public var port: UInt16
     /// The first region also answers unsigned requests.
@@ -45,8 +74,9 @@ public struct GatewayConfiguration: Sendable {
     public var servicesPort: UInt16?
     /// Where spans go; nil for nowhere.
     public var traces: TraceSettings?
-    /// Reads the regions anew when `POST /_atoll/reload` says that they have changed.
-    public var reload: (@Sendable () throws(GatewayError) -> [Region])?
+    public var routes: Routes?
+    /// Reads regions and routes anew when `POST /_atoll/reload` says that they have changed.
+    public var reload: (@Sendable () throws(GatewayError) -> GatewayConfiguration)?
 
     public init(port: UInt16, regions: [Region], limits: GatewayLimits = GatewayLimits()) {
         precondition(!regions.isEmpty, "a gateway needs a region")
@@ -68,6 +98,23 @@ public struct GatewayConfiguration: Sendable {
             }
             self.regions[index].faults = try EndpointFaults(json: entry)
         }
+    }
+}
+
+/// What the supervisor tells a global endpoint.
+struct RouteOrders: Sendable {
+    /// The regions that are switched off.
+    var off: [String] = []
+    /// False while the cluster starts: that is no outage.
+    var checks = true
+}
+
+extension RouteOrders {
+    init(_ body: [UInt8]) throws(GatewayError) {
+        guard let json = try? JSONValue(parsing: body), let off = json["off"]?.array else {
+            throw .malformed("the body must be {\"off\": [regions], \"checks\"}")
+        }
+        self.init(off: off.compactMap(\.string), checks: json["checks"]?.bool ?? true)
     }
 }
 

@@ -8,13 +8,16 @@ import HTTP
 /// figure of traffic. DynamoDB's own operations on backups take the same way, but only behind all
 /// of that.
 final class ServiceRelay {
-    private static let signingNames = ["monitoring", "application-autoscaling", "fis", "dax"]
+    private static let signingNames = [
+        "monitoring", "application-autoscaling", "fis", "dax", "route53-recovery-cluster",
+    ]
     /// How an unsigned request tells its service: by `X-Amz-Target`, or by its path.
     private static let prefixes = [
         ("GraniteServiceVersion20100801.", "monitoring"),
         ("/service/GraniteServiceVersion20100801/", "monitoring"),
         ("AnyScaleFrontendService.", "application-autoscaling"),
         ("AmazonDAXV3.", "dax"),
+        ("ToggleCustomerAPI.", "route53-recovery-cluster"),
         ("/experiment", "fis"), ("/actions", "fis"), ("/targetResourceTypes", "fis"),
     ]
 
@@ -74,6 +77,9 @@ final class ServiceRelay {
         }
         guard service != "fis" || client.tcp.isFromHere else {
             return client.answer(.refused(403, "Only the cluster's own machine may break it."))
+        }
+        guard service != "route53-recovery-cluster" || client.tcp.isFromHere else {
+            return client.answer(.refused(403, "Only the cluster's own machine may route it."))
         }
         // It starts processes, whose ports only this machine reaches.
         guard service != "dax" || client.tcp.isFromHere else {

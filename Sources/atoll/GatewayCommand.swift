@@ -12,7 +12,8 @@ enum GatewayCommand {
         let files = Source(
             topology: try command.required("--topology"),
             charter: command.value("--charter"),
-            portOffset: try command.portOffset()
+            portOffset: try command.portOffset(),
+            routing: command.value("--global-endpoint")
         )
         let traces = try command.traces()
         do throws(ClusterError) {
@@ -21,7 +22,7 @@ enum GatewayCommand {
             configuration.traces = traces
             configuration.reload = { () throws(GatewayError) in
                 do throws(ClusterError) {
-                    return try files.read().configuration.regions
+                    return try files.read().configuration
                 } catch {
                     throw .malformed(error.message)
                 }
@@ -49,6 +50,7 @@ enum GatewayCommand {
         var topology: String
         var charter: String?
         var portOffset: Int
+        var routing: String?
 
         /// The topology is in the numbers of the data, by which stamps name regions.
         func read() throws(ClusterError) -> (
@@ -59,7 +61,8 @@ enum GatewayCommand {
             do throws(TopologyError) {
                 // A cluster keeps its topology's file in a folder of the cluster's name.
                 let folder = self.topology.split(separator: "/").dropLast().last.map { String($0) }
-                let file = try Topology.load(nameOrPath: self.topology, defaultName: folder)
+                var file = try Topology.load(nameOrPath: self.topology, defaultName: folder)
+                if let routing { file = try file.routing(by: routing, checksRegions: false) }
                 let told = try self.charter.map { (path) throws(TopologyError) in
                     try Charter.load(path: path)
                 }
@@ -85,6 +88,9 @@ enum GatewayCommand {
         do throws(GatewayError) {
             var configuration = configuration
             if let faults = command.value("--endpoints") { try configuration.setFaults(faults) }
+            if let orders = command.value("--routes") {
+                try configuration.routes?.setOrders(orders)
+            }
             try GatewayProcess.run(
                 configuration,
                 recorder: { (loop) throws(LoopError) in
@@ -125,6 +131,9 @@ enum GatewayCommand {
             }
         )
         configuration.servicesPort = ports.control
+        configuration.routes = topology.routing.map {
+            .init($0, regions: topology.routedRegions, port: ports.global, dnsPort: ports.dns)
+        }
         func targets(where isMeant: (ServiceOperation) -> Bool) -> Set<[UInt8]> {
             Set(Registry.all.filter(isMeant).map { Array($0.target.utf8) })
         }

@@ -53,7 +53,7 @@ def unique(name):
 
 def port_offset():
     """An offset at which the ports of a default cluster are free; all below the ephemeral ones."""
-    used = [8000, 8001, 8002, 8003, 8090, *range(8100, 8110), *range(8200, 8210),
+    used = [8000, 8001, 8002, 8003, 8050, 8053, 8090, *range(8100, 8110), *range(8200, 8210),
             *range(8300, 8304), *range(8312, 8316)]
     # Tests run side by side: each worker has offsets of its own, since free ports are not yet taken.
     workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", 1))

@@ -114,7 +114,7 @@ import Testing
             "NodeHost", "Gateway", "Recorder", "Service", "Fleet", "Laboratory", "Terminal",
             "Shell", "Porter",
             "Topology", "Primitives",
-            "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs", "CacheHost", "Routing",
+            "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs", "CacheHost",
         ],
     ]
 

@@ -45,12 +45,7 @@ import Views
             return .error(409, "the cluster is starting, or stopping", hint: "Wait: atoll status")
         }
         do throws(ClusterError) {
-            let options = fleet.options
-            let request = try ChangeRequest(
-                body,
-                cluster: options.cluster,
-                replication: options.replication
-            )
+            let request = try ChangeRequest(body, fleet.options)
             await fleet.faultTurn.enter()
             defer { fleet.faultTurn.leave() }
             let trial = await ChangeTrial(request, in: fleet)

@@ -9,8 +9,8 @@ enum ChangeRequest {
     case remove(node: String, isReplaced: Bool)
     case file(Topology, text: [UInt8], TopologyPlan.NodeScope, givesReplicas: Bool)
 
-    /// `replication` is what the cluster was told to take whatever a file says.
-    init(_ json: JSONValue, cluster: String, replication: ReplicationDelay?) throws(ClusterError) {
+    /// What the cluster was started with goes over what a file says.
+    init(_ json: JSONValue, _ options: SupervisorOptions) throws(ClusterError) {
         func text(_ name: String) throws(ClusterError) -> String {
             guard let text = json[name]?.string else {
                 throw ClusterError("the body needs \"\(name)\"", hint: "See docs/ELASTIC.md.")
@@ -27,11 +27,14 @@ enum ChangeRequest {
             let (bytes, path) = (Array(try text("text").utf8), try text("path"))
             var wish: Topology
             do throws(TopologyError) {
-                wish = try Topology(yaml: bytes, path: path, defaultName: cluster)
+                wish = try Topology(yaml: bytes, path: path, defaultName: options.cluster)
+                if let text = options.routing {
+                    wish = try wish.routing(by: text, checksRegions: false)
+                }
             } catch {
                 throw ClusterError(error.description, hint: "Check it: atoll topology check FILE")
             }
-            if let replication { wish = wish.replicating(after: replication) }
+            if let delay = options.replication { wish = wish.replicating(after: delay) }
             self = .file(wish, text: bytes, .all, givesReplicas: json["replicas"]?.bool ?? true)
         case let kind:
             throw ClusterError(

@@ -50,6 +50,7 @@ public enum CommandCatalog {
         --listen ADDRESS: let others in, such as at 0.0.0.0 (default: this machine alone)
         --replication DELAY: changes wait so long before they are sent: aws, none, 400ms, \
         400ms+300ms
+        --global-endpoint VALUE: one URL and one name for all regions: a policy, or a {mapping}
         --traces ADDRESS: send OpenTelemetry traces to a collector here, by OTLP over HTTP
         --trace-share PERCENT: of the requests whose clients have not decided it (default 100%)
         --die-with-parent: stop when standard input closes
@@ -59,6 +60,7 @@ public enum CommandCatalog {
         $ atoll up one-region --cluster b --port-offset 1000 # beside another
         $ atoll up --snapshot bug-4711.tar.zst # the cluster that a colleague has saved
         $ atoll up --replication aws # as late as the real service
+        $ atoll up --global-endpoint failover # with health checks, a name server and a proxy
         $ atoll up --traces http://localhost:4318 # each request's way, in Jaeger or the like
 
         down: stop a cluster; its data stays for the next start
@@ -253,6 +255,21 @@ public enum CommandCatalog {
         $ atoll dax flush # the next reads go to the tables
         $ atoll dax flush orders --region eu-west-1 # one table in one region
 
+        route: the global endpoint: health, switches, where clients are sent, and what led to it
+        \(clusterAndJSON)
+        $ atoll route # after "atoll up --global-endpoint failover"
+
+        route off: have the global endpoint send nobody to a region, however healthy
+        REGION: a region
+        --force: even the last one that is on; then all count as on
+        \(clusterAndJSON)
+        $ atoll route off us-east-1 # clients leave as their answers run out
+
+        route on: let the global endpoint send clients to a region again
+        REGION: a region
+        \(clusterAndJSON)
+        $ atoll route on us-east-1 # as soon as it is healthy
+
         triggers: functions that streams call: how far each is, and why it waits
         --follow: print each call as it ends, until Ctrl-C
         \(clusterAndJSON)
@@ -393,6 +410,12 @@ public enum CommandCatalog {
         $ atoll fault endpoint us-east-1 --shape errors --error AccessDeniedException # locked out
         $ atoll fault endpoint us-east-1 --shape errors --share 5% # now and then
 
+        fault empty-dns: a region's name has no address; open connections go on
+        REGION: a region of a cluster with a global endpoint
+        \(duration)
+        \(clusterAndJSON)
+        $ atoll fault empty-dns us-east-1 --for 1m # as in October 2025
+
         fault region-down: take down a region: network, clients and processes at once
         REGION: a region
         --shape SHAPE: dead (default), cut, refuse, silent, errors or slow: docs/FAULTS.md
@@ -467,6 +490,8 @@ public enum CommandCatalog {
         --listen ADDRESS: as for "atoll up"
         --traces ADDRESS: as for "atoll up"
         --trace-share PERCENT: as for "atoll up"
+        --global-endpoint VALUE: as for "atoll up"
+        --routes JSON: which regions are switched off, and whether health checks run
         --endpoints JSON: endpoint faults that are in force from the start
         \(charter)
         --die-with-parent: end when standard input closes

@@ -37,7 +37,7 @@ public enum FaultCommand {
     public static func request(_ command: ParsedCommand) throws(ClusterError) -> JSONValue {
         let kind = command.spec.path[1]
         var json: JSONValue = ["kind": .string(kind)]
-        let isOfRegion = ["endpoint", "region-down"].contains(kind)
+        let isOfRegion = ["endpoint", "region-down", "empty-dns"].contains(kind)
         let names = isOfRegion ? ["region"] : self.isPair(kind) ? ["a", "b"] : ["target"]
         for (name, word) in zip(names, command.positionals) { json[name] = .string(word) }
         for (option, value) in command.options {

@@ -46,6 +46,8 @@ public struct FleetCommands {
         case "partitions": return try self.partitions()
         case "dax": return try self.caches()
         case "dax flush": return try self.flushCaches()
+        case "route": return try self.show("/v1/route") { RouteView(json: $0, style: $1).text }
+        case "route on", "route off": return try self.switchRoute()
         case "capacity": return try self.capacity()
         case "partitions split", "partitions merge":
             let client = try Self.client(self.command)
@@ -186,6 +188,21 @@ public struct FleetCommands {
             self.console.print(CacheView.flushed(json, self.console.style))
         }
         return json.list("unconfirmed").isEmpty ? ExitCode.done : ExitCode.failed
+    }
+
+    private func switchRoute() throws(ClusterError) -> Int32 {
+        let body: JSONValue = [
+            "region": .string(self.command.positionals[0]),
+            "on": .bool(self.command.spec.name == "route on"),
+            "force": .bool(self.command.has("--force")),
+        ]
+        let json = try Self.client(self.command).ask("POST", "/v1/route", body)
+        if self.command.has("--json") {
+            self.console.print(json)
+        } else {
+            self.console.print(RouteView(json: json, style: self.console.style).text)
+        }
+        return ExitCode.done
     }
 
     private func capacity() throws(ClusterError) -> Int32 {

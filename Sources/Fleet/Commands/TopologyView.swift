@@ -1,5 +1,6 @@
 public import HTTP
 import Primitives
+import Routing
 public import Topology
 
 extension Topology {
@@ -15,6 +16,10 @@ extension Topology {
             text += "  changes wait \(Quantity.text(nanoseconds: self.replication.delay)) to "
             text += "\(Quantity.text(nanoseconds: self.replication.longest)) before they are sent "
             text += "to other regions\n"
+        }
+        if let routing = self.routing {
+            text += "  global endpoint http://127.0.0.1:\(self.globalPort), name server on port "
+            text += "\(self.dnsPort)\n    \(routing.text)\n"
         }
         text += "\n" + self.regionTable + "\n" + self.nodeTable
         text += self.daxTable

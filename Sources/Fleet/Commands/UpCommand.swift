@@ -31,7 +31,7 @@ public struct UpCommand {
     private func run(_ topology: Topology, _ reader: DataReader) -> Int32 {
         do throws(ClusterError) {
             try self.checkCanRun(topology)
-            let topology = try self.delayed(topology)
+            let topology = try self.routed(self.delayed(topology))
             let (offset, traces) = (try self.portOffset(), try self.traces())
             _ = try ClusterPorts.checked(topology, offset: offset)
             let name = try self.clusterName(topology)
@@ -78,6 +78,7 @@ public struct UpCommand {
                 address: try self.address(),
                 diesWithParent: self.command.has("--die-with-parent"),
                 replication: self.command.has("--replication") ? topology.replication : nil,
+                routing: self.command.value("--global-endpoint"),
                 traces: traces
             )
             let ports = try ClusterPorts.checked(
@@ -169,6 +170,18 @@ public struct UpCommand {
                 "--replication \(text) is not understood",
                 hint: "Write aws, none, a delay such as 400ms, or with a jitter 400ms+300ms; at "
                     + "most 60s."
+            )
+        }
+    }
+
+    private func routed(_ topology: Topology) throws(ClusterError) -> Topology {
+        guard let text = self.command.value("--global-endpoint") else { return topology }
+        do throws(TopologyError) {
+            return try topology.routing(by: text)
+        } catch {
+            throw ClusterError(
+                error.faults.map(\.message).joined(separator: "\n  "),
+                hint: "For example: --global-endpoint '{policy: latency, interval: 1s, ttl: 5s}'"
             )
         }
     }

@@ -17,6 +17,8 @@ public struct EndpointEffect: Hashable, Sendable {
     /// Errors that only some requests get, the latest first.
     public var partial: [PartialErrors] = []
     public var latency: Nanoseconds
+    /// Its name has no address; its ports are as ever.
+    public var hasEmptyRecord = false
 
     public init(
         refuses: Bool = false,
@@ -168,6 +170,7 @@ public struct FaultPlan: Sendable {
             sum.isSilent = sum.isSilent || endpoint.effect.isSilent
             sum.error = endpoint.effect.error ?? sum.error
             sum.partial = endpoint.effect.partial + sum.partial
+            sum.hasEmptyRecord = sum.hasEmptyRecord || endpoint.effect.hasEmptyRecord
             sum.latency += endpoint.effect.latency
         }
         return sum

@@ -6,14 +6,9 @@ import Topology
 extension Supervisor {
     /// Not before the directory is prepared: hosts read what was kept there.
     func makeServices() -> ServiceDesk {
-        let shelf = ServiceShelf(
-            folder: self.directory.services,
-            isOurs: { [unowned self] in !self.hasLostDirectory },
-            warn: { [unowned self] in self.note(self.style.yellow("warning: ") + $0) }
-        )
         let context = ServiceContext(
             loop: self.loop,
-            shelf: shelf,
+            shelf: self.makeShelf(),
             regions: { [unowned self] in self.regionNames },
             note: { [unowned self] in self.note(CellText.line($0)) },
             isOpenToOthers: !self.options.address.isLoopback
@@ -37,7 +32,16 @@ extension Supervisor {
         desk.monitoring.show(self.usage) { [unowned self] in self.topology.tables.capacity }
         desk.add(ScalingHost(context, desk.monitoring, ask: ask))
         desk.add(FISHost(context, desk.monitoring, FaultBench(of: self)))
+        desk.add(RecoveryClusterHost(self.routes))
         return desk
+    }
+
+    func makeShelf() -> ServiceShelf {
+        ServiceShelf(
+            folder: self.directory.services,
+            isOurs: { [unowned self] in !self.hasLostDirectory },
+            warn: { [unowned self] in self.note(self.style.yellow("warning: ") + $0) }
+        )
     }
 
     private var portsForJobs: JSONValue {

@@ -168,6 +168,9 @@ public struct ClusterState: Equatable, Sendable {
     /// Of its directory, which keeps it when it is moved; a copy has another.
     public var inode: String?
     public var dax: [Cache] = []
+    /// Of the global endpoint's proxy and name server, if there is one.
+    public var globalPort: UInt16?
+    public var dnsPort: UInt16?
 }
 
 /// A cluster that a command cannot use, with what to do about it.

@@ -14,6 +14,9 @@ public struct ClusterPorts: Equatable, Sendable {
     public var peers: [UInt16]
     /// The discovery port of the topology's DAX cluster, by rank; zero where there is none.
     public var dax: [UInt16] = []
+    /// Of the global endpoint's proxy and name server; zero where there is none.
+    public var global: UInt16 = 0
+    public var dns: UInt16 = 0
 
     /// Nil when the offset moves a port out of 1024…65535.
     public init?(_ topology: Topology, offset: Int) {
@@ -39,6 +42,11 @@ public struct ClusterPorts: Equatable, Sendable {
             guard ends.allSatisfy(TopologyLimits.ports.contains) else { return nil }
             self.dax.append(UInt16(ends.first ?? 0))
         }
+        guard topology.routing != nil else { return }
+        guard let global = moved(topology.globalPort), let dns = moved(topology.dnsPort) else {
+            return nil
+        }
+        (self.global, self.dns) = (global, dns)
     }
 
     /// The ports of a cluster as it is, which may have grown beyond the runs that its file has room
@@ -85,6 +93,9 @@ public struct ClusterPorts: Equatable, Sendable {
         ports += topology.presentNodes.map { (self.clients[Int($0.id.index)], "node \($0.name)") }
         ports += topology.presentNodes.map {
             (self.peers[Int($0.id.index)], "node \($0.name) for its peers")
+        }
+        if topology.routing != nil {
+            ports += [(self.global, "the global endpoint"), (self.dns, "the name server")]
         }
         return ports + DaxPlan.declared(topology, self).flatMap(\.ports)
     }

@@ -18,6 +18,8 @@ extension ClusterState {
             ),
             "nodes": .array(self.nodes.map(\.json)),
         ]
+        json["globalPort"] = self.globalPort.map { .integer($0) }
+        json["dnsPort"] = self.dnsPort.map { .integer($0) }
         if !self.dax.isEmpty { json["dax"] = .array(self.dax.map(\.json)) }
         return json
     }
@@ -47,7 +49,9 @@ extension ClusterState {
             failure: json["failure"]?.string,
             historyGap: json["historyGap"]?.string,
             inode: json["inode"]?.string,
-            dax: json.list("dax").compactMap(Cache.init(json:))
+            dax: json.list("dax").compactMap(Cache.init(json:)),
+            globalPort: json["globalPort"]?.int.map { UInt16(truncatingIfNeeded: $0) },
+            dnsPort: json["dnsPort"]?.int.map { UInt16(truncatingIfNeeded: $0) }
         )
     }
 

@@ -29,6 +29,10 @@ extension Supervisor {
         self.say(Self.endpointTable(self))
         let dax = DaxTables(clusters: self.dax.clusters.map(\.json), style: self.style).endpoints
         if !dax.isEmpty { self.say(String(dax.dropLast())) }
+        if let status = await self.routes.status() {
+            let doors = RouteView(json: status, style: self.style).doors
+            for line in doors.split(separator: "\n") { self.say("  " + line) }
+        }
         if !self.options.address.isLoopback {
             self.say(
                 self.style.yellow("  open at \(self.options.address.text): ")

@@ -39,6 +39,7 @@ extension Supervisor {
         case (.get, "/v1/triggers"): return ControlAnswer(200, await self.triggers())
         case (.get, "/v1/dax"):
             return ControlAnswer(200, ["clusters": .array(await self.dax.report())])
+        case (.get, "/v1/route"): return await self.routes.report()
         case (.get, "/v1/alarms"): return self.services.alarms.list()
         case (.get, "/v1/backups"): return self.services.backups.report(request)
         case (.get, "/v1/faults"): return ControlAnswer(200, self.faultList)
@@ -62,12 +63,13 @@ extension Supervisor {
                 "/v1/partitions?table=T&region=R", "/v1/dax/use?region=R",
                 "/v1/capacity?table=T&region=R&last=SECONDS", "/metrics",
                 "/v1/traffic?lastMs=N&idle=1", "/v1/backups?table=T&region=R", "/v1/dax",
+                "/v1/route",
             ],
             "POST": [
                 "/v1/faults", "/v1/heal", "/v1/streams/roll", "/v1/upgrade", "/v1/sample",
                 "/v1/plan", "/v1/change", "/v1/shutdown", "/v1/alarms/route",
                 "/v1/partitions/split", "/v1/partitions/merge", "/v1/usage/collect",
-                "/v1/snapshot/save", "/v1/snapshot/load", "/v1/dax/flush",
+                "/v1/snapshot/save", "/v1/snapshot/load", "/v1/dax/flush", "/v1/route",
             ],
             "PUT": ["/v1/sample", "/v1/experiment"],
             "DELETE": ["/v1/faults/ID", "/v1/faults"],
@@ -140,6 +142,7 @@ extension Supervisor {
         case (.post, "/v1/change"): return await self.desk.answer(body, isTrial: false)
         case (.post, "/v1/streams/roll"): return await self.rollShards(body)
         case (.post, "/v1/alarms/route"): return self.services.alarms.route(body)
+        case (.post, "/v1/route"): return await self.routes.change(body)
         case (.post, "/v1/dax/flush"): return await CacheDesk(fleet: self).flush(body)
         case (.post, "/v1/usage/collect"):
             await self.caches.count()

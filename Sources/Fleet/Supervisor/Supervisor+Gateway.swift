@@ -39,6 +39,12 @@ extension Supervisor {
             if self.options.recording != nil, self.gateway.historyFailure == nil {
                 arguments += self.recordingWords
             }
+            if let routing = self.options.routing { arguments += ["--global-endpoint", routing] }
+            if self.topology.routing != nil {
+                arguments += [
+                    "--routes", String(decoding: self.routes.orders.serialized(), as: UTF8.self),
+                ]
+            }
             // From its first moment on: a request must not slip through before.
             let faults = self.topology.presentRanks.filter {
                 self.plan.endpoint(of: $0) != .none
@@ -68,6 +74,7 @@ extension Supervisor {
             "error": effect.error.map { .string($0) } ?? .null,
             "rules": .array(effect.partial.map(\.json)),
             "latencyUs": .integer(effect.latency / 1_000),
+            "emptyRecord": .bool(effect.hasEmptyRecord),
         ]
     }
 

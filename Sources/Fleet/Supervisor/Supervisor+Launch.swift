@@ -43,6 +43,7 @@ extension Supervisor {
             await self.apply(toNodes: Set(self.nodes.indices))
         }
         self.settle()
+        await self.routes.begin()
         if arrival?.isReset != true { await self.announce() }
         await self.desk.resume()
         self.phase = .ready

@@ -18,6 +18,7 @@ extension Supervisor {
         async let copyReport = self.lookAtCopies()
         async let gatewayReport = self.gateway.report()
         async let streams = self.streams()
+        async let route = self.routes.status()
         async let daxReport = self.dax.report()
         let answers = await self.askAll("/_atoll/status", timeoutMilliseconds: 1_000)
         let (copies, gateway, dax, _) = await (copyReport, gatewayReport, daxReport, changes)
@@ -67,7 +68,7 @@ extension Supervisor {
             "programs": self.programs.json(
                 zip(self.nodes, answers).filter { !$0.0.isGone }.map { ($0.name, $1) }
             ),
-            "change": self.desk.json,
+            "change": self.desk.json, "route": await route ?? .null,
             "stranded": self.stranded(), "leaderless": self.json(told),
             "shortStreams": await streams.shortened,
             "faults": .array(self.inForce.map { $0.json(now: now) }),

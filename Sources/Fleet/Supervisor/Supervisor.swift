@@ -26,6 +26,8 @@ public struct SupervisorOptions: Sendable {
     public var diesWithParent = false
     /// Goes over what any file says.
     public var replication: ReplicationDelay?
+    /// A value of `global-endpoint`, which does so too.
+    public var routing: String?
     /// Where gateway and nodes send spans.
     public var traces: TraceSettings?
     /// The processes must be gone so soon after they were asked to stop.
@@ -76,6 +78,7 @@ public struct SupervisorOptions: Sendable {
     private(set) lazy var caches = self.makeCacheWatch()
     private(set) lazy var briefing = Briefing(of: self)
     private(set) lazy var desk = ChangeDesk(of: self)
+    private(set) lazy var routes = RouteDesk(of: self)
     private(set) lazy var services = self.makeServices()
     private(set) lazy var trafficWatch = TrafficWatch(on: self.loop, self.usage, self.caches) {
         [unowned self] in
@@ -294,7 +297,9 @@ public struct SupervisorOptions: Sendable {
             failure: self.failure,
             historyGap: self.historyGap,
             inode: Files.inode(self.directory.path),
-            dax: self.dax.clusters.map(\.state)
+            dax: self.dax.clusters.map(\.state),
+            globalPort: self.topology.routing == nil ? nil : self.ports.global,
+            dnsPort: self.topology.routing == nil ? nil : self.ports.dns
         )
     }
 }

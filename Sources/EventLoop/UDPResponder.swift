@@ -1,0 +1,73 @@
+import CUV
+import Glibc
+
+/// A UDP port of this machine that answers each datagram with at most one.
+public final class UDPResponder: LoopHandle {
+    /// Is given a datagram and its sender's address.
+    public typealias Respond = ([UInt8], ListenAddress) -> [UInt8]?
+
+    private var respond: Respond?
+
+    fileprivate init(_ state: LoopState, _ respond: @escaping Respond) {
+        self.respond = respond
+        super.init(state, UV_UDP)
+    }
+
+    public func close() {
+        self.respond = nil
+        self.beginClose()
+    }
+
+    override func didClose() { self.respond = nil }
+
+    fileprivate func listen(port: UInt16) throws(LoopError) {
+        guard let udp = self.pointer(as: uv_udp_t.self) else { return }
+        try check(uv_udp_init(self.state.loop, udp), "make a socket")
+        self.register()
+        let status = withLoopback(port) { uv_udp_bind(udp, $0, 0) }
+        try check(status, "listen on 127.0.0.1:\(port) for UDP")
+        uv_udp_recv_start(
+            udp,
+            { handle, _, buffer in
+                guard let state = owner(handle?.pointee.data, UDPResponder.self)?.state else {
+                    return
+                }
+                buffer?.pointee = uv_buf_t(base: state.readBuffer, len: LoopState.readBufferBytes)
+            },
+            { udp, count, _, sender, _ in
+                guard count > 0, let sender else { return }
+                owner(udp?.pointee.data, UDPResponder.self)?.received(count, from: sender)
+            }
+        )
+    }
+
+    private func received(_ count: Int, from sender: UnsafePointer<sockaddr>) {
+        let datagram = Array(UnsafeRawBufferPointer(start: self.state.readBuffer, count: count))
+        let address = ListenAddress(UnsafeRawPointer(sender).loadUnaligned(as: sockaddr_in.self))
+        guard var reply = self.respond?(datagram, address),
+            let udp = self.pointer(as: uv_udp_t.self)
+        else { return }
+        reply.withUnsafeMutableBytes { bytes in
+            let base = bytes.baseAddress?.assumingMemoryBound(to: CChar.self)
+            var buffer = uv_buf_t(base: base, len: bytes.count)
+            // What the kernel has no room for is lost, as any datagram may be.
+            _ = uv_udp_try_send(udp, &buffer, 1, sender)
+        }
+    }
+}
+
+extension EventLoop {
+    /// Answers datagrams at 127.0.0.1.
+    public func respond(port: UInt16, _ respond: @escaping UDPResponder.Respond)
+        throws(LoopError) -> UDPResponder
+    {
+        let responder = UDPResponder(self.state, respond)
+        do {
+            try responder.listen(port: port)
+        } catch {
+            responder.close()
+            throw error
+        }
+        return responder
+    }
+}

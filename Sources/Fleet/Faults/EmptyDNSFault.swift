@@ -1,0 +1,83 @@
+import EventLoop
+import Routing
+import Topology
+
+/// Takes the address out of a region's DNS record, as happened to us-east-1 in October 2025.
+///
+/// Nodes, links and open connections are well: only whoever looks the name up is lost.
+public struct EmptyDNSFault: Fault {
+    public static let kind = "empty-dns"
+    public let title: String
+    private let region: Int
+    private let name: RouteName
+
+    public init(_ arguments: FaultArguments) throws(FaultError) {
+        self.region = try arguments.region("region")
+        self.name = .regional(try arguments.text("region"))
+        self.title = "empty-dns \(try arguments.text("region"))"
+        guard arguments.topology.routing != nil else {
+            throw FaultError(RouteDesk.absence.message, hint: RouteDesk.absence.hint)
+        }
+    }
+
+    public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+        var effect = EndpointEffect.none
+        effect.hasEmptyRecord = true
+        return try await self.settle(id, in: fleet) {
+            $0.add(fault: id, endpoint: self.region, effect)
+        }
+    }
+
+    public func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+        try await self.settle(id, in: fleet) { $0.remove(fault: id) }
+    }
+
+    @FleetLoop private func settle(
+        _ id: Int,
+        in fleet: Supervisor,
+        _ change: (inout FaultPlan) -> Void
+    )
+        async throws(FaultError) -> [Measurement]
+    {
+        let before = await self.lookUp(in: fleet)
+        change(&fleet.plan)
+        let problems = await fleet.apply(toNodes: [], endpoints: [self.region])
+        guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
+        let after = await self.lookUp(in: fleet)
+        let expected = Self.text(
+            records: fleet.plan.endpoint(of: self.region).hasEmptyRecord ? 0 : 1
+        )
+        let measurement = Measurement(
+            "dig \(self.name.text)",
+            before: before,
+            after: after,
+            expected: expected,
+            isAsExpected: after == expected,
+            unproved: after == before ? Measurement.sameAsBefore([]) : nil
+        )
+        return try [measurement].proven(or: "the name server does not answer as asked")
+    }
+
+    /// Asks the name server over TCP, where a message follows its length.
+    @FleetLoop private func lookUp(in fleet: Supervisor) async -> String {
+        let query = DNSQuery.message(for: self.name)
+        var reply: [UInt8] = []
+        await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
+            fleet.loop.ask(
+                port: fleet.ports.dns,
+                [0, UInt8(query.count)] + query,
+                patience: 2_000_000_000,
+                read: { bytes in
+                    reply += bytes
+                    return reply.count >= 2 + query.count
+                },
+                done: { _ in continuation.resume() }
+            )
+        }
+        return DNSQuery.recordCount(in: Array(reply.dropFirst(2))).map(Self.text) ?? "no answer"
+    }
+
+    private static func text(records: Int) -> String {
+        "NOERROR, " + Figures.count(records, "record")
+    }
+}

@@ -1,0 +1,126 @@
+import HTTP
+import Routing
+import Topology
+
+/// Owns the routing controls, which outlast a gateway and a start, and speaks for the global
+/// endpoint, which runs in the gateway.
+@FleetLoop final class RouteDesk {
+    enum Refusal: Error {
+        case noEndpoint
+        case control(RoutingControls.Refusal)
+        /// The switches are set, and a gateway that starts is told of them.
+        case gatewaySilent
+    }
+
+    private static let file = "routing-controls"
+    nonisolated static let absence = (
+        message: "this cluster has no global endpoint",
+        hint: "Start it with one: atoll down; atoll up --global-endpoint failover"
+    )
+
+    private unowned let fleet: Supervisor
+    private let shelf: ServiceShelf
+    private(set) var controls: RoutingControls
+    private var checks = false
+    /// Orders must reach the gateway in their order.
+    private let turn = Turnstile()
+
+    /// Not before the directory is prepared.
+    init(of fleet: Supervisor) {
+        self.fleet = fleet
+        self.shelf = fleet.makeShelf()
+        self.controls = RoutingControls(off: self.shelf.load(Self.file)?.texts("off") ?? [])
+    }
+
+    /// Those that have a control: none without a global endpoint.
+    var regions: [String] { self.fleet.topology.routing == nil ? [] : self.fleet.regionNames }
+
+    /// The body of the gateway's `POST /_atoll/route`.
+    var orders: JSONValue { ["off": self.off, "checks": .bool(self.checks)] }
+
+    private var off: JSONValue { .array(self.controls.off.map { .string($0) }) }
+
+    /// Lets health checks begin, once the regions serve.
+    func begin() async {
+        self.checks = true
+        if !self.regions.isEmpty { _ = await self.tellGateway() }
+    }
+
+    /// Sets all or none; returns how the endpoint stands then.
+    func set(_ states: [(region: String, isOn: Bool)], overridesRule: Bool)
+        async throws(Refusal) -> JSONValue
+    {
+        guard !self.regions.isEmpty else { throw .noEndpoint }
+        let before = self.controls
+        do throws(RoutingControls.Refusal) {
+            try self.controls.set(states, among: self.regions, overridesRule: overridesRule)
+        } catch {
+            throw .control(error)
+        }
+        self.shelf.save(["off": self.off], as: Self.file)
+        for region in self.regions where before.isOn(region) != self.controls.isOn(region) {
+            self.fleet.note(
+                "routing to \(region) is switched \(before.isOn(region) ? "off" : "on")"
+            )
+        }
+        guard let status = await self.tellGateway() else { throw .gatewaySilent }
+        return status
+    }
+
+    /// Nil without a global endpoint, or without an answer.
+    func status() async -> JSONValue? {
+        self.regions.isEmpty ? nil : await self.ask("GET", nil)
+    }
+
+    private func tellGateway() async -> JSONValue? {
+        await self.turn.enter()
+        defer { self.turn.leave() }
+        _ = await self.fleet.gateway.serves(withinMilliseconds: 2_000)
+        return await self.ask("POST", self.orders)
+    }
+
+    private func ask(_ method: String, _ body: JSONValue?) async -> JSONValue? {
+        let port = self.fleet.ports.gateway
+        let result = await self.fleet.http.send(
+            .init(method, "/_atoll/route", port: port, body: body, timeoutMilliseconds: 2_000)
+        )
+        guard case .success(let answer) = result, answer.status == 200 else { return nil }
+        return answer.json
+    }
+
+    // MARK: The control API
+
+    func report() async -> ControlAnswer {
+        if let status = await self.status() { return ControlAnswer(200, status) }
+        return self.answer(self.regions.isEmpty ? .noEndpoint : .gatewaySilent)
+    }
+
+    /// `{"region", "on", "force"}`.
+    func change(_ body: JSONValue) async -> ControlAnswer {
+        guard let region = body["region"]?.string, let isOn = body["on"]?.bool else {
+            return .error(400, "the body must be {\"region\", \"on\"}")
+        }
+        do throws(Refusal) {
+            let isForced = body["force"]?.bool ?? false
+            return ControlAnswer(200, try await self.set([(region, isOn)], overridesRule: isForced))
+        } catch {
+            return self.answer(error)
+        }
+    }
+
+    private func answer(_ refusal: Refusal) -> ControlAnswer {
+        switch refusal {
+        case .noEndpoint: .error(409, Self.absence.message, hint: Self.absence.hint)
+        case .control(.unknownRegion(let name)):
+            self.fleet.unknown([name]) ?? .error(400, "there is no region \(name)")
+        case .control(.noneWouldBeOn):
+            .error(
+                409,
+                "at least one region must stay on",
+                hint: "Switch another one on first: atoll route on REGION; or add --force."
+            )
+        case .gatewaySilent:
+            .error(503, "the gateway does not answer", hint: "See atoll status, and try again.")
+        }
+    }
+}

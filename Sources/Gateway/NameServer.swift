@@ -1,0 +1,55 @@
+import EventLoop
+
+/// Carries the messages of DNS, over UDP and over TCP (RFC 1035 §4.2).
+final class NameServer {
+    private static let connectionsMax = 64
+    /// A connection is closed after so many nanoseconds, whatever it does.
+    private static let connectionAge: UInt64 = 10_000_000_000
+    private static let unreadBytesMax = 64 << 10
+
+    private let loop: EventLoop
+    private let reply: UDPResponder.Respond
+    private var responder: UDPResponder?
+    private var listener: TCPListener?
+    private var connections = 0
+
+    init(port: UInt16, on loop: EventLoop, reply: @escaping UDPResponder.Respond) throws(LoopError)
+    {
+        self.loop = loop
+        self.reply = reply
+        self.listener = try loop.listen(port: port) { self.accept($0) }
+        self.responder = try loop.respond(port: port, reply)
+    }
+
+    func close() {
+        self.responder?.close()
+        self.listener?.close()
+    }
+
+    private func accept(_ tcp: TCPConnection) {
+        guard self.connections < Self.connectionsMax, let peer = tcp.peer else {
+            return tcp.abort()
+        }
+        self.connections += 1
+        let end = self.loop.timer(afterNanoseconds: Self.connectionAge) { tcp.abort() }
+        tcp.outboundBytesMax = Self.unreadBytesMax
+        tcp.onClose = { _ in
+            self.connections -= 1
+            end.cancel()
+        }
+        var unread: ArraySlice<UInt8> = []
+        tcp.onRead = { bytes in
+            unread = ArraySlice(Array(unread) + bytes)
+            // Each message follows its length, of two bytes.
+            while unread.count >= 2 {
+                let end = 2 + unread.prefix(2).reduce(0) { $0 << 8 | Int($1) }
+                guard unread.count >= end else { return }
+                guard let reply = self.reply(Array(unread.prefix(end).dropFirst(2)), peer) else {
+                    return tcp.abort()
+                }
+                tcp.write([UInt8(reply.count >> 8), UInt8(reply.count & 0xFF)] + reply)
+                unread = unread.dropFirst(end)
+            }
+        }
+    }
+}
