@@ -96,7 +96,9 @@ extension CatalogRounds {
         else { return nil }
         var next = table
         next.global?.remove(region)
-        if global.status(of: region) == .active { next.global?.reunite() }
+        if global.status(of: region) == .active || global[region]?.deniedSince != nil {
+            next.global?.reunite()
+        }
         return self.change(table, to: next)
     }
 }

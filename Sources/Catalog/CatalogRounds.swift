@@ -31,6 +31,11 @@ public struct CatalogRounds {
     public var delay: Nanoseconds
     /// How long a stream can be read that is off.
     public var streamsKeptFor: Nanoseconds
+    public var time = TimeScale.real
+    /// Nil until an operator has said it.
+    var denied: DeniedTables?
+    /// The time by a clock that no fault has set: denials go by it.
+    public var exact = WallTime(nanoseconds: 0)
     private(set) var now = Instant.zero
     private var wall = WallTime(nanoseconds: 0)
 
@@ -258,14 +263,16 @@ public struct CatalogRounds {
             return next == table ? [] : [.propose(self.change(table, to: next))]
         }
         if self.rejoins(&next, global, catalog) { return [.propose(self.change(table, to: next))] }
+        if let command = self.permission(of: table, global) { return [.propose(command)] }
         let informed = self.confirmations.regions(with: global.version, of: table.id)
-        // One that leaves is told until it answers that it has left; and who is to fill the replica
-        // here until that is done: it may have been told, too late, that there is none.
+        // One that leaves, or is denied, is told until it answers that it has left; and who is to
+        // fill the replica here until that is done: it may have been told, too late, that there is
+        // none.
         let sponsor = global.awaitedSponsor(of: self.region)
         var steps = global.replicas.filter {
             $0.region != self.region
                 && (!informed.contains($0.region) || $0.status == .deleting
-                    || $0.region == sponsor)
+                    || $0.deniedSince != nil || $0.region == sponsor)
         }.map { Step.tell($0.region, table) }
         let step = global.nextStep(
             in: self.region,

@@ -32,6 +32,8 @@ struct Confirmations {
     /// Nothing is left to do with this record until it changes, or another region says something.
     mutating func settle(_ table: TableRecord) { self.settled[table.id] = table.version }
 
+    mutating func unsettleAll() { self.settled = [:] }
+
     func isSettled(_ table: TableID, at version: UInt64) -> Bool { self.settled[table] == version }
 
     mutating func forget(_ table: TableID) {

@@ -54,13 +54,17 @@ extension GlobalState {
 }
 
 extension GlobalState.Replica {
+    /// Since format 15, beside the bit of protection: the time of its denial follows.
+    private static let deniedBit: UInt8 = 2
+
     public func encode(into writer: inout ByteWriter) {
         writer.u8(self.region.rank)
         writer.u8(self.status.rawValue)
         writer.u8(self.sponsor.rank)
         self.joined.encode(into: &writer)
         writer.bool(self.isFilled)
-        writer.bool(self.isProtected)
+        writer.u8((self.isProtected ? 1 : 0) | (self.deniedSince == nil ? 0 : Self.deniedBit))
+        if let since = self.deniedSince { writer.u64(since.nanoseconds) }
     }
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
@@ -71,9 +75,12 @@ extension GlobalState.Replica {
             status: status,
             sponsor: RegionID(try reader.u8()),
             joined: try Stamp(from: &reader),
-            isFilled: try reader.bool(),
-            isProtected: try reader.bool()
+            isFilled: try reader.bool()
         )
+        let flags = try reader.u8()
+        guard flags <= 1 | Self.deniedBit else { throw DecodingError(offset: reader.offset) }
+        self.isProtected = flags & 1 != 0
+        if flags & Self.deniedBit != 0 { self.deniedSince = try reader.time() }
     }
 }
 

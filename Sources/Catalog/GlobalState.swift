@@ -40,6 +40,8 @@ public struct GlobalState: Equatable, Sendable {
         public var isFilled: Bool
         /// Its region protects it: no other may delete it.
         var isProtected: Bool
+        /// Since when it has no permission to replicate; only its own region says so.
+        public internal(set) var deniedSince: WallTime?
 
         public init(
             region: RegionID,
@@ -114,7 +116,8 @@ public struct GlobalState: Equatable, Sendable {
     /// Whether every region serves and all others have this very version.
     func isSettled(in own: RegionID, informed: [RegionID]) -> Bool {
         self.replicas.allSatisfy {
-            $0.status == .active && ($0.region == own || informed.contains($0.region))
+            $0.status == .active && $0.deniedSince == nil
+                && ($0.region == own || informed.contains($0.region))
         }
     }
 
@@ -312,7 +315,9 @@ extension GlobalState {
             next.reunite()
             return .change(next)
         }
-        guard staying.allSatisfy({ complete.contains($0.region) }) else { return .wait }
+        // One that is denied can pass nothing on.
+        let isDenied = self[own]?.deniedSince != nil
+        guard isDenied || staying.allSatisfy({ complete.contains($0.region) }) else { return .wait }
         let heirs = staying.isEmpty ? others : staying
         return heirs.contains { informed.contains($0.region) } ? .leave : .wait
     }

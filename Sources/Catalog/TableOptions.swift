@@ -86,12 +86,12 @@ extension TableOptions {
 
     mutating func restore(classChanges: [WallTime]) { self.classChanges = classChanges }
 
-    private static let classPeriod: UInt64 = 30 * 86_400_000_000_000
     private static let classChangesMax = 2
 
     /// Another class of tables; the service takes few changes in 30 days.
-    mutating func noteClassChange(at time: WallTime) throws(ServiceError) {
-        self.classChanges.removeAll { $0.nanoseconds + Self.classPeriod < time.nanoseconds }
+    mutating func noteClassChange(at time: WallTime, _ scale: TimeScale) throws(ServiceError) {
+        let period = scale.span(of: .classChanges)
+        self.classChanges.removeAll { $0.nanoseconds + period < time.nanoseconds }
         guard self.classChanges.count < Self.classChangesMax else {
             throw ServiceError(
                 .limitExceeded,

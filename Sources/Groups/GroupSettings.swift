@@ -87,11 +87,6 @@ public enum GroupTiming {
     public static let backfillRetryMax: Nanoseconds = .seconds(60)
     /// The maximum while the region says that parts arrive, and find nobody.
     public static let backfillRetryUntaken: Nanoseconds = .seconds(3)
-    /// How often a partition's tombstones are gone through; each pass goes in slices.
-    public static let tombstoneSweep: Nanoseconds = .seconds(600)
-    /// Tombstones of global tables are kept at least this long: a clock that is behind by less
-    /// cannot stamp a write as older than one that is gone.
-    public static let tombstoneAge: Nanoseconds = .seconds(24 * 3_600)
     /// A region that has not said how many changes it has made is asked again after this.
     public static let horizonRetry: Nanoseconds = .seconds(1)
     /// Older marks are looked into: whoever coordinates the transaction may be gone.

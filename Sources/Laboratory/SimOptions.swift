@@ -312,6 +312,7 @@ extension ClusterPlan {
         self.durability = topology.durability == .disk ? .disk : .process
         self.syncTime = self.durability == .disk ? .microseconds(500) : 0
         self.replicationDelay = topology.replication
+        self.time = topology.tables.time
         self.links = topology.regions.map { from in
             topology.regions.map { to in
                 from.id == to.id

@@ -22,6 +22,8 @@ public enum Event: Sendable {
     case probe(NodeID, id: UInt64)
     case pauseReplication(to: [RegionID])
     case pauseTables([TablePause])
+    /// The replicas of the region that have no permission; pauses stop their changes.
+    case deny(DeniedTables)
     /// A node of the region, perhaps this one, is about to stop: until then it is to lead nothing.
     case relieve(NodeID, until: Instant)
     /// How a function's call ended.

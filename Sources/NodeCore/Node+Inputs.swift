@@ -30,6 +30,7 @@ extension Node {
             self.outbox.send(.probe(id: id, sentAt: self.turn.now), to: node)
         case .pauseReplication(let regions): self.pauseReplication(to: regions)
         case .pauseTables(let pauses): self.pauseTables(pauses)
+        case .deny(let tables): self.rounds.deny(tables)
         case .relieve(let node, let until): self.relief.begin(of: node, until: until)
         case .answered(let call, let answer):
             self.triggers.answered(

@@ -46,6 +46,8 @@ public struct Node {
     var catalogJumped = false
     /// Since the start a table here was archived or loaded: logs have entries of format 14.
     public internal(set) var usesBackups = false
+    /// Likewise a replica was denied: the catalog has records of format 15.
+    public internal(set) var usesDenials = false
     /// Groups that this turn has erased; until it is committed the store still shows them.
     var erased: [PartitionID] = []
 
@@ -88,6 +90,7 @@ public struct Node {
             delay: settings.controlPlaneDelay,
             streamsKeptFor: settings.shards.keptFor
         )
+        self.rounds.time = settings.time
         self.outbox.follow(settings.layout)
         self.successions = SuccessionDesk(conflictsKeptFor: settings.shards.keptFor)
         if settings.incarnation > 0 {
@@ -154,6 +157,8 @@ public struct Node {
         self.settings.capacity = later.capacity
         self.gate.capacity.follow(later.capacity)
         self.settings.streamBytesMax = later.streamBytesMax
+        self.settings.time = later.time
+        self.rounds.time = later.time
         self.rounds.delay = later.controlPlaneDelay
         self.rounds.streamsKeptFor = later.shards.keptFor
         self.successions.keepConflicts(for: later.shards.keptFor)

@@ -43,6 +43,8 @@ public struct NodeSettings: Sendable {
     public var shippedBytesMax = GroupLimits.shippedBytesMax
     /// How long changes wait before they are sent to other regions.
     public var replicationDelay = ReplicationDelay.none
+    /// How much faster the rules of hours and days run; expiry and shards come scaled.
+    public var time = TimeScale.real
     /// How often each partition looks for expired items.
     public var expiryPeriod: Nanoseconds = .seconds(60)
     /// When a stream's shards give way to others, and are forgotten.

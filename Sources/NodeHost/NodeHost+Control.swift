@@ -1,3 +1,4 @@
+import Catalog
 import EventLoop
 import Glibc
 import Groups
@@ -140,6 +141,8 @@ extension NodeHost {
         }
         self.take(.pauseReplication(to: regions))
         self.take(.pauseTables(tables))
+        let denied = (body["denied"]?.array ?? []).compactMap(\.string)
+        self.take(.deny(body["denied"] == "all" ? .all : .named(denied)))
         self.reply(request, ["paused": .array(names.map { .string($0) })])
     }
 
@@ -230,7 +233,7 @@ extension NodeHost {
     }
 
     private func json(_ table: NodeStatus.Table) -> JSONValue {
-        [
+        var json: JSONValue = [
             "name": .string(table.name), "status": .string(table.status),
             "replicas": .array(table.replicas.map { .string(self.topology.region($0).name) }),
             "waitsFor": .array(table.awaited.map { .string(self.topology.region($0).name) }),
@@ -238,6 +241,8 @@ extension NodeHost {
                 table.partitions.enumerated().map { self.json($0.element, place: $0.offset + 1) }
             ),
         ]
+        if let left = table.timeLeft { json["denial"] = ["leftMs": .integer(left / 1_000_000)] }
+        return json
     }
 
     /// `place` is the partition's in its table; its id is that of a group of the region.

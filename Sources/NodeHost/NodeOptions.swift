@@ -35,6 +35,8 @@ public struct NodeOptions: Sendable {
     public var build = ""
     /// Goes over what the topology says.
     public var replicationDelay: ReplicationDelay?
+    /// Goes over what the topology says.
+    public var time: TimeScale?
     /// Where spans go; nil for nowhere.
     public var traces: TraceSettings?
 

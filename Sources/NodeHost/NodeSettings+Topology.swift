@@ -24,10 +24,12 @@ extension NodeSettings {
         )
         self.replicationDelay = options.replicationDelay ?? topology.replication
         self.controlPlaneDelay = topology.tables.controlPlaneDelay
-        self.expiryPeriod = topology.tables.expiryPeriod
+        let scaled = topology.scaled(by: options.time).tables
+        self.time = scaled.time
+        self.expiryPeriod = scaled.expiryPeriod
         self.collectionBytesMax = topology.tables.collectionBytesMax
-        self.shards.ageMax = topology.tables.shardAge
-        self.shards.keptFor = topology.tables.streamRetention
+        self.shards.ageMax = scaled.shardAge
+        self.shards.keptFor = scaled.streamRetention
         self.splits = topology.tables.splits
         self.capacity = topology.tables.capacity
         self.streamBytesMax = topology.tables.streamBytesMax

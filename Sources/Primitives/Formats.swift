@@ -11,13 +11,15 @@ public struct Formats: Equatable, Sendable {
     /// - 12: the catalog keeps what the rules for changes of capacity go by.
     /// - 13: nodes share the capacity of tables, and refuse work for want of it.
     /// - 14: tables are archived and loaded. Only a cluster in which one is writes it.
-    public static let own = Formats(oldest: 10, written: 12, newest: 14)
+    public static let own = Formats(oldest: 10, written: 12, newest: 15)
     /// The first in which nodes tell each other what their clocks show.
     public static let clocks: UInt16 = 11
     /// The first whose nodes share capacity, and take part in traces.
     public static let capacityAndTraces: UInt16 = 13
     /// The first whose tables are archived and loaded.
     public static let backups: UInt16 = 14
+    /// The first whose time is scaled, and whose replicas can lose their permission.
+    public static let longRules: UInt16 = 15
 
     /// The earliest that it reads.
     public var oldest: UInt16

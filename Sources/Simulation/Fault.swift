@@ -46,6 +46,8 @@ public enum Fault: Equatable, Sendable {
     case bitRot(node: Int, space: UInt8, place: UInt64)
     /// A region sends its changes to another no more.
     case pauseReplication(from: Int, to: Int)
+    /// A region's replicas have no permission; pauses beside it stop their changes.
+    case deny(region: Int)
     /// A region leaves the table and joins it again, with all its items.
     case rejoin(region: Int)
     /// A region's endpoint fails its clients; its nodes are well.
@@ -83,7 +85,7 @@ public enum Fault: Equatable, Sendable {
         case .slowDisk: .slowDisk
         case .fullDisk, .brokenDisk: .fullDisk
         case .bitRot: .bitRot
-        case .pauseReplication: .replication
+        case .pauseReplication, .deny: .replication
         case .rejoin: .rejoin
         case .endpoint: .endpoint
         case .ambush: .ambush

@@ -1,3 +1,4 @@
+import Catalog
 import NodeCore
 import Primitives
 import Tables
@@ -26,6 +27,8 @@ final class Injector {
 
     enum Order {
         case pause(region: Int, to: [Int])
+        /// Its permission was taken, or given back.
+        case permit(region: Int)
         case leave(region: Int)
         case join(region: Int)
         /// Nil: the endpoint is well.
@@ -140,6 +143,7 @@ final class Injector {
         case .fullDisk(let node), .brokenDisk(let node): self.refuse(machines[node], fault)
         case .bitRot(let node, let space, let place): self.rot(machines[node], space, place)
         case .pauseReplication(let from, _): self.repause(from)
+        case .deny(let region): self.operate?(.permit(region: region))
         case .rejoin(let region): self.operate?(.leave(region: region))
         case .endpoint(let region, _): self.trouble(region)
         case .ambush(let region): self.ambush().watches[region] += 1
@@ -172,6 +176,7 @@ final class Injector {
         case .slowDisk(let node, _): self.reslow(machines[node])
         case .fullDisk(let node), .brokenDisk(let node): self.accept(machines[node])
         case .pauseReplication(let from, _): self.repause(from)
+        case .deny(let region): self.operate?(.permit(region: region))
         case .rejoin(let region): self.operate?(.join(region: region))
         case .endpoint(let region, _): self.trouble(region)
         case .ambush(let region): self.ambush().watches[region] -= 1
@@ -247,7 +252,8 @@ final class Injector {
         case .nodes(let change): return self.world.census.allows(change, lost: self.rotten)
         case .crash, .powerLoss, .freeze, .regionCrash, .cut, .isolate, .regionCut,
             .regionIsolate, .stall, .silence, .reset, .regionReset, .link, .clock, .clockStep,
-            .regionClock, .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .rejoin, .endpoint,
+            .regionClock, .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .deny, .rejoin,
+            .endpoint,
             .ambush, .sleep, .reboot, .cache:
             return true
         }
@@ -362,6 +368,13 @@ final class Injector {
         self.operate?(.pause(region: from, to: self.pausedDestinations(of: from)))
     }
 
+    /// Tells a process whether its region is denied, if that is ever so.
+    func tellPermission(to machine: Machine) {
+        let fault = Fault.deny(region: Int(machine.region.rank))
+        guard machine.isAlive, self.plan.contains(where: { $0.fault == fault }) else { return }
+        self.world.put(.deny(self.inForce.contains(fault) ? .all : .named([])), to: machine)
+    }
+
     /// The regions that a region sends nothing to, for a process that starts meanwhile.
     func pausedDestinations(of region: Int) -> [Int] {
         self.inForce.compactMap { fault in
@@ -411,6 +424,7 @@ extension Fault {
         case .bitRot(let node, _, _): return "bit rot \(world.name(node))"
         case .pauseReplication(let from, let to):
             return "pause replication \(regions[from]) > \(regions[to])"
+        case .deny(let region): return "deny replication \(regions[region])"
         case .rejoin(let region): return "rejoin \(regions[region])"
         case .nodes(let change): return change.summary(world)
         case .ambush(let region): return "ambush \(regions[region])"

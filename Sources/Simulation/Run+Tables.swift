@@ -228,3 +228,18 @@ struct SweepWatch {
         UInt64(String(decoding: write.dropFirst(), as: UTF8.self))
     }
 }
+
+extension Run {
+    /// Reads what is there in many ways, when all of them have to show the same.
+    func readAtRest() {
+        let load = self.scenario.workload
+        // Items that expire would go on changing.
+        guard load.wide.isOn, load.table.timeToLive == nil, !self.isBroken else { return }
+        // A page may hold a single item, and take some round trips between zones.
+        let patience = .seconds(20) + UInt64(load.keys) * .milliseconds(200)
+        self.clients.survey { isDone in
+            self.wait(patience, every: .milliseconds(1), until: isDone)
+        }
+        if let text = self.clients.outrages.first { self.fail(.availability, text) }
+    }
+}

@@ -227,6 +227,8 @@ final class Run: WorldObserver {
                 let regions = to.map { RegionID(UInt8($0)) }
                 self.world.put(.pauseReplication(to: regions), to: machine)
             }
+        case .permit(let region):
+            self.world.machines(in: region).forEach(self.injector.tellPermission)
         case .endpoint(let region, let trouble): self.clients.endpoints[region] = trouble
         case .caches(let faults): self.caches?.obey(faults)
         case .leave(let region):
@@ -403,19 +405,6 @@ final class Run: WorldObserver {
         return agrees
     }
 
-    /// Reads what is there in many ways, when all of them have to show the same.
-    private func readAtRest() {
-        let load = self.scenario.workload
-        // Items that expire would go on changing.
-        guard load.wide.isOn, load.table.timeToLive == nil, !self.isBroken else { return }
-        // A page may hold a single item, and take some round trips between zones.
-        let patience = .seconds(20) + UInt64(load.keys) * .milliseconds(200)
-        self.clients.survey { isDone in
-            self.wait(patience, every: .milliseconds(1), until: isDone)
-        }
-        if let text = self.clients.outrages.first { self.fail(.availability, text) }
-    }
-
     private var ringFault: String? {
         self.world.ringFault(
             tablesStay: self.churn == nil && self.archivist == nil
@@ -567,6 +556,7 @@ final class Run: WorldObserver {
         self.world.camera?.note(.starts, node: machine.index, at: self.world.now)
         if self.world.camera != nil { self.showStored(machine) }
         self.checkStored(machine)
+        self.injector.tellPermission(to: machine)
         let paused = self.injector.pausedDestinations(of: Int(machine.region.rank))
         guard !paused.isEmpty else { return }
         self.world.put(.pauseReplication(to: paused.map { RegionID(UInt8($0)) }), to: machine)

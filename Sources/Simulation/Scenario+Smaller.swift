@@ -80,6 +80,7 @@ extension Fault {
             return node(one).map { .isolate(node: $0, inbound: inbound, outbound: outbound) }
         case .regionCrash(let one): return region(one).map { .regionCrash(region: $0) }
         case .regionIsolate(let one): return region(one).map { .regionIsolate(region: $0) }
+        case .deny(let one): return region(one).map { .deny(region: $0) }
         case .rejoin(let one): return region(one).map { .rejoin(region: $0) }
         case .ambush(let one): return region(one).map { .ambush(region: $0) }
         case .cache(let one, let place, let trouble):

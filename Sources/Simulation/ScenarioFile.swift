@@ -157,6 +157,7 @@ extension ClusterPlan {
             "syncTime": .integer(self.syncTime), "uptime": .integer(self.uptime),
             "replicationDelay": .integer(self.replicationDelay.delay),
             "replicationJitter": .integer(self.replicationDelay.jitter),
+            "time": .integer(self.time.factor),
         ]
     }
 
@@ -191,6 +192,7 @@ extension ClusterPlan {
         self.uptime = json["uptime"]?.uint64 ?? 0
         self.replicationDelay.delay = json["replicationDelay"]?.uint64 ?? 0
         self.replicationDelay.jitter = json["replicationJitter"]?.uint64 ?? 0
+        self.time = json["time"]?.uint64.flatMap(TimeScale.init(factor:)) ?? .real
         guard self.links.count == regions.count,
             self.links.allSatisfy({ $0.count == regions.count })
         else { throw ScenarioError("\"links\" needs a row and a column for each region") }
@@ -339,6 +341,7 @@ extension PlannedFault {
         case "sleep": return .sleep(try json.number("time"))
         case "reboot":
             return .reboot(away: try json.number("away"), uptime: try json.number("uptime"))
+        case "deny": return .deny(region: try region())
         case "rejoin": return .rejoin(region: try region())
         case "isolate": return .isolate(node: try node(), inbound: true, outbound: true)
         case "isolate-inbound": return .isolate(node: try node(), inbound: true, outbound: false)
@@ -397,6 +400,7 @@ extension Fault {
             return (name("silence", inbound, outbound), at(node))
         case .regionCrash(let region): return ("region-crash", within(region))
         case .regionIsolate(let region): return ("region-isolate", within(region))
+        case .deny(let region): return ("deny", within(region))
         case .rejoin(let region): return ("rejoin", within(region))
         case .ambush(let region): return ("ambush", within(region))
         case .nodes(let change): return ("nodes", change.json)

@@ -186,6 +186,7 @@ public final class SteeredCluster: WorldObserver {
         case .leave, .join:
             preconditionFailure("whoever steers changes a table's regions by operations")
         case .endpoint: preconditionFailure("whoever steers asks nodes without an endpoint")
+        case .permit: preconditionFailure("whoever steers denies nothing")
         case .caches: break
         }
     }

@@ -428,7 +428,8 @@ extension Fault {
         case .reset, .regionReset, .bitRot, .sleep, .nodes: true
         case .crash, .powerLoss, .freeze, .diskLoss, .wipe, .regionCrash, .cut, .isolate,
             .regionCut, .regionIsolate, .stall, .silence, .link, .clock, .clockStep, .regionClock,
-            .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .rejoin, .endpoint, .ambush,
+            .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .deny, .rejoin, .endpoint,
+            .ambush,
             .reboot, .cache:
             false
         }

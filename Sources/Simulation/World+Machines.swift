@@ -17,6 +17,7 @@ extension World {
             seed: self.nodeRandom.next()
         )
         settings.replicationDelay = self.plan.replicationDelay
+        settings.time = self.plan.time
         settings.exactClockZero = self.exactTime - self.uptime.nanoseconds
         self.adjust(&settings)
         return settings

@@ -22,7 +22,7 @@ public enum Quantity {
 
     private static let durations: [Unit] = [
         ("ns", 1), ("us", 1_000), ("ms", 1_000_000), ("s", 1_000_000_000), ("m", 60_000_000_000),
-        ("h", 3_600_000_000_000),
+        ("h", 3_600_000_000_000), ("d", 86_400_000_000_000),
     ]
     private static let ratios: [Unit] = [("%", 10_000), ("ppm", 1)]
     private static let drifts: [Unit] = [("ppm", 1)]
@@ -44,8 +44,8 @@ public enum Quantity {
         /// Examples, then the units.
         public var allowed: String {
             switch self {
-            case .duration: "a duration such as 70ms or 1.5s (units ns, us, ms, s, m, h)"
-            case .signedDuration: "a duration such as +120ms or -2s (units ns, us, ms, s, m, h)"
+            case .duration: "a duration such as 70ms or 1.5s (units ns, us, ms, s, m, h, d)"
+            case .signedDuration: "a duration such as +120ms or -2s (units ns, us, ms, s, m, h, d)"
             case .ratio: "a share such as 0.1% or 500ppm (units %, ppm)"
             case .drift: "a drift such as 40ppm or -40ppm (unit ppm, whole)"
             case .bandwidth:

@@ -1,4 +1,4 @@
-import Primitives
+public import Primitives
 import Routing
 
 extension Topology {
@@ -8,7 +8,7 @@ extension Topology {
         "ttl-sweep", "item-collection-limit", "eventual-reads", "shard-age", "stream-retention",
         "stream-limit", "kinesis", "split-size", "split-read-units", "split-write-units",
         "split-after", "merge-after", "capacity", "backup-limit", "s3", "export-period", "dax",
-        "global-endpoint",
+        "global-endpoint", "time",
     ]
 
     /// Every key at every level, each once; the manual names them all.
@@ -67,6 +67,16 @@ extension Topology {
 }
 
 extension FileReader {
+    /// Reads the key `time`.
+    public mutating func timeScale(_ node: YAMLNode?) -> TimeScale? {
+        guard let node, let text = self.text(node, of: "time", allowed: TimeScale.allowed) else {
+            return nil
+        }
+        if let scale = TimeScale(text) { return scale }
+        self.report(node.line, "time is \(Self.quoted(text)); allowed is \(TimeScale.allowed)")
+        return nil
+    }
+
     /// In the order of the file, with a last word when there were more than are kept.
     public var sortedFaults: [TopologyFault] {
         var sorted = self.faults.enumerated().sorted {
@@ -242,7 +252,8 @@ extension TopologyReader {
         )
         let reads = self.choice(fields["eventual-reads"], of: "eventual-reads", EventualReads.self)
         if let delay { tables.controlPlaneDelay = delay }
-        if let period { tables.expiryPeriod = period }
+        tables.time = self.timeScale(fields["time"]) ?? .real
+        tables.named[.expiry] = period
         if let bytes { tables.collectionBytesMax = bytes }
         if let reads { tables.eventualReads = reads }
         self.readStreams(fields, &tables)
@@ -268,10 +279,10 @@ extension TopologyReader {
     }
 
     private mutating func readStreams(_ fields: FileFields, _ tables: inout TableTopology) {
-        for (key, place) in [
-            ("shard-age", \TableTopology.shardAge), ("stream-retention", \.streamRetention),
+        for (key, rule) in [
+            ("shard-age", LongRule.shardAge), ("stream-retention", .streamRetention),
         ] {
-            let time = self.quantity(
+            tables.named[rule] = self.quantity(
                 fields[key],
                 of: key,
                 .duration,
@@ -279,7 +290,6 @@ extension TopologyReader {
                 text: "100ms to 604800s",
                 Quantity.duration
             )
-            if let time { tables[keyPath: place] = time }
         }
         let bytes = self.size(fields, "stream-limit", in: TopologyLimits.streamBytes)
         if let bytes { tables.streamBytesMax = bytes }

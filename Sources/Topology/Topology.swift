@@ -203,14 +203,13 @@ public struct Topology: Equatable, Sendable {
 public struct TableTopology: Equatable, Sendable {
     /// How long tables and indexes stay in states that pass.
     public internal(set) var controlPlaneDelay: Nanoseconds = 0
-    /// How often each partition looks for expired items.
-    public internal(set) var expiryPeriod: Nanoseconds = .seconds(60)
+    /// How much faster the rules of hours and days run.
+    public internal(set) var time = TimeScale.real
+    /// The spans that the file names itself: no scale shortens them.
+    var named: [LongRule: Nanoseconds] = [:]
     /// Bytes of the items of one partition key in tables with local indexes.
     public internal(set) var collectionBytesMax: UInt64 = 10 << 30
     public internal(set) var eventualReads: EventualReads = .any
-    /// When a stream's shard gives way to the next, and how long it is kept after that.
-    public internal(set) var shardAge: Nanoseconds = .seconds(4 * 3_600)
-    public internal(set) var streamRetention: Nanoseconds = .seconds(86_400)
     /// What all streams of a node may take, in bytes.
     public internal(set) var streamBytesMax: UInt64 = 256 << 20
     /// Where a Kinesis answers on this machine, for tables that are exported to it.
@@ -224,4 +223,27 @@ public struct TableTopology: Equatable, Sendable {
     public internal(set) var splits = SplitLimits()
     /// At which part of the service's limits requests are throttled; nil for never.
     public internal(set) var capacity: CapacityScale?
+
+    /// How often each partition looks for expired items: nobody wants to wait for more than a
+    /// minute.
+    public var expiryPeriod: Nanoseconds {
+        self.named[.expiry] ?? min(self.time.span(of: .expiry), .seconds(60))
+    }
+
+    /// When a stream's shard gives way to the next.
+    public var shardAge: Nanoseconds { self.named[.shardAge] ?? self.time.span(of: .shardAge) }
+
+    /// How long it is kept after that.
+    public var streamRetention: Nanoseconds {
+        self.named[.streamRetention] ?? self.time.span(of: .streamRetention)
+    }
+}
+
+extension Topology {
+    /// The same cluster with another scale of time; nil leaves its own.
+    public func scaled(by time: TimeScale?) -> Topology {
+        var topology = self
+        topology.tables.time = time ?? self.tables.time
+        return topology
+    }
 }

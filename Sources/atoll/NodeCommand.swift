@@ -22,6 +22,7 @@ enum NodeCommand {
         options.charter = command.value("--charter")
         options.functions = command.value("--functions")
         options.vault = command.value("--vault")
+        options.time = try command.timeScale()
         options.traces = try command.traces()
         options.lastStart = command.value("--last-start").flatMap { UInt32($0) } ?? 0
         if let text = command.value("--replication") {

@@ -152,7 +152,7 @@ import Testing
     func tombstones() {
         let cluster = Self.twoRegions(1, nodes: 1) {
             // Whatever is deleted was deleted long ago.
-            $0.exactClockZero? += 2 * GroupTiming.tombstoneAge
+            $0.exactClockZero? += 2 * LongRule.tombstoneAge.span
         }
         var isLoaded = true
         Self.load(cluster, at: 0) { isLoaded }

@@ -43,13 +43,13 @@ extension ControlPlane {
     }
 
     private static let switchesMax = 4
-    private static let switchPeriod = Nanoseconds.seconds(86_400)
 
     /// A table goes on demand four times in any 24 hours.
     private func noteSwitch(_ switches: inout [WallTime]) throws(ServiceError) {
-        switches.removeAll { $0.nanoseconds + Self.switchPeriod <= self.wall.nanoseconds }
+        let period = self.rounds.time.span(of: .billingChanges)
+        switches.removeAll { $0.nanoseconds + period <= self.wall.nanoseconds }
         if self.limitsChanges, switches.count >= Self.switchesMax {
-            let next = WallTime(nanoseconds: switches[0].nanoseconds + Self.switchPeriod)
+            let next = WallTime(nanoseconds: switches[0].nanoseconds + period)
             throw ServiceError(
                 .limitExceeded,
                 "Subscriber limit exceeded: Update to PayPerRequest mode are limited to "

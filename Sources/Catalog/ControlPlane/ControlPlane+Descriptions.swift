@@ -107,9 +107,11 @@ extension ControlPlane {
                     status: $0.status
                 )
                 shown.reads = self.reads(of: table, in: $0.region)
+                shown.deniedSince = $0.status == .active ? $0.deniedSince : nil
                 return shown
             }
         }
+        description.isDenied = global[self.catalog.region]?.deniedSince != nil
         let isChanging = global.replicas.contains { $0.status != .active }
         if isChanging, description.status == .active { description.status = .updating }
         switch global.status(of: self.catalog.region) {

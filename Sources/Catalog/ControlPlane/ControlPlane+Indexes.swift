@@ -17,7 +17,7 @@ extension ControlPlane {
         }
         try self.changeCapacity(of: &next, from: table, by: request)
         if (table.settings.tableClass ?? .standard) != (next.settings.tableClass ?? .standard) {
-            try next.options.noteClassChange(at: self.wall)
+            try next.options.noteClassChange(at: self.wall, self.rounds.time)
         }
         if let encryption = request.encryption {
             next.options.encryption = try Self.encryption(of: table, changedTo: encryption)

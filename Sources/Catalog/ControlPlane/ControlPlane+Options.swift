@@ -246,7 +246,7 @@ extension ControlPlane {
         let since = table.options.timeToLiveChangedAt.map {
             self.wall.nanoseconds &- $0.nanoseconds
         }
-        let isRecent = since.map { $0 < TableLimits.timeToLivePeriod } ?? false
+        let isRecent = since.map { $0 < self.rounds.time.span(of: .timeToLiveChanges) } ?? false
         let isOff = present == nil || present?.status == .disabled
         let isSwitched = isEnabled == isOff
         let isUnderWay = present?.status == .enabling || present?.status == .disabling

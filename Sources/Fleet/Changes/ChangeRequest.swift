@@ -35,6 +35,7 @@ enum ChangeRequest {
                 throw ClusterError(error.description, hint: "Check it: atoll topology check FILE")
             }
             if let delay = options.replication { wish = wish.replicating(after: delay) }
+            wish = wish.scaled(by: options.time)
             self = .file(wish, text: bytes, .all, givesReplicas: json["replicas"]?.bool ?? true)
         case let kind:
             throw ClusterError(

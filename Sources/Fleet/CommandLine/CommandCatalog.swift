@@ -51,6 +51,7 @@ public enum CommandCatalog {
         --replication DELAY: changes wait so long before they are sent: aws, none, 400ms, \
         400ms+300ms
         --global-endpoint VALUE: one URL and one name for all regions: a policy, or a {mapping}
+        --time FACTOR: rules of hours and days run so much faster, such as x1000
         --traces ADDRESS: send OpenTelemetry traces to a collector here, by OTLP over HTTP
         --trace-share PERCENT: of the requests whose clients have not decided it (default 100%)
         --die-with-parent: stop when standard input closes
@@ -61,6 +62,7 @@ public enum CommandCatalog {
         $ atoll up --snapshot bug-4711.tar.zst # the cluster that a colleague has saved
         $ atoll up --replication aws # as late as the real service
         $ atoll up --global-endpoint failover # with health checks, a name server and a proxy
+        $ atoll up --time x1000 # streams are kept for 86 seconds, and not for a day
         $ atoll up --traces http://localhost:4318 # each request's way, in Jaeger or the like
 
         down: stop a cluster; its data stays for the next start
@@ -388,6 +390,14 @@ public enum CommandCatalog {
         \(clusterAndJSON)
         $ atoll fault pause-replication us-east-1 # nothing leaves or arrives
         $ atoll fault pause-replication us-east-1 --table orders # other tables go on
+
+        fault deny-replication: take a region's replicas their permission; after 20h it is for good
+        REGION: a region
+        --table NAME: only this table (default: all); may be repeated
+        \(duration)
+        \(clusterAndJSON)
+        $ atoll fault deny-replication eu-west-1 --for 19h # mended in time: all catches up
+        $ atoll fault deny-replication eu-west-1 --table orders # in 72 s with up --time x1000
         """
 
     /// What the shapes of an outage need.
@@ -460,6 +470,7 @@ public enum CommandCatalog {
         \(charter)
         \(recording)
         --replication DELAY: as for "atoll up"
+        --time FACTOR: as for "atoll up"
         --traces ADDRESS: as for "atoll up"
         --functions DIR: where functions of triggers are defined by name
         --together: all nodes were dead: elect at once, and replicate only when told to

@@ -22,6 +22,22 @@ public enum Figures {
         }
     }
 
+    /// `19h 58m`, `7d 2h`; shorter ones as ``duration(_:)`` has them.
+    public static func longDuration(_ value: Nanoseconds) -> String {
+        let minutes = value / .seconds(60)
+        switch minutes / 60 {
+        case 0: return self.duration(value)
+        case ..<48: return "\(minutes / 60)h \(minutes % 60)m"
+        default: return "\(minutes / 1_440)d \(minutes / 60 % 24)h"
+        }
+    }
+
+    /// A span here as the service's, and as it is: `20h 0m (72.0 s here)`.
+    public static func duration(_ value: Nanoseconds, at time: TimeScale) -> String {
+        let long = self.longDuration(time.onService(value))
+        return time == .real ? long : "\(long) (\(self.longDuration(value)) here)"
+    }
+
     /// `1 key`, `2 keys`.
     public static func count(_ value: Int, _ noun: String) -> String {
         "\(value) \(noun)\(value == 1 ? "" : "s")"

@@ -38,7 +38,8 @@ public enum FaultCommand {
         let kind = command.spec.path[1]
         var json: JSONValue = ["kind": .string(kind)]
         let isOfRegion = ["endpoint", "region-down", "empty-dns"].contains(kind)
-        let names = isOfRegion ? ["region"] : self.isPair(kind) ? ["a", "b"] : ["target"]
+        let hasRegion = isOfRegion || kind == DenyReplicationFault.kind
+        let names = hasRegion ? ["region"] : self.isPair(kind) ? ["a", "b"] : ["target"]
         for (name, word) in zip(names, command.positionals) { json[name] = .string(word) }
         for (option, value) in command.options {
             switch option {

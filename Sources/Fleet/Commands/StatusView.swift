@@ -30,6 +30,7 @@ public struct StatusView {
         text += ChangeView(json: self.json["change"] ?? .null, style: self.style).status
         text += RouteView(json: self.json["route"] ?? .null, style: self.style).summary
         text += TraceNotice.text(self.json, self.style)
+        text += LongRuleNotice.text(self.json, self.style)
         text += StrandedView.text(self.json, self.style)
         text += StreamTable.shortened(self.json.list("shortStreams"), self.style)
         if self.hasPartitions { text += "\n" + self.partitionTable }

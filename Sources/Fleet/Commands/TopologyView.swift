@@ -145,6 +145,7 @@ extension Topology {
             "replicationJitterNs": .integer(self.replication.jitter),
             "controlPlaneDelayNs": .integer(self.tables.controlPlaneDelay),
             "capacity": .string(self.tables.capacity?.text ?? "off"),
+            "time": .string(self.tables.time.text),
             "ttlSweepNs": .integer(self.tables.expiryPeriod),
             "itemCollectionLimit": .integer(self.tables.collectionBytesMax),
             "eventualReads": .string(self.tables.eventualReads.rawValue),

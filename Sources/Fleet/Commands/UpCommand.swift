@@ -31,7 +31,8 @@ public struct UpCommand {
     private func run(_ topology: Topology, _ reader: DataReader) -> Int32 {
         do throws(ClusterError) {
             try self.checkCanRun(topology)
-            let topology = try self.routed(self.delayed(topology))
+            let time = try self.timeScale()
+            let topology = try self.routed(self.delayed(topology)).scaled(by: time)
             let (offset, traces) = (try self.portOffset(), try self.traces())
             _ = try ClusterPorts.checked(topology, offset: offset)
             let name = try self.clusterName(topology)
@@ -79,6 +80,7 @@ public struct UpCommand {
                 diesWithParent: self.command.has("--die-with-parent"),
                 replication: self.command.has("--replication") ? topology.replication : nil,
                 routing: self.command.value("--global-endpoint"),
+                time: time,
                 traces: traces
             )
             let ports = try ClusterPorts.checked(
@@ -189,6 +191,14 @@ public struct UpCommand {
     private func traces() throws(ClusterError) -> TraceSettings? {
         do throws(UsageError) {
             return try self.command.traces()
+        } catch {
+            throw ClusterError(error.message, hint: error.hint)
+        }
+    }
+
+    private func timeScale() throws(ClusterError) -> TimeScale? {
+        do throws(UsageError) {
+            return try self.command.timeScale()
         } catch {
             throw ClusterError(error.message, hint: error.hint)
         }

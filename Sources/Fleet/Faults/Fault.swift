@@ -237,7 +237,7 @@ public enum FaultRegistry {
     public static let kinds: [any Fault.Type] = [
         KillFault.self, FreezeFault.self, RestartFault.self, PartitionFault.self, SlowFault.self,
         ClockFault.self, PauseReplicationFault.self, EndpointFault.self, RegionDownFault.self,
-        EmptyDNSFault.self,
+        EmptyDNSFault.self, DenyReplicationFault.self,
     ]
 
     /// What these kinds do when their target is of DAX.

@@ -50,6 +50,7 @@ public struct FaultPlan: Sendable {
     private var clocks: [(fault: Int, nodes: [Int: ClockSettings])] = []
     private var processes: [(fault: Int, nodes: Set<Int>, effect: ProcessEffect)] = []
     private var replication: [(fault: Int, pairs: Set<RegionPair>, tables: [String])] = []
+    private var denials: [(fault: Int, region: Int, tables: [String])] = []
     private var endpoints: [(fault: Int, region: Int, effect: EndpointEffect)] = []
 
     public init(links: LinkPlan, clocks: [ClockSettings]) {
@@ -92,6 +93,11 @@ public struct FaultPlan: Sendable {
         self.replication.append((fault, pairs, tables))
     }
 
+    /// Likewise; it goes with pauses of the same fault.
+    public mutating func add(fault: Int, denying region: Int, of tables: [String]) {
+        self.denials.append((fault, region, tables))
+    }
+
     public mutating func add(fault: Int, endpoint region: Int, _ effect: EndpointEffect) {
         self.endpoints.append((fault, region, effect))
     }
@@ -102,6 +108,7 @@ public struct FaultPlan: Sendable {
         self.processes.removeAll { $0.fault == fault }
         self.clocks.removeAll { $0.fault == fault }
         self.replication.removeAll { $0.fault == fault }
+        self.denials.removeAll { $0.fault == fault }
         self.endpoints.removeAll { $0.fault == fault }
     }
 
@@ -159,6 +166,12 @@ public struct FaultPlan: Sendable {
         }
         let paused = tables.flatMap { target, names in names.map { (table: $0, target: target) } }
         return paused.sorted { $0 < $1 }
+    }
+
+    /// The tables whose replicas in a region have no permission to replicate; nil for all.
+    func deniedTables(in region: Int) -> [String]? {
+        let lists = self.denials.filter { $0.region == region }.map(\.tables)
+        return lists.contains([]) ? nil : Set(lists.joined()).sorted()
     }
 
     /// Refusal and silence hold while one fault asks for them, delays add, the latest error

@@ -1,6 +1,7 @@
 import EventLoop
 import Glibc
 import HTTP
+import Primitives
 import Topology
 import Views
 
@@ -41,7 +42,8 @@ extension Supervisor {
         let id = self.faultCount
         // Whoever is about to fall silent is heard once more.
         await self.changes.look()
-        let active = ActiveFault(id: id, fault, request: json, duration: milliseconds * 1_000_000)
+        let duration = self.topology.tables.time.span(written: .milliseconds(milliseconds))
+        let active = ActiveFault(id: id, fault, request: json, duration: duration)
         let askedAt = self.loop.now
         self.injected = active
         defer { self.injected = nil }

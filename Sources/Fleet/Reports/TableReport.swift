@@ -16,6 +16,8 @@ public struct TableReport: Sendable {
 
     public let name: String
     private let status: String
+    /// What nodes tell of it while it has no permission to replicate.
+    let denial: JSONValue?
     private var awaited: Set<String> = []
     public private(set) var partitions: [Partition]
 
@@ -38,6 +40,7 @@ public struct TableReport: Sendable {
     private init(_ table: JSONValue) {
         self.name = table["name"]?.string ?? ""
         self.status = table["status"]?.string ?? "?"
+        self.denial = table["denial"]
         self.partitions = table.list("partitions").enumerated().map { position, partition in
             Partition(
                 id: partition["id"]?.uint64 ?? 0,
@@ -78,6 +81,7 @@ public struct TableReport: Sendable {
 
     /// For people: its status, whom one that leaves waits for, or that nobody serves it.
     public var standing: TableCell {
+        if self.denial != nil, self.status == "ACTIVE" { return .bad("REPLICATION_NOT_AUTHORIZED") }
         if !self.awaited.isEmpty {
             return .plain(
                 "\(self.status), waits for \(self.awaited.sorted().joined(separator: ", "))"

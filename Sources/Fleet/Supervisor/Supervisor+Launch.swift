@@ -150,6 +150,11 @@ extension Supervisor {
             if self.programs.program(of: node.name).formats.newest >= Formats.backups {
                 arguments += ["--vault", self.directory.vault]
             }
+            if let time = self.options.time,
+                self.programs.program(of: node.name).formats.newest >= Formats.longRules
+            {
+                arguments += ["--time", time.text]
+            }
             node.revision = self.revision
             arguments += self.recordingWords
             // Of faults it hears once it answers.

@@ -74,6 +74,9 @@ extension Supervisor {
         let tables = self.plan.pausedTables(of: region).map { table, target -> JSONValue in
             ["table": .string(table), "to": .string(self.topology.regions[target].name)]
         }
+        let denied = self.plan.deniedTables(in: region).map {
+            JSONValue.array($0.map { .string($0) })
+        }
         return [
             ("/_atoll/links", ["links": .array(links)]),
             ("/_atoll/links", ["outboundCut": .array(cuts)]),
@@ -84,7 +87,10 @@ extension Supervisor {
                     "driftPpm": .integer(clock.driftPPM),
                 ]
             ),
-            ("/_atoll/replication", ["paused": .array(paused), "tables": .array(tables)]),
+            (
+                "/_atoll/replication",
+                ["paused": .array(paused), "tables": .array(tables), "denied": denied ?? "all"]
+            ),
         ]
     }
 

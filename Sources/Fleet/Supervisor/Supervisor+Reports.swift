@@ -69,6 +69,7 @@ extension Supervisor {
                 zip(self.nodes, answers).filter { !$0.0.isGone }.map { ($0.name, $1) }
             ),
             "change": self.desk.json, "route": await route ?? .null,
+            "time": .integer(self.topology.tables.time.factor),
             "stranded": self.stranded(), "leaderless": self.json(told),
             "shortStreams": await streams.shortened,
             "faults": .array(self.inForce.map { $0.json(now: now) }),

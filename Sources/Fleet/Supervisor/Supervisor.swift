@@ -28,6 +28,8 @@ public struct SupervisorOptions: Sendable {
     public var replication: ReplicationDelay?
     /// A value of `global-endpoint`, which does so too.
     public var routing: String?
+    /// Likewise.
+    public var time: TimeScale?
     /// Where gateway and nodes send spans.
     public var traces: TraceSettings?
     /// The processes must be gone so soon after they were asked to stop.

@@ -5,7 +5,7 @@ import Tables
 /// What deletions leave in a global table is dropped when no late write can contradict it any more.
 extension GroupReplica {
     /// Goes through a slice of the partition, for tombstones with stamps before a time.
-    public func sweepTombstones(before: UInt64, _ turn: inout Turn) {
+    public func sweepTombstones(before: UInt64, every period: Nanoseconds, _ turn: inout Turn) {
         guard (self.partition?.tombstoneCount ?? 0) > 0, self.serves,
             self.tombstones.nextAt <= turn.now, !self.readers.isBeingLeft, self.takesWrites,
             !self.kin.awaitsRegions,
@@ -31,7 +31,7 @@ extension GroupReplica {
             }
             self.tombstones.after = found.next
             if found.next == nil {
-                self.tombstones.nextAt = turn.now + GroupTiming.tombstoneSweep
+                self.tombstones.nextAt = turn.now + period
                 self.horizon = nil
             }
         } catch {

@@ -66,6 +66,10 @@ struct SimulatedFaults {
                 .clock(node: $0, ClusterPlan.ClockSetting(offset: offset, drift: drift))
             }
         case "pause-replication": return try self.pauses(arguments)
+        case "deny-replication":
+            var paused = arguments
+            paused.json["a"] = arguments.json["region"]
+            return try self.pauses(paused) + [.deny(region: try arguments.region("region"))]
         case "endpoint":
             let region = try arguments.region("region")
             return [.endpoint(region: region, try self.trouble(arguments))]

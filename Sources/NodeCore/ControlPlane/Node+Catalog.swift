@@ -150,6 +150,7 @@ extension Node {
         case .created(let id):
             guard let table = self.catalog.table(id) else { return }
             if table.usesBackups { self.usesBackups = true }
+            if table.hasDenial { self.usesDenials = true }
             self.replicaMade(of: table)
             self.foundPartitions(of: id)
             for index in table.options.globals {

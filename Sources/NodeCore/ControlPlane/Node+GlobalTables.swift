@@ -215,6 +215,7 @@ extension Node {
         for command in self.successions.round(self.catalog, self.turn) {
             self.proposeToCatalog(.lineage(command), .internalChange)
         }
+        self.rounds.exact = self.turn.clocks.exact
         self.carryOut(self.rounds.round(self.catalog))
         for command in self.moving.round(self.catalog, self.settings.layout, self.groups, self.turn)
         {

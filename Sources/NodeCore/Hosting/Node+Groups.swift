@@ -183,10 +183,11 @@ extension Node {
     /// By a clock that is set a day ahead all of them would be old at once.
     mutating func sweepTombstones() {
         let now = self.turn.clocks.exact.nanoseconds
-        guard now > GroupTiming.tombstoneAge else { return }
-        let before = now - GroupTiming.tombstoneAge
+        let age = self.settings.time.span(of: .tombstoneAge)
+        let period = self.settings.time.span(of: .tombstoneSweep)
+        guard now > age else { return }
         for case let group? in self.groups.slots {
-            group.sweepTombstones(before: before, &self.turn)
+            group.sweepTombstones(before: now - age, every: period, &self.turn)
             self.carryOut(group)
         }
     }

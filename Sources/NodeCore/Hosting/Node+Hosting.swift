@@ -364,6 +364,7 @@ extension Node {
     mutating func tableChanged(_ id: TableID) {
         guard let table = self.catalog.streamedTable(id) else { return }
         if table.usesBackups { self.usesBackups = true }
+        if table.hasDenial { self.usesDenials = true }
         let readers = self.readership(of: id)
         for partition in self.catalog.groups(of: id) {
             guard let group = self.groups[partition.id] else { continue }

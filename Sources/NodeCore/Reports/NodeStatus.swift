@@ -42,6 +42,8 @@ public struct NodeStatus: Sendable {
         public var replicas: [RegionID]
         /// Regions that lack changes of a table which leaves this one: it waits for them.
         public var awaited: [RegionID]
+        /// How long its permission to replicate can still be given back; nil while it has it.
+        public var timeLeft: Nanoseconds?
         public var partitions: [Partition]
     }
 
@@ -104,6 +106,11 @@ extension Node {
                     status: Self.name(self.description(of: table).status),
                     replicas: table.global?.replicas.map(\.region) ?? [self.settings.region],
                     awaited: self.awaited(by: table),
+                    timeLeft: table.timeLeft(
+                        in: self.settings.region,
+                        at: self.turn.clocks.exact,
+                        self.settings.time
+                    ),
                     partitions: self.catalog.partitions(of: table.id).map { partition in
                         self.status(of: partition.id)
                     }

@@ -6,6 +6,7 @@ import Primitives
 extension JSONWriter {
     /// The version of global tables that this follows.
     private static let globalTableVersion = "2019.11.21"
+    private static let denied = "REPLICATION_NOT_AUTHORIZED"
 
     /// Keys, indexes and date are left out of the answer to DeleteTable (ScyllaDB's
     /// `test/alternator`, run against the service).
@@ -14,7 +15,11 @@ extension JSONWriter {
         self.beginObject()
         if hasDefinition { self.writeKeys(table) }
         self.member("TableName", table.table)
-        self.member("TableStatus", Choices.tableStatus.name(of: table.status))
+        if table.isDenied, table.status == .active {
+            self.member("TableStatus", Self.denied)
+        } else {
+            self.member("TableStatus", Choices.tableStatus.name(of: table.status))
+        }
         if hasDefinition {
             self.member("CreationDateTime", number: Timestamp.seconds(table.createdAt))
         }
@@ -109,7 +114,12 @@ extension JSONWriter {
         self.member("GlobalTableVersion", Self.globalTableVersion)
         self.objects("Replicas", replicas) { writer, replica in
             writer.member("RegionName", replica.region)
-            writer.member("ReplicaStatus", Choices.replicaStatus.name(of: replica.status))
+            if let since = replica.deniedSince {
+                writer.member("ReplicaStatus", Self.denied)
+                writer.member("ReplicaInaccessibleDateTime", number: Timestamp.seconds(since))
+            } else {
+                writer.member("ReplicaStatus", Choices.replicaStatus.name(of: replica.status))
+            }
             writer.name("ReplicaArn")
             writer.string(
                 "arn:aws:dynamodb:\(replica.region):\(table.accountID):table/\(table.table)"

@@ -15,6 +15,8 @@ public enum ReplicaStatus: UInt8, Equatable, Sendable, CaseIterable {
 public struct ReplicaDescription: Equatable, Sendable {
     public var region: String
     public var status: ReplicaStatus
+    /// Since when it has no permission to replicate; that is shown in place of its status.
+    public var deniedSince: WallTime?
     /// Why a creation failed.
     public var statusDescription: String?
     /// 0…100 while the replica is backfilled.
@@ -53,6 +55,8 @@ public struct TableDescription: Equatable, Sendable {
     /// `TableId`.
     public var id = ResourceID(high: 0, low: 0)
     public var status: TableStatus
+    /// It has no permission to replicate; that is shown in place of `ACTIVE`.
+    public var isDenied = false
     public var createdAt: WallTime
     public var schema: KeySchema
     /// Known only roughly, as the service's figures are.

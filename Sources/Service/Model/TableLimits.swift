@@ -11,8 +11,6 @@ public enum TableLimits {
     public static let projectedNamesMax = 100
     /// Triggers of one table.
     public static let triggersMax = 20
-    /// Time to live is switched on or off once in so many nanoseconds.
-    public static let timeToLivePeriod: UInt64 = 3_600_000_000_000
     /// Bytes of a resource policy.
     public static let policyBytesMax = 20 * 1_024
 }

@@ -104,6 +104,7 @@ extension Topology {
             ),
             Setting(key: "control-plane-delay", text: time(tables.controlPlaneDelay)),
             Setting(key: "capacity", text: tables.capacity?.text ?? "off"),
+            Setting(key: "time", text: tables.time.text),
             Setting(key: "ttl-sweep", text: time(tables.expiryPeriod)),
             Setting(key: "eventual-reads", text: tables.eventualReads.rawValue),
             Setting(key: "shard-age", text: time(tables.shardAge)),

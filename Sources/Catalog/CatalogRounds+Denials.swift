@@ -1,0 +1,75 @@
+public import Primitives
+import Service
+
+/// The tables of a region whose replicas have no permission to replicate, as an operator says.
+public enum DeniedTables: Equatable, Sendable {
+    case all
+    /// None, where every replica has it.
+    case named([String])
+
+    func contains(_ table: String) -> Bool {
+        switch self {
+        case .all: true
+        case .named(let names): names.contains(table)
+        }
+    }
+}
+
+/// What becomes of a replica that has no permission to replicate.
+///
+/// Its own catalog notes since when, and all regions come to know that. When its time is up it
+/// takes a new ``GlobalTableID`` and goes on alone. The others keep asking a replica that is
+/// denied, hear that there is none of their table any more, and go on without it.
+extension CatalogRounds {
+    /// An operator says which tables are denied from now on.
+    public mutating func deny(_ tables: DeniedTables) {
+        if tables != self.denied { self.confirmations.unsettleAll() }
+        self.denied = tables
+    }
+
+    /// Begins or ends the denial of a table here, or lets it take effect for good.
+    func permission(of table: TableRecord, _ global: GlobalState) -> CatalogCommand? {
+        // A process that has just started must not take silence for a permission.
+        guard let denied, let own = global[self.region], own.status == .active else { return nil }
+        let isDenied = table.isGlobal && denied.contains(table.name)
+        var next = table
+        guard isDenied, own.deniedSince != nil else {
+            next.global?.deny(self.region, since: isDenied ? self.exact : nil)
+            return next == table ? nil : self.change(table, to: next)
+        }
+        guard table.timeLeft(in: self.region, at: self.exact, self.time) == 0,
+            self.isDenialKnown(of: table, global)
+        else { return nil }
+        let id = GlobalTableID(region: self.region, table: table.id, createdAt: self.exact)
+        next.global = GlobalState(id)
+        return .changeTable(next)
+    }
+
+    /// Whether a region that stays knows of the denial: else nobody would ever ask.
+    private func isDenialKnown(of table: TableRecord, _ global: GlobalState) -> Bool {
+        let others = global.replicas.filter { $0.region != self.region }
+        let staying = others.filter { $0.deniedSince == nil }
+        let informed = self.confirmations.regions(with: global.version, of: table.id)
+        return (staying.isEmpty ? others : staying).contains { informed.contains($0.region) }
+    }
+}
+
+extension GlobalState {
+    fileprivate mutating func deny(_ region: RegionID, since: WallTime?) {
+        guard let place = self.replicas.firstIndex(where: { $0.region == region }) else { return }
+        self.replicas[place].deniedSince = since
+    }
+}
+
+extension TableRecord {
+    /// Whether some replica has no permission: then the record is of format 15.
+    public var hasDenial: Bool { self.global?.replicas.contains { $0.deniedSince != nil } ?? false }
+
+    /// How long a region's permission can still be given back; nil while it has it.
+    public func timeLeft(in region: RegionID, at now: WallTime, _ time: TimeScale) -> Nanoseconds? {
+        guard let since = self.global?[region]?.deniedSince else { return nil }
+        let passed = now.nanoseconds - min(now.nanoseconds, since.nanoseconds)
+        let span = time.span(of: .denial)
+        return span - min(span, passed)
+    }
+}

@@ -1,0 +1,120 @@
+import EventLoop
+import HTTP
+import Primitives
+import Topology
+
+/// Takes a region's replicas their permission to replicate.
+///
+/// Nothing leaves them or arrives, as in a pause. Unlike a pause it has a deadline, which the
+/// region's catalog keeps: who heals it too late finds the replica gone from its table.
+public struct DenyReplicationFault: Fault {
+    public static let kind = "deny-replication"
+    public let title: String
+    private let region: Int
+    /// None means all.
+    private let tables: [String]
+    private let pause: PauseReplicationFault
+
+    /// How long a catalog may take to note it, an election included.
+    private static let patience: Nanoseconds = .seconds(10)
+
+    public init(_ arguments: FaultArguments) throws(FaultError) {
+        self.region = try arguments.region("region")
+        self.tables = arguments.json.texts("tables")
+        let name = arguments.topology.regions[self.region].name
+        var paused = arguments
+        paused.json = ["a": .string(name), "tables": .array(self.tables.map { .string($0) })]
+        self.pause = try PauseReplicationFault(paused)
+        let only = self.tables.isEmpty ? "" : " of \(NameList.text(self.tables, max: 4))"
+        self.title = "deny-replication \(name)\(only)"
+    }
+
+    public func enter(_ id: Int, into plan: inout FaultPlan) {
+        self.pause.enter(id, into: &plan)
+        plan.add(fault: id, denying: self.region, of: self.tables)
+    }
+
+    public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+        let older = fleet.members.map(\.name).filter {
+            fleet.programs.program(of: $0).formats.newest < Formats.longRules
+        }
+        guard older.isEmpty else {
+            throw FaultError(
+                "the binary of \(NameList.text(older, max: 4)) knows no permissions",
+                hint: "Give all nodes this one first: atoll upgrade"
+            )
+        }
+        try await NamedTables.check(self.tables, areGlobal: true, at: self.nodes(fleet), in: fleet)
+        let before = await self.replicas(fleet)
+        fleet.plan.add(fault: id, denying: self.region, of: self.tables)
+        let paused = try await self.pause.inject(id, in: fleet)
+        return try await paused + self.measure(before, fleet)
+    }
+
+    public func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+        let before = await self.replicas(fleet)
+        let resumed = try await self.pause.heal(id, in: fleet)
+        return try await resumed + self.measure(before, fleet)
+    }
+
+    // MARK: The probe
+
+    /// Whether each replica that the fault is about is denied, by the name of its table.
+    private typealias Replicas = [String: Bool]
+
+    @FleetLoop private func nodes(_ fleet: Supervisor) -> [Int] {
+        fleet.sources(of: [RegionPair(from: self.region, to: self.region)])
+    }
+
+    /// As the leader of the region's catalog has them; nil without one.
+    @FleetLoop private func replicas(_ fleet: Supervisor) async -> Replicas? {
+        let reports = await fleet.liveness(of: self.nodes(fleet)).compactMap { try? $0.get().json }
+        guard let leader = reports.first(where: { $0["catalog"]?["leader"] == $0["node"] }) else {
+            return nil
+        }
+        var replicas = Replicas()
+        for table in leader.list("tables") where table.list("replicas").count > 1 {
+            guard let name = table["name"]?.string,
+                self.tables.isEmpty || self.tables.contains(name),
+                table["denial"] != nil || table["status"] == "ACTIVE"
+            else { continue }
+            replicas[name] = table["denial"] != nil
+        }
+        return replicas
+    }
+
+    /// Waits until the catalog says what all faults in force want.
+    @FleetLoop private func measure(
+        _ before: Replicas?,
+        _ fleet: Supervisor
+    ) async throws(FaultError) -> [Measurement] {
+        let what = "replicas in \(fleet.topology.regions[self.region].name)"
+        let denied = fleet.plan.deniedTables(in: self.region)
+        let deadline = fleet.loop.now + Self.patience
+        while let after = await self.replicas(fleet) {
+            var expected = after
+            for name in after.keys { expected[name] = denied?.contains(name) ?? true }
+            guard after == expected || fleet.loop.now > deadline else {
+                await fleet.loop.sleep(milliseconds: 20)
+                continue
+            }
+            let measurement = Measurement(
+                what,
+                before: Self.text(before),
+                after: Self.text(after),
+                expected: Self.text(expected),
+                isAsExpected: after == expected,
+                unproved: before == after ? Measurement.sameAsBefore([]) : nil
+            )
+            return try [measurement].proven(or: "the catalog has not noted it")
+        }
+        return [.unmeasured(what)]
+    }
+
+    private static func text(_ replicas: Replicas?) -> String {
+        guard let replicas else { return "no answer" }
+        guard !replicas.isEmpty else { return "none of a global table" }
+        let denied = replicas.filter(\.value).keys.sorted()
+        return denied.isEmpty ? "authorized" : "not authorized: \(NameList.text(denied, max: 4))"
+    }
+}
