@@ -22,6 +22,7 @@ public enum LaboratoryCommands {
             --wait: let the program end by itself, also after everything is healed
             --minute DURATION: of a template: how long its minutes take, such as 2s
             --region REGION: of a template: where it is started (default: as its ARNs say)
+            --time FACTOR: in place of the file's: long rules run so much faster, such as x1000
             --repeat N: so many runs, to tell habit from luck
             --simulate: in virtual time; for experiments with a load
             --seeds A..B: simulated runs with these seeds; the first that fails is made small

@@ -11,12 +11,15 @@ public enum Figure: String, CaseIterable, Sendable {
     case staleReads = "stale reads"
     case staleness
     case staleAfterFailover = "stale after failover"
+    case tookEffect = "took effect"
     /// Of an alarm that an experiment's file defines.
     case alarm
 
     public enum Unit: Sendable {
         /// Nanoseconds.
         case time
+        /// Nanoseconds as on the service, where time is scaled.
+        case longTime
         case count
         /// Parts in a million.
         case share
@@ -31,6 +34,7 @@ public enum Figure: String, CaseIterable, Sendable {
         case .late: [.time, .count]
         case .lost, .overwritten, .conflicts, .deliveredTwice, .spoilt, .differ: [.count]
         case .staleReads: [.count]
+        case .tookEffect: [.longTime]
         }
     }
 
@@ -47,7 +51,7 @@ public enum Figure: String, CaseIterable, Sendable {
 
     /// Those that only steps on tables bring about.
     public var isOfTables: Bool {
-        [.spread, .restore, .globalAgain, .spoilt, .differ].contains(self)
+        [.spread, .restore, .globalAgain, .spoilt, .differ, .tookEffect].contains(self)
     }
 
     /// Those that only clients of a cache bring about.
@@ -60,6 +64,7 @@ public enum Figure: String, CaseIterable, Sendable {
         switch self {
         case .unavailable, .detection, .lost, .overwritten, .conflicts, .deliveredTwice: true
         case .restore, .globalAgain, .differ, .staleReads, .staleness, .staleAfterFailover: true
+        case .tookEffect: true
         // It counts anew after each healing.
         case .converged: false
         case .availability, .late, .lag, .latency, .fracture, .alarm, .spread, .spoilt, .hits: false
@@ -105,6 +110,8 @@ public enum Figure: String, CaseIterable, Sendable {
         case .staleAfterFailover:
             "from a failover until the last hit there that was older than what the table had at "
                 + "the failover"
+        case .tookEffect:
+            "from the cause of the long rule that was watched until its effect, as on the service"
         case .alarm:
             "how long one of the experiment's alarms was in ALARM while something was broken"
         }

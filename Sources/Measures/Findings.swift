@@ -18,6 +18,8 @@ public struct Findings: Sendable {
     public static let badWrite = "spoilt#"
 
     public var move: Move?
+    /// When the long rule that was watched took effect.
+    public var watched = Reading.unknown("no rule was watched to its end")
     private var worst: [Figure: UInt64] = [:]
 
     public init() {}

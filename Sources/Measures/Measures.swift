@@ -147,6 +147,7 @@ public struct Measures: Sendable {
         case .conflicts: return self.count(self.conflicts)
         case .deliveredTwice: return self.deliveries.repeated
         case .spread: return self.spread()
+        case .tookEffect: return self.findings.watched
         case .restore: return self.findings.reading(of: .restore, without: "no table was restored")
         case .globalAgain:
             return self.findings.reading(

@@ -253,6 +253,7 @@ extension NodeHost {
             "role": .string(partition.role), "term": .integer(partition.term),
             "commit": .integer(partition.commit), "applied": .integer(partition.applied),
             "items": .integer(partition.items), "bytes": .integer(partition.bytes),
+            "tombstones": .integer(partition.tombstones),
             "members": .array(partition.members.map { .string(self.topology.node($0.node).name) }),
         ]
     }

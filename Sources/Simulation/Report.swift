@@ -92,6 +92,8 @@ public struct Report: Sendable {
     public var moments = 0
     /// Into new tables: those of the plan in their order, then those that were drawn.
     public var restores: [RestoreReport] = []
+    /// What came of the scenario's watch, and when.
+    public var watched: (outcome: RuleWatch.Outcome, at: Instant)?
     /// Reads of the history that a cache answered by itself, and how many it could not.
     public var cacheHits: Set<UInt64> = []
     public var cacheMisses = 0
@@ -140,6 +142,7 @@ public enum Simulator {
         report.audits = run.bank?.audits ?? 0
         report.moments = run.archivist?.judge.count ?? 0
         report.restores = run.archivist?.reports ?? []
+        report.watched = run.watcher?.result
         report.cacheHits = run.caches?.hits ?? []
         report.cacheMisses = run.caches?.misses.count ?? 0
         report.footage = run.endFilm()

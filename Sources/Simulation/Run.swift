@@ -41,6 +41,7 @@ final class Run: WorldObserver {
     private let reshaper: Reshaper?
     private(set) var archivist: Archivist?
     private(set) var caches: CacheStage?
+    private(set) var watcher: Watcher?
 
     enum Phase: String { case setup, safety, liveness, agreement, done }
 
@@ -107,6 +108,7 @@ final class Run: WorldObserver {
                 if options.keepsHistory { self.fail(.cache, $0) }
             }
         }
+        self.watcher = scenario.watch.map { Watcher($0, self.world, self.clients, seed: seeds.run) }
         self.injector.operate = { [unowned self] order in self.operate(order) }
     }
 
@@ -137,8 +139,16 @@ final class Run: WorldObserver {
         self.bank?.start()
         self.reshaper?.start()
         self.archivist?.start()
+        self.watcher?.start()
         self.advance(by: self.scenario.duration)
+        while let watcher, watcher.result == nil, !self.isBroken {
+            self.advance(by: RuleWatch.pause)
+        }
         guard !self.isBroken, !self.options.endsWithFaults else { return }
+        let denies = self.scenario.faults.contains {
+            if case .deny = $0.fault { true } else { false }
+        }
+        guard !denies || !self.world.hasLostReplica else { return }
         self.live()
         guard !self.isBroken else { return }
         self.agree()
@@ -459,6 +469,7 @@ final class Run: WorldObserver {
             if b == Reshaper.milestone { return self.reshaper!.operate(in: a) }
             if b == Archivist.milestone { return self.archivist!.errands.due(a) }
             if b == CacheStage.milestone { return self.caches!.errands.due(a) }
+            if b == Watcher.milestone { return self.watcher!.errands.due(a) }
             if b == Self.indexMilestone { return self.changeIndexes() }
             if b == Churn.milestone {
                 self.churn?.operate(a)

@@ -28,6 +28,7 @@ extension Scenario {
         if let capacity = self.capacity { top["capacity"] = .string(capacity.text) }
         if let backups = self.backups { top["backups"] = backups.json }
         if let caches = self.caches { top["caches"] = caches.json }
+        if let watch = self.watch { top["watch"] = watch.json }
         if let bank = self.bank { top["bank"] = bank.json }
         return top
     }
@@ -66,6 +67,7 @@ extension Scenario {
         if let backups = json["backups"] {
             self.backups = try BackupPlan(json: backups, regions: cluster.regions.count)
         }
+        if let watch = json["watch"] { self.watch = try PlannedWatch(json: watch) }
         if let caches = json["caches"] {
             self.caches = try CachePlan(json: caches, regions: cluster.regions.count)
         }

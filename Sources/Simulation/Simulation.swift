@@ -30,6 +30,8 @@ public struct Scenario: Equatable, Sendable {
     public var backups: BackupPlan?
     /// Clients ask through caches.
     public var caches: CachePlan?
+    /// Somebody waits for a long rule to take effect.
+    public var watch: PlannedWatch?
 
     public init(seed: UInt64, plan: ClusterPlan, workload: WorkloadPlan, duration: Nanoseconds) {
         self.seed = seed

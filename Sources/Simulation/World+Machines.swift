@@ -18,6 +18,9 @@ extension World {
         )
         settings.replicationDelay = self.plan.replicationDelay
         settings.time = self.plan.time
+        settings.expiryPeriod = min(settings.expiryPeriod, self.plan.time.span(of: .expiry))
+        settings.shards.ageMax = self.plan.time.span(of: .shardAge)
+        settings.shards.keptFor = self.plan.time.span(of: .streamRetention)
         settings.exactClockZero = self.exactTime - self.uptime.nanoseconds
         self.adjust(&settings)
         return settings

@@ -67,6 +67,7 @@ public struct TableReport: Sendable {
     public var led: Int { self.partitions.count { $0.lead != nil } }
     public var items: Measured { self.sum("items") }
     public var bytes: Measured { self.sum("bytes") }
+    public var tombstones: Measured { self.sum("tombstones") }
 
     private func sum(_ name: String) -> Measured {
         let parts = self.partitions.map { partition -> Measured in

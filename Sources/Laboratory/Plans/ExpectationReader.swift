@@ -167,7 +167,7 @@ struct ExpectationReader {
 
     private static func value(_ word: String, _ unit: Figure.Unit) -> UInt64? {
         switch unit {
-        case .time: word == "0" ? 0 : try? Quantity.duration(word)
+        case .time, .longTime: word == "0" ? 0 : try? Quantity.duration(word)
         case .count: UInt64(word)
         case .share: (try? Quantity.partsPerMillion(word)).map { UInt64($0) }
         }
@@ -176,6 +176,7 @@ struct ExpectationReader {
     private static func example(_ unit: Figure.Unit) -> String {
         switch unit {
         case .time: "a duration such as 20s"
+        case .longTime: "a duration such as 20h"
         case .count: "a number"
         case .share: "a share such as 99.9%"
         }

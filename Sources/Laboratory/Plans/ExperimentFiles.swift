@@ -42,14 +42,15 @@ struct ExperimentFiles {
 
 extension ExperimentPlan {
     /// - Throws: every fault of the file at once.
-    static func read(_ path: String) throws(TopologyError) -> ExperimentPlan {
+    static func read(_ path: String, time: TimeScale? = nil) throws(TopologyError) -> ExperimentPlan
+    {
         let bytes: [UInt8]
         do throws(FileError) {
             bytes = try Files.read(path)
         } catch {
             throw TopologyError(faults: [TopologyFault(path: path, message: error.description)])
         }
-        return try PlanReader.plan(bytes, path: path)
+        return try PlanReader.plan(bytes, path: path, time: time)
     }
 
     /// What is done without a file: the region that the program uses most falls silent.

@@ -71,6 +71,8 @@ public struct ExperimentPlan: Sendable {
     var alarms: [PlannedAlarm] = []
     public var expectations: [Expectation] = []
 
+    var time: TimeScale { self.topology.tables.time }
+
     /// When the last fault is over.
     public var end: Nanoseconds { self.steps.map { $0.at + $0.duration }.max() ?? 0 }
 

@@ -32,6 +32,11 @@ extension PlanReader {
             .sorted { ($0.element[0].at, $0.offset) < ($1.element[0].at, $1.offset) }
             .flatMap(\.element)
         self.checkRestores(steps, node.line)
+        let watches = steps.indices.filter { steps[$0].table?.watched != nil }
+        if watches.count > 1 { self.report(node.line, "do: an experiment watches one rule") }
+        if watches.contains(where: { steps.dropFirst($0 + 1).first?.pause != nil }) {
+            self.report(node.line, "do: no step follows a watch; write at: 10s")
+        }
         return steps
     }
 
@@ -87,8 +92,12 @@ extension PlanReader {
             return nil
         }
         guard let fields = self.fields(node, of: "a step", known: Self.stepKeys) else { return nil }
-        let at = self.duration(fields["at"], of: "at", max: PlanLimits.timeMax)
-        let pause = self.duration(fields["after"], of: "after", max: PlanLimits.timeMax)
+        let time = topology.tables.time
+        let longest = time.onService(PlanLimits.timeMax)
+        let at = self.duration(fields["at"], of: "at", max: longest).map(time.span(written:))
+        let pause = self.duration(fields["after"], of: "after", max: longest).map(
+            time.span(written:)
+        )
         if fields["at"] == nil, fields["after"] == nil {
             self.report(node.line, "a step lacks its time; write at: 10s, or after: 0s")
         } else if at != nil, pause != nil {
@@ -221,7 +230,7 @@ enum FaultLine {
                 message: error.message + (error.hint.isEmpty ? "" : ". " + error.hint)
             )
         }
-        let duration = (json["forMs"]?.uint64 ?? 0) * 1_000_000
+        let duration = topology.tables.time.span(written: .milliseconds(json["forMs"]?.uint64 ?? 0))
         guard duration > 0 || !fault.lasts else {
             throw FaultLineError(message: "it would never end; say how long: \(text) --for 30s")
         }

@@ -1,14 +1,14 @@
 import Fleet
 import HTTP
 import Measures
-import Primitives
+public import Primitives
 public import Topology
 
 /// Turns a YAML tree into an ``ExperimentPlan`` and collects every fault on the way.
 public struct PlanReader: FileReader {
     static let keys = [
         "title", "regions", "topology", "tables", "setup", "program", "load", "steps", "expect",
-        "alarms", "dax",
+        "alarms", "dax", "time",
     ]
 
     public let path: String
@@ -17,8 +17,11 @@ public struct PlanReader: FileReader {
 
     init(path: String) { self.path = path }
 
+    /// `time` goes over what the file says.
+    ///
     /// - Throws: every fault of the file at once.
-    public static func plan(_ bytes: [UInt8], path: String) throws(TopologyError) -> ExperimentPlan
+    public static func plan(_ bytes: [UInt8], path: String, time: TimeScale? = nil)
+        throws(TopologyError) -> ExperimentPlan
     {
         var reader = PlanReader(path: path)
         let root: YAMLNode?
@@ -34,7 +37,7 @@ public struct PlanReader: FileReader {
             throw TopologyError(faults: [fault])
         }
         reader.findCutTexts(bytes)
-        let plan = try reader.plan(root ?? YAMLNode(line: 1, content: .mapping([])))
+        let plan = try reader.plan(root ?? YAMLNode(line: 1, content: .mapping([])), time)
         guard let plan, reader.faults.isEmpty else {
             throw TopologyError(faults: reader.sortedFaults)
         }
@@ -70,13 +73,16 @@ public struct PlanReader: FileReader {
     // MARK: The plan
 
     /// Nil when there is no cluster to speak of; valid only without faults.
-    private mutating func plan(_ root: YAMLNode) throws(TopologyError) -> ExperimentPlan? {
+    private mutating func plan(_ root: YAMLNode, _ time: TimeScale?) throws(TopologyError)
+        -> ExperimentPlan?
+    {
         guard let fields = self.fields(root, of: "the file", at: "", known: Self.keys) else {
             return nil
         }
         let directory = Files.directory(of: self.path)
         let name = Self.name(of: self.path)
-        guard let (topology, text) = try self.cluster(fields, directory) else { return nil }
+        guard let (cluster, text) = try self.cluster(fields, directory) else { return nil }
+        let topology = cluster.scaled(by: self.timeScale(fields["time"])).scaled(by: time)
         var plan = ExperimentPlan(
             name: name,
             title: self.text(fields["title"], of: "title", allowed: "a text") ?? name,

@@ -1,4 +1,5 @@
 public import Primitives
+public import Simulation
 import Topology
 
 /// What an operator does to tables: the words behind `do`.
@@ -16,6 +17,8 @@ public struct TableStep: Equatable, Sendable {
         /// Puts the items that the other table lacks.
         case copy(to: String)
         case compare(with: String)
+        /// Gives a long rule its cause, and waits for its effect.
+        case watch(RuleWatch.Rule)
     }
 
     public enum Moment: Equatable, Sendable {
@@ -34,11 +37,13 @@ public struct TableStep: Equatable, Sendable {
     /// The second table that it names, which has the same items.
     var other: String? {
         switch self.action {
-        case .backUp, .spoil, .replicate: nil
+        case .backUp, .spoil, .replicate, .watch: nil
         case .restore(let name, _), .copy(let name), .compare(let name): name
         case .use(let name): name
         }
     }
+
+    var watched: RuleWatch.Rule? { if case .watch(let rule) = self.action { rule } else { nil } }
 
     var isUse: Bool { if case .use = self.action { true } else { false } }
 }
@@ -58,6 +63,10 @@ extension TableStep {
         ("use", ["and"], "use TABLE [and OTHER]"),
         ("copy", ["to", "in"], "copy TABLE to OTHER [in REGION]"),
         ("compare", ["with", "in"], "compare TABLE with OTHER [in REGION]"),
+        (
+            "watch", ["for", "in"],
+            "watch TABLE for replica, tombstone, stream or expiry [in REGION]"
+        ),
     ]
 
     /// Reads `restore orders as orders-2 to 5s`; without `in` the first region is meant.
@@ -105,6 +114,7 @@ extension TableStep {
         case "use": return .use(and: values["and"])
         case "copy": return values["to"].map { .copy(to: $0) }
         case "compare": return values["with"].map { .compare(with: $0) }
+        case "watch": return values["for"].flatMap(RuleWatch.Rule.init).map { .watch($0) }
         default:
             guard let name = values["as"] else { return nil }
             return self.moment(values["to"], values["before"]).map { .restore(as: name, to: $0) }

@@ -7,6 +7,7 @@ enum FigureText {
     static func text(_ value: UInt64, _ unit: Figure.Unit) -> String {
         switch unit {
         case .time: value == 0 ? "0 s" : Figures.duration(value)
+        case .longTime: Figures.longDuration(value)
         case .count: "\(value)"
         case .share: self.share(value)
         }
@@ -31,7 +32,7 @@ enum FigureText {
     /// Seconds, counts, or a share of one.
     static func number(_ value: UInt64, _ unit: Figure.Unit) -> JSONValue {
         switch unit {
-        case .time: self.seconds(Int64(clamping: value))
+        case .time, .longTime: self.seconds(Int64(clamping: value))
         case .count: .integer(value)
         case .share: self.decimal(Int64(clamping: value), per: 1_000_000)
         }
@@ -52,7 +53,7 @@ enum FigureText {
 
     static func word(_ unit: Figure.Unit) -> String {
         switch unit {
-        case .time: "seconds"
+        case .time, .longTime: "seconds"
         case .count: "count"
         case .share: "share"
         }

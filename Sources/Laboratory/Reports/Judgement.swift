@@ -1,6 +1,7 @@
 import Fleet
 import HTTP
 import Measures
+import Primitives
 
 /// A line of a verdict: what was expected, what was measured, and what that means.
 struct JudgedLine: Equatable, Sendable {
@@ -27,6 +28,13 @@ struct Judgement: Sendable {
 
     init(_ plan: ExperimentPlan, _ events: RunEvents, _ measures: Measures) {
         self.lines = plan.expectations.map { Self.line($0, measures) }
+        let time = plan.time
+        if time != .real, case .known(let span) = measures.reading(of: Subject(.tookEffect)) {
+            for place in self.lines.indices
+            where self.lines[place].figure == Figure.tookEffect.rawValue {
+                self.lines[place].reason = "\(Figures.duration(span / time.factor)) at \(time.text)"
+            }
+        }
         if let end = events.programEnd, end != .stopped, end != .status(0) {
             self.lines.append(Self.failure(of: end, at: events.programEndedAt))
         }

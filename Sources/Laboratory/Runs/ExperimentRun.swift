@@ -60,7 +60,7 @@ import Topology
         self.progress = progress
         self.loop = loop
         self.live = LiveTraffic(cluster.records[0], since: .max)
-        self.runbook = Runbook(cluster, file: directory.tablesInUse, on: loop)
+        self.runbook = Runbook(cluster, file: directory.tablesInUse, plan.time, on: loop)
         self.steps = StepTaker(plan.steps, cluster, progress, self.runbook, on: loop)
         self.plannedEnd = plan.end
         self.functions = LoadFunctions(cluster, on: loop)

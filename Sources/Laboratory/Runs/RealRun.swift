@@ -66,6 +66,7 @@ struct RealRun {
             let cluster: RunCluster
             if let name = self.cluster {
                 cluster = try await RunCluster.running(name, on: loop)
+                try await self.checkTime(of: cluster)
             } else {
                 let count = Figures.count(self.plan.topology.regions.count, "region")
                 self.progress.say("starting \(count)")
@@ -97,6 +98,18 @@ struct RealRun {
         } catch {
             return .failure(error)
         }
+    }
+
+    /// At another scale the times of the file would mean something else.
+    @FleetLoop private func checkTime(of cluster: RunCluster) async throws(ClusterError) {
+        let time = self.plan.time
+        guard time != .real,
+            try await cluster.ask("GET", "/v1/status")["time"]?.uint64 != time.factor
+        else { return }
+        throw ClusterError(
+            "this experiment runs at \(time.text), and \(cluster.state.name) does not",
+            hint: "Start it so: atoll up --time x\(time.factor); or give its scale to --time here."
+        )
     }
 
     /// Judges while the cluster still runs, so that its page can show the verdict.

@@ -77,6 +77,7 @@ import Topology
             "up", directory.topology, "--cluster", name, "--fresh", "--port-offset", "\(offset)",
             "--die-with-parent",
         ]
+        words += ["--time", topology.tables.time.text]
         if isRecorded { words += ["--record", directory.record] }
         let environment = ClientEnvironment.current.setting(["ATOLL_DIR": directory.cluster])
         let command = ChildProcess.Command(

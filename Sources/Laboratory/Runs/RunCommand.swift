@@ -22,8 +22,9 @@ public struct RunCommand {
     ) throws(UsageError) -> Int32 {
         var plan: ExperimentPlan
         let (minute, regions) = (try self.minute(command), self.regions(command))
+        let time = try command.timeScale()
         do throws(TopologyError) {
-            plan = try self.plan(command, regions: regions)
+            plan = try self.plan(command, regions: regions, time)
         } catch {
             console.error(
                 "this experiment cannot be run"
@@ -68,7 +69,8 @@ public struct RunCommand {
     /// The file that was named, with the program behind `--` in place of its own.
     private static func plan(
         _ command: ParsedCommand,
-        regions: [String]?
+        regions: [String]?,
+        _ time: TimeScale?
     ) throws(TopologyError) -> ExperimentPlan {
         var plan: ExperimentPlan
         if let name = command.positional(0) {
@@ -78,11 +80,12 @@ public struct RunCommand {
                 let hasProgram = !command.program.isEmpty
                 plan = try .around(file, at: path, regions: regions, hasProgram: hasProgram)
             } else {
-                plan = try .read(path)
+                plan = try .read(path, time: time)
             }
         } else {
             plan = try .standard()
         }
+        plan.topology = plan.topology.scaled(by: time)
         if !command.program.isEmpty { plan.traffic = .command(command.program) }
         plan.waitsForProgram = plan.waitsForProgram || command.has("--wait")
         return plan
@@ -180,7 +183,8 @@ public struct RunCommand {
 
     private func line(isReal: Bool) -> String {
         var words = ["atoll", "run"] + self.command.positionals
-        for option in isReal ? ["--cluster", "--expect", "--region", "--minute"] : ["--expect"] {
+        let options = isReal ? ["--cluster", "--expect", "--region", "--minute"] : ["--expect"]
+        for option in options + ["--time"] {
             words += self.command.values(option).flatMap { [option, $0] }
         }
         if self.command.has("--wait") { words.append("--wait") }

@@ -18,7 +18,7 @@ struct SimulatedRestores {
         let regions = plan.topology.regions.map(\.name)
         var backups = BackupPlan(continuousIn: [])
         for (place, step) in plan.steps.enumerated() {
-            guard let work = step.table else { continue }
+            guard let work = step.table, work.watched == nil else { continue }
             let region = regions.firstIndex(of: work.region) ?? 0
             var moment = step.at
             switch work.action {

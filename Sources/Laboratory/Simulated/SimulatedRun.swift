@@ -90,6 +90,11 @@ struct SimulatedRun {
         scenario.faults = self.faults
         scenario.caches = self.caches.plan
         scenario.backups = self.restores.backups
+        for step in self.plan.steps {
+            guard let work = step.table, let rule = work.watched else { continue }
+            let table = work.table == self.load.table ? nil : work.table
+            scenario.watch = PlannedWatch(at: step.at, rule, table: table, in: work.region)
+        }
         return scenario
     }
 
@@ -117,6 +122,16 @@ struct SimulatedRun {
             )
         }
         self.restores.tell(report.restores, to: &events)
+        if let (outcome, end) = report.watched,
+            let place = self.plan.steps.firstIndex(where: { $0.table?.watched != nil })
+        {
+            events.steps[place].endedAt = end.nanoseconds
+            do throws(ClusterError) {
+                events.steps[place].outcome = try events.findings.note(outcome, self.plan.time)
+            } catch {
+                events.steps[place].problem = error.message
+            }
+        }
         // As the steps have them: one of them may be many faults of the simulation.
         let outages = self.plan.steps.filter(\.isFault).map { step in
             let begin = began + step.at

@@ -34,6 +34,7 @@ public struct NodeStatus: Sendable {
         public var items: Int
         public var bytes: Int
         public var members: [ReplicaID]
+        public var tombstones = 0
     }
 
     public struct Table: Sendable {
@@ -189,7 +190,8 @@ extension Node {
             applied: group.applied.value,
             items: Int(group.partition?.itemCount ?? 0),
             bytes: Int(group.partition?.sizeBytes ?? 0),
-            members: configuration.voters + configuration.learners
+            members: configuration.voters + configuration.learners,
+            tombstones: Int(group.partition?.tombstoneCount ?? 0)
         )
     }
 

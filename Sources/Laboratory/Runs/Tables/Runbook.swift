@@ -3,6 +3,7 @@ import Fleet
 import HTTP
 import Measures
 import Primitives
+import Simulation
 
 /// Takes the steps of a run that work on tables, and keeps what they took and found.
 @FleetLoop final class Runbook {
@@ -10,6 +11,7 @@ import Primitives
     private let loop: EventLoop
     /// Where a program reads which tables to use.
     private let file: String
+    private let scale: TimeScale
     private(set) var findings = Findings()
     /// Hears of the tables to use: the first is read, all are written.
     var onUse: ([String]) -> Void = { _ in }
@@ -25,7 +27,8 @@ import Primitives
     /// Names the file for programs.
     static let variable = "ATOLL_TABLES_FILE"
 
-    init(_ cluster: RunCluster, file: String, on loop: EventLoop) {
+    init(_ cluster: RunCluster, file: String, _ scale: TimeScale, on loop: EventLoop) {
+        self.scale = scale
         self.cluster = cluster
         self.file = file
         self.loop = loop
@@ -66,6 +69,11 @@ import Primitives
             let (items, different) = try await work.compare(step.table, with: other)
             self.findings.note(.differ, UInt64(different))
             outcome = "\(different) of \(Figures.count(items, "item")) differ"
+        case .watch(let rule):
+            let regions = self.cluster.state.regions.map(\.name)
+            let watch = RuleWatch(rule, table: step.table, in: step.region, of: regions, self.scale)
+            let end = await watch.run(in: self.cluster, on: self.loop) { self.isStopped }
+            outcome = try self.findings.note(end, self.scale)
         }
         self.done.append(step)
         self.findings.move = self.move
