@@ -8,6 +8,8 @@ let strict: [SwiftSetting] = [
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("InternalImportsByDefault"),
     .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
+    // Backtraces and profiles need no more. To the frontend, since SwiftPM's own `-g` comes last.
+    .unsafeFlags(["-Xfrontend", "-gline-tables-only"], .when(configuration: .release)),
 ]
 
 let settings =
@@ -20,6 +22,20 @@ let offTheDataPath: Set = [
     "Protocols", "Monitoring", "FaultInjection", "Scaling", "Backups", "Pricing", "Topology",
     "Views", "DaxControl",
     "Fleet", "Buckets", "Snapshots", "Terminal", "Shell", "Porter", "Laboratory",
+]
+
+/// For what does little work each time: without Swift's own optimiser it is built in a third of
+/// the time again.
+///
+/// Not `-Onone`: of the helpers that every module emits the linker keeps the first, also for the
+/// data path, so LLVM must still optimise them.
+let plain =
+    compact + [
+        .unsafeFlags(["-Xfrontend", "-disable-sil-perf-optzns"], .when(configuration: .release))
+    ]
+
+let cold: Set = [
+    "FaultInjection", "Backups", "Pricing", "DaxControl", "Snapshots", "Terminal", "Shell",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -36,7 +52,8 @@ func module(_ name: String, _ dependencies: [Target.Dependency] = [], files: Str
         name: name,
         dependencies: dependencies,
         exclude: ["README.md", files].compactMap { $0 },
-        swiftSettings: offTheDataPath.contains(name) ? compact : settings
+        swiftSettings: cold.contains(name)
+            ? plain : offTheDataPath.contains(name) ? compact : settings
     )
 }
 
