@@ -9,6 +9,8 @@ public final class Machine {
     public final class Process {
         @exclusivity(unchecked) public internal(set) var loop: NodeLoop
         public private(set) var storage: NodeStorage
+        /// The version of the catalog whose invariants were checked last.
+        var checkedCatalog: UInt64?
 
         init(
             _ settings: NodeSettings,
@@ -27,6 +29,7 @@ public final class Machine {
         ) throws(StoreError) {
             self.loop.replace(try Node(settings: settings, storage: storage, now: now))
             self.storage = storage
+            self.checkedCatalog = nil
         }
     }
 

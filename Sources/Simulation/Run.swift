@@ -513,10 +513,12 @@ final class Run: WorldObserver {
         let isSample = self.turnsLooked % 512 == 0
         if self.turnsLooked % 256 == 0 { self.sampleLocalIndexes(machine) }
         if self.turnsLooked.isTurnToReadStreams { self.sampleStreams(machine) }
+        let checked = process.checkedCatalog
+        process.checkedCatalog = process.loop.ask { $0.catalogVersion }
         let broken = process.loop.ask { [turns = self.turnsLooked] node in
             turns % 64 == 0
                 ? node.checkInvariants(sampleDigests: isSample, sample: turns / 512)
-                : node.checkTurn()
+                : node.checkTurn(checkedCatalog: checked)
         }
         if let text = broken.first {
             self.fail(.invariant, "\(self.world.name(machine.index)): \(text)")

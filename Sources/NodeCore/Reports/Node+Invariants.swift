@@ -23,11 +23,14 @@ extension Node {
     }
 
     /// As ``checkInvariants(sampleDigests:sample:)`` of the groups that the last turn changed.
-    public func checkTurn() -> [String] {
+    ///
+    /// The catalog is not looked at again while it has the version `checkedCatalog`.
+    public func checkTurn(checkedCatalog: UInt64?) -> [String] {
         var broken = BrokenInvariants()
         for group in self.turn.schedule.flushed where group.isHosted {
             self.check(group, &broken)
-            guard group.id == .catalog else { continue }
+        }
+        if self.catalog.version != checkedCatalog {
             broken.add(self.catalog.checkInvariants(), of: "catalog")
         }
         return broken.list
