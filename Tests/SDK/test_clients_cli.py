@@ -12,26 +12,28 @@ import pytest
 
 from conftest import unique, wait_until
 
-AWS_1 = pathlib.Path(sys.executable).parent / "aws"
-AWS_2 = pathlib.Path("/usr/bin/aws")
+# The Pythons that have them.
+AWS_1, AWS_2 = sys.executable, "/usr/bin/python3"
+FORKS = pathlib.Path(__file__).parent / "clients" / "aws_forks.py"
 US, EU, AP = "us-east-1", "eu-west-1", "ap-northeast-1"
 
 
 class Shell:
     """Runs `aws dynamodb …` with nothing set but endpoint, credentials and region."""
 
-    def __init__(self, cluster, program=AWS_1, options=()):
+    def __init__(self, cluster, python=AWS_1, options=()):
         self.cluster = cluster
-        self.program = program
         self.options = options
+        # -P: a folder beside the script is not to be taken for a package.
+        self.forks = subprocess.Popen(
+            [python, "-P", FORKS], env=cluster.client_environment(), cwd=cluster.directory,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def run(self, *words, region=US, service="dynamodb", environment=None):
-        return subprocess.run(
-            [self.program, service, *map(str, words), "--region", region, *self.options],
-            env=environment or self.cluster.client_environment(region),
-            cwd=self.cluster.directory, capture_output=True, text=True, timeout=60,
-            stdin=subprocess.DEVNULL,
-        )
+        words = [service, *map(str, words), "--region", region, *self.options]
+        environment = environment or self.cluster.client_environment(region)
+        print(json.dumps([words, environment]), file=self.forks.stdin, flush=True)
+        return subprocess.CompletedProcess(words, *json.loads(self.forks.stdout.readline()))
 
     def text(self, *words, **options):
         done = self.run(*words, **options)
@@ -52,7 +54,9 @@ class Shell:
 
 @pytest.fixture(scope="module")
 def aws(three_regions):
-    return Shell(three_regions)
+    shell = Shell(three_regions)
+    with shell.forks:
+        yield shell
 
 
 @pytest.fixture(scope="module")
@@ -304,7 +308,9 @@ def test_a_profile_names_the_endpoint(aws, table, three_regions):
 
 @pytest.fixture(scope="module")
 def aws_2(three_regions):
-    return Shell(three_regions, AWS_2, ("--endpoint-url", three_regions.endpoint))
+    shell = Shell(three_regions, AWS_2, ("--endpoint-url", three_regions.endpoint))
+    with shell.forks:
+        yield shell
 
 
 def test_version_2_puts_and_pages(aws_2, table):
