@@ -57,6 +57,8 @@ public struct CaseFile: Sendable {
     /// Writes of which two operations claim to be the maker.
     private var isShared: [Bool]
     let loaded: LoadedTables
+    /// By the table's number: whether all replicas that it ever had were strong ones.
+    private var strong: [UInt32: Bool] = [:]
     let walks: WalkFinder
     /// When the last write began, or landed somewhere: a position in the order of events.
     let lastChange: UInt32
@@ -94,6 +96,10 @@ public struct CaseFile: Sendable {
         self.writers = [UInt32](repeating: Self.none, count: names.writeCount)
         self.stamps = [HistoryStamp?](repeating: nil, count: names.writeCount)
         self.isShared = [Bool](repeating: false, count: names.writeCount)
+        for (birth, _) in evidence.births where birth.origin != nil {
+            self.strong[birth.table.number] =
+                birth.isStrong && self.strong[birth.table.number] ?? true
+        }
         for write in self.loaded.ambiguous { self.isShared[Int(write.number)] = true }
         for (row, operation) in operations.enumerated() {
             guard let write = operation.write else { continue }
@@ -117,6 +123,11 @@ public struct CaseFile: Sendable {
 
     public func operation(_ row: UInt32) -> Operation { self.evidence.operations[Int(row)] }
     public func decision(_ row: UInt32) -> Applied { self.evidence.applied[Int(row)] }
+
+    /// Whether the key's table is strongly consistent over its regions.
+    public func isStrong(_ key: Int) -> Bool {
+        self.strong[self.names.tableNumber(of: KeyName(UInt32(key)))] ?? false
+    }
 
     /// The operation that made a version; nil if the history has none.
     func writer(of write: WriteName) -> UInt32? {

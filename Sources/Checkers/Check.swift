@@ -1,6 +1,8 @@
 /// Everything that can be checked, by name.
 public enum Check: String, CaseIterable, Sendable {
     case linearizability
+    case acrossRegions = "across-regions"
+    case sameOrder = "same-order"
 
     case transactions
 
@@ -30,7 +32,7 @@ public enum Check: String, CaseIterable, Sendable {
 
     public var group: Group {
         switch self {
-        case .linearizability: .linearizable
+        case .linearizability, .acrossRegions, .sameOrder: .linearizable
         case .transactions: .transactions
         case .convergence, .rightWinner, .nothingLost, .monotoneReplicas, .noResurrection,
             .decisions, .ties, .replicasAgree, .oneStamp, .conflicts:
@@ -46,6 +48,9 @@ public enum Check: String, CaseIterable, Sendable {
         switch self {
         case .linearizability:
             "each key of a region behaves like one register, in an order that real time allows"
+        case .acrossRegions:
+            "each key behaves like one register in all regions together, as real time allows"
+        case .sameOrder: "all regions apply the same versions of a key in the same order"
         case .transactions:
             "transactions and single writes of a region fit one order, which real time allows"
         case .convergence: "all replicas of a key hold the same at the end"
@@ -71,13 +76,17 @@ public enum Check: String, CaseIterable, Sendable {
     /// Whether it looks at nothing but what replicas hold at the end.
     var needsFinals: Bool { self == .convergence || self == .rightWinner || self == .nothingLost }
 
+    /// Whether it asks what only a strong table promises.
+    var isOfStrongTables: Bool { self == .acrossRegions || self == .sameOrder }
+
     /// What ``CheckResult/judged`` counts.
     public var subject: String {
         switch self {
         // Each region's copy of a key is judged for itself.
         case .linearizability: "keys by region"
         case .transactions: "transactions"
-        case .convergence, .rightWinner, .noResurrection, .conflicts: "keys"
+        case .acrossRegions, .sameOrder, .convergence, .rightWinner, .noResurrection, .conflicts:
+            "keys"
         case .nothingLost, .oneStamp, .monotonicWrites, .writesFollowReads: "writes"
         case .monotoneReplicas, .decisions, .ties, .replicasAgree: "decisions"
         case .readYourWrites, .monotonicReads, .staleness: "reads"
@@ -99,6 +108,8 @@ public struct CheckPlan: Sendable {
     ///
     /// DynamoDB promises them for strongly consistent reads in the region of the write only.
     public var isStrict = false
+    /// Every table is asked what a strong one promises, whatever the history says of it.
+    public var takesAllForStrong = false
     /// How many steps the search for a linear order may take for one key.
     public var stepsMax = 20_000_000
     /// How many configurations it may remember for one key, at 32 bytes each.

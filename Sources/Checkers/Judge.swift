@@ -23,10 +23,11 @@ public enum Judge {
         let wanted = plan.checks ?? Check.allCases
         let has = { (group: Check.Group) in wanted.contains { $0.group == group } }
         var results: [CheckResult] = []
-        if has(.linearizable) {
-            var check = LinearizabilityCheck(file, plan)
+        for kind in [Check.linearizability, .acrossRegions] where wanted.contains(kind) {
+            var check = LinearizabilityCheck(kind, file, plan)
             results.append(check.run())
         }
+        if wanted.contains(.sameOrder) { results.append(SameOrderCheck(file, plan).run()) }
         if has(.transactions) {
             var check = TransactionCheck(file, plan)
             results.append(check.run())
@@ -45,6 +46,21 @@ public enum Judge {
             results.append(check.run())
         }
         return self.report(results, wanted, evidence, isExplicit: plan.checks != nil)
+    }
+
+    /// Whether each key is one register over all regions, whatever kind its table is.
+    public static func acrossRegions(_ history: History) -> CheckResult {
+        self.judge(history, self.planAcrossRegions).results[0]
+    }
+
+    public static func acrossRegions(_ evidence: Evidence, _ names: HistoryNames) -> CheckResult {
+        self.judge(evidence, names, self.planAcrossRegions).results[0]
+    }
+
+    private static var planAcrossRegions: CheckPlan {
+        var plan = CheckPlan(checks: [.acrossRegions])
+        plan.takesAllForStrong = true
+        return plan
     }
 
     private static func lastWriterWins(_ file: CaseFile) -> [CheckResult] {
@@ -96,7 +112,9 @@ public enum Judge {
                 let hasOthers = parts.contains {
                     wanted.contains($0.check) && $0.check.group == check.group && $0.judged > 0
                 }
-                guard isExplicit, !hasOthers else {
+                // Who asks for all of the group has not said that there is a strong table.
+                let isIncidental = check.isOfStrongTables && wanted.contains(.linearizability)
+                guard isExplicit, !hasOthers, !isIncidental else {
                     if check.needsFinals, lacksFinals { leftOut.append(check) }
                     continue
                 }

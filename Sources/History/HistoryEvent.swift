@@ -209,6 +209,8 @@ public struct TableBirth: Equatable, Sendable {
     public var origin: RegionRank?
     /// It begins with items that no client wrote to it: it was restored or imported.
     public var isLoaded: Bool
+    /// It is a replica of a table that is strongly consistent over its regions.
+    public var isStrong: Bool
     public var time: HistoryTime
 
     public init(
@@ -216,12 +218,14 @@ public struct TableBirth: Equatable, Sendable {
         in region: RegionRank,
         from origin: RegionRank? = nil,
         isLoaded: Bool = false,
+        isStrong: Bool = false,
         time: HistoryTime
     ) {
         self.table = table
         self.region = region
         self.origin = origin
         self.isLoaded = isLoaded
+        self.isStrong = isStrong
         self.time = time
     }
 }

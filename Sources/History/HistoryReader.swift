@@ -233,6 +233,7 @@ public struct HistoryReader {
             if case .name = self.parser[.from] { origin = try self.region(.from) }
             var birth = TableBirth(name, in: region, from: origin, time: try self.requiredTime())
             birth.isLoaded = self.flag(.loaded)
+            birth.isStrong = self.flag(.strong)
             return .table(birth)
         case .apply: return .apply(try self.application())
         case .delivery: return .delivery(try self.delivery())

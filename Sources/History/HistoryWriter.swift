@@ -85,6 +85,7 @@ public struct HistoryWriter: Sendable {
             self.field("table", text: names.slice(birth.table))
             if let origin = birth.origin { self.field("from", text: self.region(origin)) }
             if birth.isLoaded { self.raw(",\"loaded\":true") }
+            if birth.isStrong { self.raw(",\"strong\":true") }
             self.field(self.clock, birth.time)
         case .apply(let application): self.append(application, names)
         case .delivery(let delivery):

@@ -8,7 +8,7 @@ enum HistoryField: UInt8, CaseIterable {
         limit
     case after, last, place
     case monotonic, virtual
-    case transaction, loaded
+    case transaction, loaded, strong
 
     /// As it stands in lines; a case is called like its field.
     private static let names = Self.allCases.map { Array("\($0)".utf8) }
@@ -22,7 +22,7 @@ enum HistoryField: UInt8, CaseIterable {
         case .format, .id, .client, .partition, .sequence, .segment, .segments, .limit, .monotonic,
             .virtual, .transaction:
             .number
-        case .consistent, .delete, .partial, .backward, .loaded: .flag
+        case .consistent, .delete, .partial, .backward, .loaded, .strong: .flag
         case .stamp, .against: .stamp
         case .write, .previous: .nameOrNull
         case .regions: .names

@@ -79,9 +79,12 @@ public enum CheckCommand {
                 )
             }
         }
+        let isAcross = command.has("--across-regions")
         // A limit alone adds an assertion to all checks; beside others it is one of them.
-        if limit != nil, !groups.isEmpty { groups.append(.staleness) }
-        var plan = groups.isEmpty ? CheckPlan() : CheckPlan(groups: groups)
+        if limit != nil, !groups.isEmpty || isAcross { groups.append(.staleness) }
+        var plan = groups.isEmpty && !isAcross ? CheckPlan() : CheckPlan(groups: groups)
+        if isAcross { plan.checks? += [.acrossRegions, .sameOrder] }
+        plan.takesAllForStrong = isAcross
         plan.stalenessMax = limit
         plan.isStrict = command.has("--strict")
         return plan

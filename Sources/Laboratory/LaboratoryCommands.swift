@@ -149,6 +149,7 @@ public enum LaboratoryCommands {
             RECORDING: a folder that "atoll up --record" or "atoll sim --record" wrote, or a file
             [MORE…]: other files that are parts of the same history
             --linearizable: each key of a region is one register
+            --across-regions: each key is one register over all regions, as in a strong table
             --transactions: those of a region fit one order, or the circle is shown
             --lww: replicas converge to the greatest stamp, and nothing is lost
             --sessions: clients read their own writes, and never backwards
@@ -159,6 +160,7 @@ public enum LaboratoryCommands {
             $ atoll check monday # all that the recording allows
             $ atoll check monday --staleness 1s # also: no read is more than 1 s behind
             $ atoll check monday --lww --json # some checks, for a program
+            $ atoll check monday --across-regions # did it behave like a strong table?
             $ atoll check monday/clients.jsonl # without what the replicas say
             """
     )

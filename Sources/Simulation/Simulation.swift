@@ -32,6 +32,8 @@ public struct Scenario: Equatable, Sendable {
     public var caches: CachePlan?
     /// Somebody waits for a long rule to take effect.
     public var watch: PlannedWatch?
+    /// The table is strongly consistent over the cluster's three regions.
+    public var strong: StrongPlan?
 
     public init(seed: UInt64, plan: ClusterPlan, workload: WorkloadPlan, duration: Nanoseconds) {
         self.seed = seed

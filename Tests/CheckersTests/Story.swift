@@ -126,12 +126,20 @@ struct Story {
     mutating func makeTable(
         in region: RegionRank = 0,
         from origin: RegionRank? = nil,
-        isLoaded: Bool = false
+        isLoaded: Bool = false,
+        isStrong: Bool = false
     ) {
         let table = self.history.names.table("t")
         self.history.append(
             .table(
-                TableBirth(table, in: region, from: origin, isLoaded: isLoaded, time: self.now())
+                TableBirth(
+                    table,
+                    in: region,
+                    from: origin,
+                    isLoaded: isLoaded,
+                    isStrong: isStrong,
+                    time: self.now()
+                )
             )
         )
     }

@@ -71,6 +71,8 @@ struct ConflictCheck {
         guard let first = rows.first else { return }
         let region = self.file.decision(first).region
         self.result.judged += 1
+        // Each version has seen all before it, whichever region speaks of it first.
+        if self.file.isStrong(key) { return }
         let isLocal = rows.allSatisfy {
             let record = self.file.evidence.applied[Int($0)]
             return record.region == region && record.stamp.region == region

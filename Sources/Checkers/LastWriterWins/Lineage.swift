@@ -71,6 +71,18 @@ struct Lineage {
         }
     }
 
+    /// The versions of a key in a strong table, each of which was built upon the one before it.
+    init(inOneLine records: some Sequence<Applied>) {
+        for record in records.sorted(by: { $0.stamp < $1.stamp })
+        where self.byStamp[record.stamp] == nil {
+            let (depth, base) = (self.versions.count, self.versions.indices.last)
+            self.byStamp[record.stamp] = depth
+            self.versions.append(
+                Version(stamp: record.stamp, write: record.write, base: base, depth: depth)
+            )
+        }
+    }
+
     /// What a line says, made when it is the first of its version.
     private mutating func version(_ record: Applied, upon held: Int?) -> Int {
         if let known = self.byStamp[record.stamp] { return known }
@@ -153,10 +165,10 @@ extension CaseFile {
         for key in 0..<self.keyCount {
             let rows = self.applied[key]
             guard let first = rows.first else { continue }
-            let lineage = Lineage(
-                rows.lazy.map(self.decision),
-                regions: self.names.regions.count
-            )
+            let records = rows.lazy.map(self.decision)
+            let lineage =
+                self.isStrong(key)
+                ? Lineage(inOneLine: records) : Lineage(records, regions: self.names.regions.count)
             let writes = self.acknowledgedWrites(key).known
             let makers = Dictionary(uniqueKeysWithValues: writes.map { ($0.stamp, $0.row) })
             let held = self.finals[key].compactMap { self.evidence.finals[Int($0)].stamp }.max()

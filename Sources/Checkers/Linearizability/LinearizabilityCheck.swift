@@ -1,6 +1,6 @@
 import History
 
-/// Judges each key of each region as a register.
+/// Judges each key as a register: in each region, or in all together if its table is strong.
 ///
 /// Operations of one region are judged together. A key that several regions write is judged where
 /// apply lines tell when the others' writes landed; elsewhere it is counted as not judged. A region
@@ -10,7 +10,7 @@ struct LinearizabilityCheck {
     private let plan: CheckPlan
     private var builder: RegisterBuilder
     private var lives: Lives
-    private var result = CheckResult(.linearizability)
+    private var result: CheckResult
     private var chained = 0
     private var searched = 0
     private var foreign = 0
@@ -18,7 +18,8 @@ struct LinearizabilityCheck {
     private var operations = 0
     private var firstUnknown: String?
 
-    init(_ file: CaseFile, _ plan: CheckPlan) {
+    init(_ check: Check, _ file: CaseFile, _ plan: CheckPlan) {
+        self.result = CheckResult(check)
         self.file = file
         self.plan = plan
         self.builder = RegisterBuilder(file)
@@ -28,6 +29,14 @@ struct LinearizabilityCheck {
     mutating func run() -> CheckResult {
         var rows: [UInt32] = []
         for key in 0..<self.file.keyCount {
+            if self.result.check == .acrossRegions {
+                guard self.plan.takesAllForStrong || self.file.isStrong(key) else { continue }
+                let life = Life(partition: nil, rows: Array(self.file.operations[key]))
+                self.judge(key, nil, life, isForeign: false)
+                continue
+            }
+            // What holds in all regions together holds in each.
+            if self.file.isStrong(key) { continue }
             let (regions, writers) = self.regions(of: key)
             for region in regions {
                 rows.removeAll(keepingCapacity: true)
@@ -71,7 +80,7 @@ struct LinearizabilityCheck {
         return (asked.sorted(), wrote)
     }
 
-    private mutating func judge(_ key: Int, _ region: RegionRank, _ life: Life, isForeign: Bool) {
+    private mutating func judge(_ key: Int, _ region: RegionRank?, _ life: Life, isForeign: Bool) {
         do throws(RegisterProblem) {
             try self.builder.build(key: key, region: region, life, isForeign: isForeign)
         } catch {
@@ -97,7 +106,7 @@ struct LinearizabilityCheck {
         }
     }
 
-    private mutating func search(_ key: Int, _ region: RegionRank) {
+    private mutating func search(_ key: Int, _ region: RegionRank?) {
         let steps = self.builder.register.steps
         // The order of the region's log nearly always is one, and is found at once.
         let byLog = self.builder.stepsByLog
@@ -133,21 +142,23 @@ struct LinearizabilityCheck {
         }
     }
 
-    private mutating func undecide(_ key: Int, _ region: RegionRank, _ why: String) {
+    private mutating func undecide(_ key: Int, _ region: RegionRank?, _ why: String) {
         self.undecided += 1
         if self.firstUnknown == nil {
-            self.firstUnknown =
-                "\(self.file.text(key)) in \(self.file.names.display(region: region)): \(why)"
+            self.firstUnknown = "\(self.place(key, region)): \(why)"
         }
     }
 
     private mutating func violate(
         _ key: Int,
-        _ region: RegionRank,
+        _ region: RegionRank?,
         _ summary: String,
         _ lines: [String]
     ) {
-        let place = "\(self.file.text(key)) in \(self.file.names.display(region: region))"
-        self.result.violate("\(place): \(summary)", lines)
+        self.result.violate("\(self.place(key, region)): \(summary)", lines)
+    }
+
+    private func place(_ key: Int, _ region: RegionRank?) -> String {
+        self.file.text(key) + (region.map { " in \(self.file.names.display(region: $0))" } ?? "")
     }
 }

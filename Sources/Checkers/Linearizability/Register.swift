@@ -38,10 +38,11 @@ struct Step {
     var isRequired: Bool
 }
 
-/// One key in one region, ready to be judged.
+/// One key in one region or in all, ready to be judged.
 struct Register {
     var key: Int
-    var region: RegionRank
+    /// Nil for all regions.
+    var region: RegionRank?
     var steps: [Step] = []
     var hasBlindRequirements: Bool {
         self.steps.contains { $0.isRequired && $0.requirement.isBlind }

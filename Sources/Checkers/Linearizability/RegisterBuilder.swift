@@ -1,6 +1,6 @@
 import History
 
-/// Turns operations on one key in one region into the steps of a register.
+/// Turns operations on one key, in one region or in all, into the steps of a register.
 ///
 /// Writes of other regions that landed here are steps, too: their replicas' apply lines are the
 /// evidence of when (between the write's invocation and the first line) and after what.
@@ -23,7 +23,7 @@ struct RegisterBuilder {
     /// The next register; forgets the former.
     mutating func build(
         key: Int,
-        region: RegionRank,
+        region: RegionRank?,
         _ life: Life,
         isForeign: Bool
     ) throws(RegisterProblem) {
@@ -197,7 +197,8 @@ struct RegisterBuilder {
         var moments: [WriteName: UInt32] = [:]
         for row in self.file.applied[self.register.key] {
             let record = applied[Int(row)]
-            guard record.region == self.register.region, record.decision == .applied,
+            guard record.region == self.register.region ?? record.region,
+                record.decision == .applied,
                 let write = record.write.name, moments[write] == nil
             else { continue }
             moments[write] = record.rank
