@@ -96,6 +96,7 @@ let package = Package(
         module("PartiQL", ["Primitives", "DataModel", "Expressions"]),
         module("Placement", ["Primitives"]),
         module("Consensus", ["Primitives"]),
+        module("Quorum", ["Primitives", "Consensus"]),
         module("Replication", ["Primitives"]),
         module("Throttling", ["Primitives"]),
         module("Tables", ["Primitives", "DataModel", "Expressions", "Replication"]),
@@ -118,7 +119,7 @@ let package = Package(
             "Groups",
             [
                 "Primitives", "DataModel", "Placement", "Consensus", "Replication", "Tables",
-                "Journaling",
+                "Journaling", "Quorum",
             ]
         ),
         module(
@@ -126,6 +127,7 @@ let package = Package(
             [
                 "Primitives", "DataModel", "Expressions", "Placement", "Consensus", "Replication",
                 "Tables", "Journaling", "Groups", "Service", "Catalog", "PartiQL", "Throttling",
+                "Quorum",
             ]
         ),
 

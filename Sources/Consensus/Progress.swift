@@ -57,8 +57,8 @@ struct Progress: Sendable {
 
     var hasUnanswered: Bool { self.state == .probing(isSent: true) || !self.inflight.isEmpty }
 
-    var hasRoom: Bool {
-        self.inflight.count < ConsensusLimits.inflightMessagesMax
+    func hasRoom(appendsMax: Int) -> Bool {
+        self.inflight.count < appendsMax
             && self.inflightBytes < ConsensusLimits.inflightBytesMax
     }
 
@@ -226,7 +226,7 @@ struct Progress: Sendable {
         self.inflightBytes = 0
     }
 
-    func checkInvariants(last: LogIndex) -> [String] {
+    func checkInvariants(last: LogIndex, appendsMax: Int) -> [String] {
         var broken = BrokenInvariants()
         broken.expect(self.match < self.next, "next is not behind match")
         broken.expect(self.next <= last.next, "next is behind the log")
@@ -240,7 +240,7 @@ struct Progress: Sendable {
             broken.expect(newest.last < self.next, "more is on its way than was sent")
         }
         broken.expect(
-            self.inflight.count <= ConsensusLimits.inflightMessagesMax,
+            self.inflight.count <= appendsMax,
             "\(self.inflight.count) appends are on their way"
         )
         return broken.list

@@ -118,7 +118,7 @@ extension Replica {
             return nil
         }
         if peer.next <= self.log.last.index {
-            guard peer.hasRoom, let append = self.append(peer.next, true, &batch, storage) else {
+            guard peer.hasRoom(appendsMax: self.appendsInFlightMax), let append = self.append(peer.next, true, &batch, storage) else {
                 return nil
             }
             let bytes = append.entries.reduce(0) { $0 + $1.size }
@@ -242,6 +242,11 @@ extension Replica {
         responsive += self.peers.count { $0.isVoter && !$0.isSilent(at: now) }
         guard responsive < self.configuration.majority else { return }
         self.resign(into: &effects)
+    }
+
+    /// The host hears no majority: an idle leader would not find that out by itself.
+    public mutating func stepDown(into effects: inout [RaftEffect]) {
+        if self.isLeader { self.resign(into: &effects) }
     }
 
     /// Gives up leadership and says so: followers of a live node have no other way to know.

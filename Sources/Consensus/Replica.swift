@@ -95,6 +95,8 @@ public struct Replica: Sendable {
     var random: SplitMix64
     /// When the last turn ended.
     var turn: Instant = .zero
+    /// Appends on their way to one follower; a long way holds more.
+    public var appendsInFlightMax = ConsensusLimits.inflightMessagesMax
     /// A mistake to be found; only simulations set it.
     public var bug: Bug?
 

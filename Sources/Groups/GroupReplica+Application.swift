@@ -50,6 +50,7 @@ extension GroupReplica {
     public func loseWaiters(_ turn: inout Turn) {
         for waiter in self.waiters { turn.ask(.lost(waiter.ticket, wasRead: waiter.needsLease)) }
         self.waiters = []
+        self.vacateSeat(&turn)
     }
 
     // MARK: Applying

@@ -1,5 +1,6 @@
 public import Consensus
 public import Primitives
+import Quorum
 import Replication
 import Tables
 
@@ -114,6 +115,8 @@ extension GroupReplica {
 
     /// Hands leadership over; refused while another hand-over is under way.
     public func handOver(to peer: ReplicaID, _ turn: inout Turn) {
+        // Of what waits for other regions the successor could tell nobody.
+        if let seat = self.seat, seat.voter.waitingCount > 0 { return seat.successor = peer }
         self.step(&turn) { raft, _, effects in
             _ = try? raft.transferLeadership(to: peer, into: &effects)
         }

@@ -1,6 +1,7 @@
 import Consensus
 import Journaling
 import Primitives
+import Quorum
 import Replication
 import Tables
 
@@ -20,6 +21,10 @@ extension GroupReplica {
             broken.expect(self.waiters.isEmpty, "\(self.waiters.count) wait without a leader")
             broken.expect(!self.feed.isFollowed, "readers without leadership")
             broken.expect(self.partition?.isLeading != true, "decisions without leadership")
+        }
+        if let seat = self.seat {
+            broken.expect(self.raft.isLeader, "a voter without leadership")
+            broken.add(seat.voter.checkInvariants(), of: "shared log")
         }
         var previous = applied
         for waiter in self.waiters {

@@ -13,7 +13,7 @@ extension GroupReplica {
     public var leader: ReplicaID? { self.raft.leader }
     public var isLeader: Bool { self.raft.isLeader }
     /// What would be proposed has to wait for the next leader.
-    public var isHandingOver: Bool { self.raft.isHandingOver }
+    public var isHandingOver: Bool { self.raft.isHandingOver || self.seat?.successor != nil }
     public var isVoter: Bool { self.members.voters.contains(self.replica) }
     public var committed: LogIndex { self.raft.commitIndex }
     public var applied: LogIndex { self.raft.appliedIndex }

@@ -35,6 +35,10 @@ public final class GroupReplica {
     /// The partition's stage when its readers were last opened.
     @exclusivity(unchecked) var stageFollowed = Partition.Stage.open
 
+    /// Of a strong table, while this replica leads.
+    @exclusivity(unchecked) var seat: VoterSeat?
+    /// The entry by which this leader has last opened or closed the shared log.
+    @exclusivity(unchecked) var seatChangedAt = LogIndex.zero
     /// In the order of their indexes.
     @exclusivity(unchecked) var waiters: [Waiter] = []
     /// The snapshot that this replica is receiving.

@@ -63,6 +63,12 @@ public enum GroupLimits {
     /// A file of the vault is followed by the next; only whole files are given up.
     public static let archiveFileBytes = 8 << 20
     public static let unarchivedBytesMax: UInt64 = 256 << 20
+    /// Bytes of a shared log's entries with which a command that stores them ends.
+    public static let sharedAppendBytes = 1 << 20
+    /// Entries of a shared log that one command drops.
+    public static let sharedTrimEntries: UInt64 = 4_096
+    /// A shared log is applied only while fewer entries wait in the partition's own.
+    public static let sharedBacklog: UInt64 = 1_024
 }
 
 /// When replicas try again.
@@ -100,6 +106,8 @@ public enum GroupTiming {
     public static let archiveRetry: Nanoseconds = .milliseconds(100)
     /// A file of the vault grows for so long at most.
     public static let archiveFile: Nanoseconds = .seconds(3_600)
+    /// How often it is put on record how far a shared log is applied, while that changes.
+    public static let sharedRecord: Nanoseconds = .seconds(1)
     /// How long a sender and a receiver of a snapshot wait for each other.
     public static let snapshotPatience: Nanoseconds = .seconds(10)
 }

@@ -1,6 +1,7 @@
 public import Consensus
 public import Journaling
 public import Primitives
+public import Quorum
 public import Replication
 public import Tables
 
@@ -153,6 +154,10 @@ public enum GroupOutput {
     case snapshotNeeded(to: ReplicaID)
     /// Changes for another region.
     case ship(Shipment)
+    /// For the voter of a strong table's partition in another region.
+    indirect case vote(QuorumMessage, to: NodeID)
+    /// What was submitted to the shared log is not applied here.
+    case rejected(Ticket, Rejection)
     /// Part of a batch for another partition of the region.
     case feed(FeedOrigin, FeedBatch, PartitionID)
     /// A block for the vault.

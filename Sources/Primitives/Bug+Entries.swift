@@ -511,5 +511,35 @@ extension Bug {
             "A cache's replica keeps its entries although it has missed changes.",
             "replicas agree with the primary; streams that break"
         ),
+        Entry(
+            "strong-read-stays-local",
+            "A strong read of a strong table asks no other region.",
+            "linearizability across regions; busy keys"
+        ),
+        Entry(
+            "read-joins-sent-fence",
+            "A strong read waits for a fence that had left before it began.",
+            "linearizability across regions; busy keys"
+        ),
+        Entry(
+            "vote-leaves-unrecorded",
+            "A region's voter answers before the region has that on record.",
+            "regions apply the same; leaders die within regions"
+        ),
+        Entry(
+            "shared-entry-applied-twice",
+            "A region's next leader applies entries of the shared log again.",
+            "regions apply the same; leaders die within regions"
+        ),
+        Entry(
+            "resubmitted-too-soon",
+            "What a former leader of the shared log has not answered is submitted again at once.",
+            "no write is applied twice; regions are lost"
+        ),
+        Entry(
+            "stamp-from-leaders-clock",
+            "The leader of a shared log stamps by its clock alone.",
+            "no acknowledged write is lost; skewed clocks, regions are lost"
+        ),
     ]
 }

@@ -133,6 +133,14 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case cacheAnswersStrongReads
     case cacheMissesGap
 
+    // Strong tables.
+    case strongReadStaysLocal
+    case readJoinsSentFence
+    case voteLeavesUnrecorded
+    case sharedEntryAppliedTwice
+    case resubmittedTooSoon
+    case stampFromLeadersClock
+
     /// As `--bug` takes it.
     public var name: String { self.entry.name }
     /// What is wrong, in one line.

@@ -135,7 +135,7 @@ extension Swarm.Given {
             .staleMapAccepted,
             .voteNotPersisted, .shorterLogElected, .logCutPastMatch, .batchHalfApplied,
             .segmentDroppedUnflushed, .factsLeftBehind, .movedEntriesLost, .acknowledgedBeforeSync,
-            .newSegmentUnsynced:
+            .newSegmentUnsynced, .strongReadStaysLocal, .readJoinsSentFence, .voteLeavesUnrecorded, .sharedEntryAppliedTwice, .resubmittedTooSoon, .stampFromLeadersClock:
             Self(tables: .swarm)
         }
     }

@@ -111,7 +111,7 @@ struct ApplyRecorder: Sendable {
             self.newest = max(self.newest, partition.newest)
             for entry in command.entries { self.turn[entry.key] = .some(entry.record?.stamp) }
         case .handover, .cursorMoved, .tombstonesKept, .indexStarted, .indexMoved, .indexDropped,
-            .indexBatch, .streamChanged, .readerMoved, .readerGone, .archive:
+            .indexBatch, .streamChanged, .readerMoved, .readerGone, .archive, .sharedLog:
             break
         }
     }

@@ -35,6 +35,7 @@ enum Command: Equatable {
     /// In an heir: records of a parent.
     case inherited(InheritCommand)
     case archive(ArchiveCommand)
+    case sharedLog(SharedLogCommand)
 
     enum Kind: UInt8 {
         case write = 1
@@ -63,6 +64,8 @@ enum Command: Equatable {
         case archive = 21
         /// A moment, and then the payload of a command that changes items.
         case dated = 22
+        /// Since format 15.
+        case sharedLog = 23
     }
 
     private static let dateBytes = 9
@@ -137,6 +140,7 @@ enum Command: Equatable {
         case .handover(let command): Self.payload(.handover, command.encode)
         case .inherited(let command): Self.payload(.inherited, reserving: 1_024, command.encode)
         case .archive(let command): Self.payload(.archive, command.encode)
+        case .sharedLog(let command): Self.payload(.sharedLog, reserving: 1_024, command.encode)
         }
     }
 
@@ -185,6 +189,7 @@ enum Command: Equatable {
             case .handover: self = .handover(try HandoverCommand(from: &reader))
             case .inherited: self = .inherited(try InheritCommand(from: &reader))
             case .archive: self = .archive(try ArchiveCommand(from: &reader))
+            case .sharedLog: self = .sharedLog(try SharedLogCommand(from: &reader))
             case .dated: throw DecodingError(offset: start)
             }
             guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }

@@ -94,6 +94,7 @@ extension Partition {
         case .archive(let command):
             self.archiving.follow(command, at: index)
             self.dirty.insert(.archiving)
+        case .sharedLog(let command): self.apply(command, store)
         }
         if let moment = Command.moment(of: payload) {
             self.archiving.note(moment)
@@ -131,6 +132,10 @@ extension Partition {
         try self.count(write.deltas, write.key)
         self.totals = write.totals
         self.newest = max(self.newest, write.record.stamp)
+        if self.sharedLog.stage == .open {
+            self.sharedLog.written = write.record.stamp.time
+            self.dirty.insert(.sharedLog)
+        }
         let key = PartitionKeys.item(self.id, write.key)
         if write.isRemoval {
             store.delete(.item, key)

@@ -22,6 +22,8 @@ public struct WriteRequest: Sendable {
     public var returnsOld: Bool
     /// The item's time to live ends here, which its stream tells.
     var isExpiry = false
+    /// The indexes whose keys it must fit, in the place of those that the partition has.
+    var indexes: [IndexDefinition]?
 
     public init(
         key: ItemKey,
@@ -182,6 +184,44 @@ extension Partition {
         }
     }
 
+    /// Decides a write of a strong table, as every region does at its place in the shared log.
+    ///
+    /// Nothing of the region goes into it: the stamp is the log's, and the `indexes` are those that
+    /// the writer's region knew.
+    ///
+    /// - Throws: what the client is told instead of an answer.
+    public func evaluate(
+        shared write: WriteRequest,
+        _ stamp: Stamp,
+        indexes: [IndexDefinition],
+        _ clocks: Clocks,
+        _ store: any Store
+    ) throws(WriteError) -> Evaluated {
+        var write = write
+        write.indexes = indexes
+        switch try self.judge(write, store) {
+        case .conditionFailed(let item, let stamp, _):
+            return .conditionFailed(item: item, stamp: stamp, dependsOn: nil)
+        // What it rests on is committed between the regions, and cannot be lost.
+        case .impossible(let error, _): throw error
+        case .possible(let judged):
+            var outcome = judged.outcome
+            guard judged.changesItem else { return .unchanged(outcome, dependsOn: nil) }
+            outcome.stamp = stamp
+            let proposal = try self.proposal(
+                write.key,
+                VersionVector(stamp),
+                judged.new,
+                replacing: judged.replaced,
+                clocks,
+                isExpiry: false,
+                &outcome,
+                store
+            )
+            return .proposal(proposal, outcome)
+        }
+    }
+
     /// The log entry that may still be lost, and by which an item's collection is too large.
     func entry(behind error: WriteError, _ key: ItemKey) -> UInt64? {
         guard error == .collectionTooLarge,
@@ -233,8 +273,8 @@ extension Partition {
         _ store: any Store
     ) throws(WriteError) -> Judgement {
         let old = write.needsOld ? record?.item : nil
-        if case .put(let item) = write.action, self.isIndexed {
-            try self.checkIndexKeys(item, isUpdate: false)
+        if case .put(let item) = write.action, self.isIndexed || write.indexes != nil {
+            try self.checkIndexKeys(item, of: write.indexes, isUpdate: false)
         }
         let liveStamp = record.flatMap { $0.isTombstone ? nil : $0.stamp }
         if let condition = write.condition {
@@ -244,8 +284,8 @@ extension Partition {
             }
         }
         let new = try Self.image(of: write, over: old)
-        if case .update(_?, _) = write.action, let new, self.isIndexed {
-            try self.checkIndexKeys(new.item, isUpdate: true)
+        if case .update(_?, _) = write.action, let new, self.isIndexed || write.indexes != nil {
+            try self.checkIndexKeys(new.item, of: write.indexes, isUpdate: true)
         }
         if let new, !self.descriptor.locals.isEmpty,
             new.item.isTooLarge(with: self.descriptor.locals, self.descriptor.schema)

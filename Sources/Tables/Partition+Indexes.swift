@@ -37,9 +37,13 @@ extension Partition {
     // MARK: Deciding
 
     /// Refuses an item that an index could not take.
-    func checkIndexKeys(_ item: Item, isUpdate: Bool) throws(WriteError) {
+    func checkIndexKeys(_ item: Item, of given: [IndexDefinition]? = nil, isUpdate: Bool) throws(WriteError) {
         do throws(IndexKeyFault) {
-            for index in self.proposedIndexes { try index.definition.check(item) }
+            if let given {
+                for index in given { try index.check(item) }
+            } else {
+                for index in self.proposedIndexes { try index.definition.check(item) }
+            }
             for local in self.descriptor.locals { try local.check(item) }
         } catch {
             throw .indexKey(error, isUpdate: isUpdate)

@@ -42,6 +42,11 @@ extension Partition {
             self.archiving.encode(into: &writer)
             store.put(.meta, PartitionKeys.meta(self.id, .archiving), writer.bytes)
         }
+        if self.dirty.contains(.sharedLog) {
+            var writer = ByteWriter(reserving: 64)
+            self.sharedLog.encode(into: &writer)
+            store.put(.meta, PartitionKeys.meta(self.id, .sharedLog), writer.bytes)
+        }
         self.persistIndexMeta(into: store)
         while let (bucket, sum) = self.digest.takeDirty() {
             let bytes = withUnsafeBytes(of: sum.littleEndian) { Array($0) }
@@ -118,6 +123,7 @@ extension Partition {
         case PartitionKeys.Kind.archiving.rawValue:
             _ = try KeyRange(from: &reader)
             self.archiving = try Archiving(from: &reader)
+        case PartitionKeys.Kind.sharedLog.rawValue: self.sharedLog = try SharedLog(from: &reader)
         default:
             guard kind >= PartitionKeys.Kind.digest.rawValue else {
                 throw DecodingError(offset: 0)

@@ -86,6 +86,7 @@ public struct Partition: Sendable {
     /// Of an heir, until it opens.
     var portions: [Portion] = []
     public internal(set) var archiving = Archiving()
+    public internal(set) var sharedLog = SharedLog()
 
     var dirty: Dirty = []
     /// A mistake to be found; only simulations set it.
@@ -134,6 +135,7 @@ public struct Partition: Sendable {
         static let readers = Dirty(rawValue: 128)
         static let succession = Dirty(rawValue: 256)
         static let archiving = Dirty(rawValue: 512)
+        static let sharedLog = Dirty(rawValue: 1_024)
     }
 
     /// A partition without items.
@@ -291,7 +293,7 @@ public struct Partition: Sendable {
             self.cover(command.tokens.notes, at: index)
         case .handover, .cursorMoved, .tombstonesKept, .localLoss, .indexStarted, .indexMoved,
             .indexDropped,
-            .streamChanged, .readerMoved, .readerGone, .archive:
+            .streamChanged, .readerMoved, .readerGone, .archive, .sharedLog:
             break
         }
     }

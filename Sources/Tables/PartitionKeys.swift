@@ -20,6 +20,8 @@ public enum PartitionKeys {
         case succession = 0x09
         /// Since format 14.
         case archiving = 0x0A
+        /// Since format 15.
+        case sharedLog = 0x0B
         /// Plus the number of the bucket, up to 0x7F.
         case digest = 0x40
     }
@@ -30,6 +32,11 @@ public enum PartitionKeys {
     /// A record of a group that has no partition.
     public static func foreign(_ group: PartitionID) -> [UInt8] {
         self.prefix(group) + [self.firstForeignKind]
+    }
+
+    /// An entry of a strong table's shared log, in ``Space/meta`` behind all records.
+    static func sharedEntry(_ partition: PartitionID, _ index: UInt64) -> [UInt8] {
+        self.prefix(partition) + [self.firstForeignKind + 1] + self.bigEndian(index)
     }
 
     public static func prefix(_ partition: PartitionID) -> [UInt8] {

@@ -5,7 +5,7 @@ import Testing
 @Suite("Layers") struct LayerTests {
     /// The core, and what judges it: no I/O, no clock, no threads.
     static let core: Set<String> = [
-        "Primitives", "DataModel", "Expressions", "PartiQL", "Placement", "Consensus",
+        "Primitives", "DataModel", "Expressions", "PartiQL", "Placement", "Consensus", "Quorum",
         "Replication", "Tables", "Journaling", "Groups", "Service", "Catalog", "NodeCore", "HTTP",
         "History", "Throttling", "Archive", "Caching",
         "Checkers", "Measures", "Simulation", "Pricing", "Interchange",
@@ -21,12 +21,14 @@ import Testing
         "PartiQL": ["Primitives", "DataModel", "Expressions"],
         "Placement": ["Primitives"],
         "Consensus": ["Primitives"],
+        "Quorum": ["Primitives", "Consensus"],
         "Replication": ["Primitives"],
         "Throttling": ["Primitives"],
         "Tables": ["Primitives", "DataModel", "Expressions", "Replication"],
         "Journaling": ["Primitives", "Consensus", "Tables"],
         "Archive": ["Primitives", "DataModel", "Tables"],
         "Groups": [
+            "Quorum",
             "Primitives", "DataModel", "Placement", "Consensus", "Replication", "Tables",
             "Journaling",
         ],
@@ -37,7 +39,7 @@ import Testing
         "Catalog": ["Primitives", "DataModel", "Placement", "Replication", "Service"],
         "NodeCore": [
             "Primitives", "DataModel", "Expressions", "Placement", "Consensus", "Replication",
-            "Tables", "Journaling", "Groups", "Service", "Catalog", "PartiQL", "Throttling",
+            "Tables", "Journaling", "Groups", "Service", "Catalog", "PartiQL", "Throttling", "Quorum",
         ],
         "HTTP": ["Primitives", "CText"],
         "DaxWire": ["Primitives", "DataModel", "Expressions", "Service", "Protocols"],

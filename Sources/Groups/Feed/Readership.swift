@@ -1,5 +1,6 @@
 public import DataModel
 public import Primitives
+public import Quorum
 public import Replication
 public import Tables
 
@@ -58,6 +59,24 @@ public struct Readership: Equatable, Sendable {
         }
     }
 
+    /// The log that the partitions of a strong table share with other regions.
+    public struct Quorum: Equatable, Sendable {
+        /// Tells it from others that the table had before.
+        public var id: UInt64
+        public var electorate: Electorate
+        /// The region keeps the log, and no items.
+        public var isWitness = false
+        /// The table is made in the region: its partitions are never placed anew.
+        public var mayOpen = true
+        /// The others leave, and the table goes on here alone once the log has ended.
+        public var isEnding = false
+
+        public init(id: UInt64, _ electorate: Electorate) {
+            self.id = id
+            self.electorate = electorate
+        }
+    }
+
     /// The table's name, by which its replication is paused.
     public var table = ""
     public var isGlobal = false
@@ -70,6 +89,7 @@ public struct Readership: Equatable, Sendable {
     /// Readers of streams that keep their places here.
     public var triggers: [UInt64] = []
     public var archive: Archive?
+    public var quorum: Quorum?
     /// The table was deleted: only its streams can still be read.
     public var isSealed = false
     /// The catalog that says so: a reader that is younger is only unknown to it.

@@ -9,6 +9,7 @@ extension Partition {
         for space in [Space.item, .ledger, .index, .transaction] {
             store.deleteRange(space, from: PartitionKeys.prefix(self.id), to: end)
         }
+        self.dropSharedLog(store)
         let foreign = PartitionKeys.prefix(self.id) + [PartitionKeys.firstForeignKind]
         store.deleteRange(.meta, from: self.coreKey, to: foreign)
         var rest = Partition(

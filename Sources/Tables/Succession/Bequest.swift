@@ -118,7 +118,7 @@ extension Command {
             return batch.entries.map { .init(key: $0.key, record: $0.record) }
         case .tombstonesCollected(let keys): return keys.map { .init(key: $0, record: nil) }
         case .cursorMoved, .tombstonesKept, .localLoss, .indexStarted, .indexMoved, .indexDropped,
-            .streamChanged, .readerMoved, .readerGone, .archive, .handover, .inherited:
+            .streamChanged, .readerMoved, .readerGone, .archive, .sharedLog, .handover, .inherited:
             return []
         }
     }
