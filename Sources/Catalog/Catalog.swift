@@ -186,7 +186,7 @@ public struct Catalog: Sendable {
         )
         for (position, table) in self.tables.enumerated() {
             broken.expect(
-                self.positionByName[table.name] == position,
+                self.positionByName[self.key(of: table)] == position,
                 "table \(table.name) is not found"
             )
             broken.expect(table.id.number <= self.version, "table \(table.name) is of the future")
@@ -216,12 +216,12 @@ public struct Catalog: Sendable {
     }
 
     private mutating func create(_ record: TableRecord, at index: UInt64) -> Change {
-        guard self.positionByName[record.name] == nil else { return .tableExists }
+        guard self.positionByName[self.key(of: record)] == nil else { return .tableExists }
         var record = record
         record.id = TableID(index)
         record.version = index
         self.tables.append(record)
-        self.positionByName[record.name] = self.tables.count - 1
+        self.positionByName[self.key(of: record)] = self.tables.count - 1
         self.addPartitions(of: record.id, count: record.partitionCount)
         _ = self.placeIndexes(of: self.tables.count - 1, at: index)
         return .created(record.id)
@@ -276,7 +276,7 @@ public struct Catalog: Sendable {
     mutating func reindex() {
         self.positionByName.removeAll(keepingCapacity: true)
         for (position, table) in self.tables.enumerated() {
-            self.positionByName[table.name] = position
+            self.positionByName[self.key(of: table)] = position
         }
     }
 

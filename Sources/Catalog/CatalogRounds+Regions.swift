@@ -54,7 +54,7 @@ extension CatalogRounds {
     /// A table that another region wants gone from here, and that is protected against it: it
     /// stays. (The other region had not heard of the protection.)
     private func kept(_ table: TableRecord) -> TableRecord? {
-        guard table.settings.isDeletionProtected,
+        guard table.settings.isDeletionProtected, !table.isStrong,
             table.global?.status(of: self.region) == .deleting
         else { return nil }
         var next = table
@@ -72,7 +72,9 @@ extension CatalogRounds {
         in region: RegionID,
         _ catalog: Catalog
     ) {
-        guard let table = catalog.table(named: name) else { return }
+        guard let table = catalog.table(named: name, id) ?? catalog.table(named: name) else {
+            return
+        }
         if table.global?.id == id {
             self.heard(version, digest: digest, of: table, in: region)
         } else if catalog.bug == .namesakeConfirmed {
@@ -91,7 +93,7 @@ extension CatalogRounds {
         _ catalog: Catalog
     ) -> CatalogCommand? {
         // An answer that came late says nothing of a replica that has made itself known since.
-        guard let table = catalog.table(named: name), let global = table.global, global.id == id,
+        guard let table = catalog.table(named: name, id), let global = table.global,
             global[region] != nil, global.stamp(of: .replica(region)) == listed
         else { return nil }
         var next = table

@@ -195,6 +195,7 @@ public struct CatalogRounds {
             // What was reported of a departure that did not come about counts for no later one.
             self.reports[table.id]?.removeAll { $0.progress == .passedOn }
         }
+        if !table.isStrong { self.reports[table.id]?.removeAll { $0.progress == .occupied } }
         if !table.awaitsArchive(in: self.region) {
             self.reports[table.id]?.removeAll { $0.progress == .archived }
             self.hasPassed(table.id, .archive)
@@ -262,7 +263,9 @@ public struct CatalogRounds {
         guard let global = table.global else {
             return next == table ? [] : [.propose(self.change(table, to: next))]
         }
-        if self.rejoins(&next, global, catalog) { return [.propose(self.change(table, to: next))] }
+        if self.endsStrong(&next, global) || self.rejoins(&next, global, catalog) {
+            return [.propose(self.change(table, to: next))]
+        }
         if let command = self.permission(of: table, global) { return [.propose(command)] }
         let informed = self.confirmations.regions(with: global.version, of: table.id)
         // One that leaves, or is denied, is told until it answers that it has left; and who is to
@@ -305,6 +308,22 @@ public struct CatalogRounds {
 
     func change(_ table: TableRecord, to next: TableRecord) -> CatalogCommand {
         .changeTable(next.stamped(asChangeOf: table, by: self.region, at: self.wall))
+    }
+
+    /// Whether a strong table is left to this region alone, or cannot become one after all.
+    private func endsStrong(_ next: inout TableRecord, _ global: GlobalState) -> Bool {
+        guard global.strong != nil, next.serves(in: self.region) else { return false }
+        if global.replicas.count == 1 {
+            next.global = nil
+            return true
+        }
+        let report = self.reports[next.id]?.first { $0.progress == .occupied }
+        guard report?.joined.time == global.id.createdAt.nanoseconds, !global.isLast(self.region)
+        else { return false }
+        for replica in global.replicas where replica.region != self.region {
+            next.global?.mark(replica.region, .deleting)
+        }
+        return true
     }
 
     /// Whether a region has to join once more, or is to be forgotten, before anything else.

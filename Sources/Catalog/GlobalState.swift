@@ -65,6 +65,8 @@ public struct GlobalState: Equatable, Sendable {
     public internal(set) var version: VersionVector
     /// By rank.
     public var replicas: [Replica]
+    /// Nil where the last writer wins.
+    public var strong: StrongRegions?
     /// How often a region has gone before all others had what was written to it.
     var reunions: UInt64 = 0
     /// The last changes of parts, by part, those among them that are gone; a part that is not named
@@ -266,6 +268,7 @@ extension GlobalState {
         isReady: Bool
     ) -> Step {
         guard let mine = self[own], !self.isAbandoned(mine) else { return .leave }
+        if self.strong?.witness == own, self.replicas.count == 1 { return .leave }
         var next = self
         for place in self.replicas.indices where self.replicas[place].status == .creating {
             let replica = self.replicas[place]
@@ -315,9 +318,12 @@ extension GlobalState {
             next.reunite()
             return .change(next)
         }
-        // One that is denied can pass nothing on.
-        let isDenied = self[own]?.deniedSince != nil
-        guard isDenied || staying.allSatisfy({ complete.contains($0.region) }) else { return .wait }
+        // One that is denied can pass nothing on; a strong one that never served has nothing to.
+        let isExcused =
+            self[own]?.deniedSince != nil || self.strong != nil && self[own]?.isFilled == false
+        guard isExcused || staying.allSatisfy({ complete.contains($0.region) }) else {
+            return .wait
+        }
         let heirs = staying.isEmpty ? others : staying
         return heirs.contains { informed.contains($0.region) } ? .leave : .wait
     }
@@ -328,7 +334,7 @@ extension GlobalState {
     /// deletes its own replica, somebody did.)
     private var lastRemoved: RegionID? {
         self.replicas.map { (region: $0.region, stamp: self.stamp(of: .replica($0.region))) }
-            .filter { $0.stamp.region != $0.region }
+            .filter { $0.stamp.region != $0.region && $0.region != self.strong?.witness }
             .max { $0.stamp < $1.stamp }?.region
     }
 }

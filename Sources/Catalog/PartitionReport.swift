@@ -16,6 +16,8 @@ public struct PartitionReport: Equatable, Sendable {
         case streamed
         /// Of the reporting region itself, which deletes the table: the vault has all of it.
         case archived
+        /// Of the reporting region itself, which made the table strong: it was not empty after all.
+        case occupied
     }
 
     public var progress: Progress

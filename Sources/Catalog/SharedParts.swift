@@ -5,7 +5,8 @@ import Service
 
 /// A part of what all regions of a global table have in common; each is changed by itself.
 ///
-/// Tags, policies and the protection against deletion are each region's own.
+/// Tags, policies and the protection against deletion are each region's own, and so is the stream
+/// of a strong table.
 public enum SharedPart: Hashable, Comparable, Sendable {
     case replica(RegionID)
     /// Billing mode, throughput and its bounds.
@@ -25,7 +26,8 @@ public enum SharedPart: Hashable, Comparable, Sendable {
 
 extension TableRecord {
     var sharedParts: [SharedPart] {
-        (self.global?.replicas ?? []).map { .replica($0.region) } + SharedPart.settings
+        (self.global?.replicas ?? []).map { .replica($0.region) }
+            + SharedPart.settings.filter { $0 != .stream || !self.isStrong }
             + self.options.globals.filter { $0.status != .deleting }.map { .index($0.name) }
     }
 
@@ -241,6 +243,7 @@ extension TableRecord {
         copy.settings.stream = self.settings.stream.map {
             catalog.newStream($0.view, of: self.name, at: wall)
         }
+        if self.isWitness(in: catalog.region) { copy.settings.stream = nil }
         copy.id = TableID(0)
         copy.version = 0
         copy.status = .creating

@@ -10,11 +10,15 @@ extension TableRecord {
     private static let capacityKind: UInt8 = 6
     /// Since format 14: its archive and its load follow those.
     private static let backupKind: UInt8 = 7
+    /// Since format 15: the regions of a strong table follow those.
+    private static let strongKind: UInt8 = 8
 
     public func encode(into writer: inout ByteWriter) {
         let states = [self.options.capacity] + self.options.globals.map(\.capacity)
-        let isPlain = states.allSatisfy(\.isEmpty) && !self.usesBackups
-        writer.u8(self.usesBackups ? Self.backupKind : isPlain ? Self.plainKind : Self.capacityKind)
+        var kind = states.allSatisfy(\.isEmpty) ? Self.plainKind : Self.capacityKind
+        if self.usesBackups { kind = Self.backupKind }
+        if self.isStrong { kind = Self.strongKind }
+        writer.u8(kind)
         writer.varint(self.id.number)
         writer.varint(self.version)
         writer.string(self.name)
@@ -26,13 +30,14 @@ extension TableRecord {
         writer.optional(self.global) { $1.encode(into: &$0) }
         writer.optional(self.lapsed) { $1.encode(into: &$0) }
         self.options.encode(into: &writer)
-        for state in states where !isPlain { state.encode(into: &writer) }
-        if self.usesBackups { self.options.encodeBackups(into: &writer) }
+        for state in states where kind >= Self.capacityKind { state.encode(into: &writer) }
+        if kind >= Self.backupKind { self.options.encodeBackups(into: &writer) }
+        self.global?.strong?.encode(into: &writer)
     }
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
         let kind = try reader.u8()
-        guard (Self.plainKind...Self.backupKind).contains(kind) else {
+        guard (Self.plainKind...Self.strongKind).contains(kind) else {
             throw DecodingError(offset: reader.offset)
         }
         let id = TableID(try reader.varint())
@@ -66,7 +71,10 @@ extension TableRecord {
         for place in self.options.globals.indices {
             self.options.globals[place].capacity = try CapacityState(decoding: &reader)
         }
-        if kind == Self.backupKind { try self.options.restoreBackups(from: &reader) }
+        if kind >= Self.backupKind { try self.options.restoreBackups(from: &reader) }
+        guard kind == Self.strongKind else { return }
+        let strong = try StrongRegions(decoding: &reader)
+        self.global?.strong = strong
     }
 
     public var encoded: [UInt8] {

@@ -88,7 +88,10 @@ public struct TableRecord: Equatable, Sendable {
 
     /// Whether nothing that the table holds in a region is there alone.
     func isReplaceable(in region: RegionID) -> Bool {
-        guard let global, let replica = global[region], replica.status == .creating else {
+        // A strong replica may have voted.
+        guard let global, global.strong == nil, let replica = global[region],
+            replica.status == .creating
+        else {
             return self.status == .creating
         }
         // All others may have gone since they filled it.
@@ -140,6 +143,6 @@ extension TableStatus {
     func serves(in region: RegionID, _ global: GlobalState?) -> Bool {
         guard self == .active || self == .updating else { return false }
         guard let global else { return true }
-        return global.status(of: region) == .active
+        return global.status(of: region) == .active && global.strong?.witness != region
     }
 }

@@ -74,7 +74,10 @@ extension Replica {
                 peer.isVoter == self.configuration.voters.contains(peer.peer),
                 "a peer's vote"
             )
-            let found = peer.checkInvariants(last: self.log.last.index, appendsMax: self.appendsInFlightMax)
+            let found = peer.checkInvariants(
+                last: self.log.last.index,
+                appendsMax: self.appendsInFlightMax
+            )
             broken.add(found, of: "peer \(peer.peer.node.index)")
         }
     }

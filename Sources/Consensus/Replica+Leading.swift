@@ -118,7 +118,9 @@ extension Replica {
             return nil
         }
         if peer.next <= self.log.last.index {
-            guard peer.hasRoom(appendsMax: self.appendsInFlightMax), let append = self.append(peer.next, true, &batch, storage) else {
+            guard peer.hasRoom(appendsMax: self.appendsInFlightMax),
+                let append = self.append(peer.next, true, &batch, storage)
+            else {
                 return nil
             }
             let bytes = append.entries.reduce(0) { $0 + $1.size }

@@ -30,7 +30,8 @@ extension GroupReplica {
     public func sweepExpired(by attribute: [UInt8], _ turn: inout Turn) -> Bool {
         // The period may have become shorter.
         self.expiry.nextAt = min(self.expiry.nextAt, turn.now + turn.settings.expiryPeriod)
-        guard self.takesWrites, !self.isStrong, self.expiry.nextAt <= turn.now, let partition = self.partition
+        guard self.takesWrites, !self.isStrong, self.expiry.nextAt <= turn.now,
+            let partition = self.partition
         else {
             return false
         }

@@ -102,6 +102,7 @@ extension Node {
         case .lineage(let report): self.take(report)
         case .heat(let report): self.heat.policy.take(report, from: sender, now: self.turn.now)
         case .capacity(let news): self.take(news, from: sender)
+        case .quorum(let post): self.receive(post)
         case .replicate(let batch): self.receive(batch)
         case .replicated(let answer): self.receive(answer)
         case .globalTable(let notice): self.receive(notice)

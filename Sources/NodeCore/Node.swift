@@ -37,6 +37,7 @@ public struct Node {
     var outgoingSnapshots: SlotTable<OutgoingSnapshot>
     var triggers: TriggerDesk
     var gate: Gate
+    var strong = StrongDesk()
     var heat = HeatDesk()
     var rhythm = Rhythm()
     var relief = Relief()
@@ -103,6 +104,9 @@ public struct Node {
     /// A store that can no longer be read; the host stops the node.
     public var storeFailure: StoreError? { self.turn.failure }
 
+    /// Since the start a table here was strong.
+    public var usesStrongTables: Bool { self.strong.isUsed }
+
     /// What an exact clock shows when the monotonic one stands at zero, as the host last told it.
     public var exactClockZero: UInt64? { self.turn.clocks.hybrid.exactZero }
 
@@ -133,6 +137,14 @@ public struct Node {
             self.gate.usage.follow(self.catalog)
         }
         if self.gate.capacity.isPressing { self.shareCapacity() }
+        self.outbox.end(&effects)
+    }
+
+    /// After the commit: strong reads that waited for the store to show it.
+    mutating func readFenced(now: Instant, into effects: inout [Effect]) {
+        self.turn.begin(now: now, wall: self.turn.wall)
+        self.outbox.begin(&effects)
+        for conclusion in self.strong.takeFencedReads() { self.conclude(conclusion, nil) }
         self.outbox.end(&effects)
     }
 

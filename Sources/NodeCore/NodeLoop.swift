@@ -76,6 +76,7 @@ public struct NodeLoop: ~Copyable {
     public mutating func committed(now: Instant, into performed: inout [Effect]) {
         self.isStalled = false
         self.node.turnCommitted()
+        if self.node.strong.hasFencedReads { self.node.readFenced(now: now, into: &self.effects) }
         if self.node.triggers.hasCalls { self.withdrawCalls(now: now) }
         swap(&self.effects, &performed)
         self.effects.clear()

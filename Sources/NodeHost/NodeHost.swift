@@ -346,6 +346,7 @@ public final class NodeHost {
         self.tellClock()
         // From then on no earlier binary can go on with these data, nor beside this node.
         if self.turns.node.usesBackups { self.network.write(Formats.backups) }
+        if self.turns.node.usesStrongTables { self.network.write(Formats.strongTables) }
         if self.turns.node.usesDenials { self.network.write(Formats.longRules) }
     }
 

@@ -18,6 +18,8 @@ public struct Formats: Equatable, Sendable {
     public static let capacityAndTraces: UInt16 = 13
     /// The first whose tables are archived and loaded.
     public static let backups: UInt16 = 14
+    /// The first whose tables share logs between regions.
+    public static let strongTables: UInt16 = 15
     /// The first whose time is scaled, and whose replicas can lose their permission.
     public static let longRules: UInt16 = 15
 

@@ -32,7 +32,9 @@ extension Voter {
                 replica.message(from: peer, raft, leaseHeld: isLed, log, into: &asked)
             }
         case .submit(let term, let submission):
-            if submission.origin == message.from { self.admit(submission, in: term, time, &effects) }
+            if submission.origin == message.from {
+                self.admit(submission, in: term, time, &effects)
+            }
         case .rejected(let epoch, let count, let rejection):
             self.rejected(.init(epoch: epoch, count: count), rejection, &effects)
         }

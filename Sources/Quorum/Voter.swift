@@ -186,7 +186,8 @@ public struct Voter {
     private mutating func measureLag(now: Instant) {
         let told = self.links.first { $0.region == self.leader }?.beat
         guard self.raft.leaderReady || told?.leads == true else { return }
-        if self.applied >= self.goal.index { self.levelAt = self.goal.at } else { return }
+        guard self.applied >= self.goal.index else { return }
+        self.levelAt = self.goal.at
         self.goal = (max(self.raft.commitIndex, told?.commit ?? .zero), now)
         if self.applied >= self.goal.index { self.levelAt = now }
     }

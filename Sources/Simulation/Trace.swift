@@ -148,6 +148,7 @@ extension NodeCore.Message {
         case .lineage: return 30
         case .heat: return 40
         case .capacity: return 41
+        case .quorum: return 70
         case .partitionEnded(let partition): return 25 &+ partition.number << 8
         case .moveReport(_, let since, _): return 60 &+ since << 8
         }
@@ -179,6 +180,7 @@ extension NodeCore.Message {
         case .capacity: return "capacity"
         case .heat(let report): return "heat of \(report.entries.count) replicas"
         case .lineage(let report): return "lineage \(report)"
+        case .quorum(let post): return "shared log of \(post.table)"
         case .partitionEnded(let partition): return "group \(partition.number) ended"
         case .moveReport(let partition, _, let isDone):
             return "group \(partition.number) \(isDone ? "has moved" : "moves")"

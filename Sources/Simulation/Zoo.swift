@@ -135,7 +135,8 @@ extension Swarm.Given {
             .staleMapAccepted,
             .voteNotPersisted, .shorterLogElected, .logCutPastMatch, .batchHalfApplied,
             .segmentDroppedUnflushed, .factsLeftBehind, .movedEntriesLost, .acknowledgedBeforeSync,
-            .newSegmentUnsynced, .strongReadStaysLocal, .readJoinsSentFence, .voteLeavesUnrecorded, .sharedEntryAppliedTwice, .resubmittedTooSoon, .stampFromLeadersClock:
+            .newSegmentUnsynced, .strongReadStaysLocal, .readJoinsSentFence, .voteLeavesUnrecorded,
+            .sharedEntryAppliedTwice, .resubmittedTooSoon, .stampFromLeadersClock:
             Self(tables: .swarm)
         }
     }

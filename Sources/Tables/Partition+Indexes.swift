@@ -37,7 +37,9 @@ extension Partition {
     // MARK: Deciding
 
     /// Refuses an item that an index could not take.
-    func checkIndexKeys(_ item: Item, of given: [IndexDefinition]? = nil, isUpdate: Bool) throws(WriteError) {
+    func checkIndexKeys(_ item: Item, of given: [IndexDefinition]? = nil, isUpdate: Bool)
+        throws(WriteError)
+    {
         do throws(IndexKeyFault) {
             if let given {
                 for index in given { try index.check(item) }

@@ -39,7 +39,8 @@ import Testing
         "Catalog": ["Primitives", "DataModel", "Placement", "Replication", "Service"],
         "NodeCore": [
             "Primitives", "DataModel", "Expressions", "Placement", "Consensus", "Replication",
-            "Tables", "Journaling", "Groups", "Service", "Catalog", "PartiQL", "Throttling", "Quorum",
+            "Tables", "Journaling", "Groups", "Service", "Catalog", "PartiQL", "Throttling",
+            "Quorum",
         ],
         "HTTP": ["Primitives", "CText"],
         "DaxWire": ["Primitives", "DataModel", "Expressions", "Service", "Protocols"],

@@ -112,7 +112,13 @@ extension ControlPlane {
             }
         }
         description.isDenied = global[self.catalog.region]?.deniedSince != nil
-        let isChanging = global.replicas.contains { $0.status != .active }
+        description.isStrong = table.isStrong
+        if let witness = global.strong?.witness.map(self.layout.name) {
+            description.witnesses = description.replicas.filter { $0.region == witness }
+            description.replicas.removeAll { $0.region == witness }
+        }
+        let isChanging =
+            global.replicas.contains { $0.status != .active } || table.isStrong && !table.isGlobal
         if isChanging, description.status == .active { description.status = .updating }
         switch global.status(of: self.catalog.region) {
         case .creating: description.status = .creating

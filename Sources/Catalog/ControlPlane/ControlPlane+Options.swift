@@ -242,6 +242,7 @@ extension ControlPlane {
         _ isEnabled: Bool,
         _ table: TableRecord
     ) throws(ServiceError) -> TimeToLive {
+        guard !table.isStrong else { throw .strongTimeToLive }
         let present = table.options.timeToLive
         let since = table.options.timeToLiveChangedAt.map {
             self.wall.nanoseconds &- $0.nanoseconds

@@ -9,24 +9,12 @@ extension ControlPlane {
         of table: inout TableRecord,
         _ update: ReplicaUpdate
     ) throws(ServiceError) -> RegionID? {
-        let isOfSettings = update == .update(region: update.region) && table.isGlobal
-        guard update.region != self.regionName || isOfSettings else {
-            throw .validation(
-                "Cannot add or delete the local region through ReplicaUpdates. "
-                    + "Use CreateTable, DeleteTable, or UpdateTable as required."
-            )
-        }
-        guard let region = self.layout.region(named: update.region) else {
-            throw .validation(
-                "Region \(update.region) is not supported. The latest version of global tables are "
-                    + "only supported in the following regions: ["
-                    + self.layout.currentRegions.joined(separator: ", ") + "]"
-            )
-        }
+        let isOfSettings = update == .update(region: self.regionName) && table.isGlobal
+        let region = isOfSettings ? self.catalog.region : try self.otherRegion(named: update.region)
         let own = self.catalog.region
         let id = GlobalTableID(region: own, table: table.id, createdAt: table.createdAt)
         var global = table.global ?? GlobalState(id)
-        let isMember = global[region] != nil
+        let isMember = global[region] != nil && global.strong?.witness != region
         switch update {
         case .create:
             guard !isMember else { throw .replicaExists(table.name) }
@@ -38,7 +26,7 @@ extension ControlPlane {
                 table.settings.stream ?? self.newStream(.newAndOldImages, of: table.name)
             return region
         case .delete:
-            guard let replica = global[region] else {
+            guard isMember, let replica = global[region] else {
                 throw .replicaUnknown(update.region, of: table)
             }
             guard !replica.isProtected else { throw .protectedTable }
@@ -50,8 +38,25 @@ extension ControlPlane {
         return nil
     }
 
+    func otherRegion(named name: String) throws(ServiceError) -> RegionID {
+        guard name != self.regionName else {
+            throw .validation(
+                "Cannot add or delete the local region through ReplicaUpdates. "
+                    + "Use CreateTable, DeleteTable, or UpdateTable as required."
+            )
+        }
+        guard let region = self.layout.region(named: name) else {
+            throw .validation(
+                "Region \(name) is not supported. The latest version of global tables are "
+                    + "only supported in the following regions: ["
+                    + self.layout.currentRegions.joined(separator: ", ") + "]"
+            )
+        }
+        return region
+    }
+
     /// Other regions' writes are written as well: the capacity for them has to come by itself.
-    private func checkWritesScale(_ table: TableRecord) throws(ServiceError) {
+    func checkWritesScale(_ table: TableRecord) throws(ServiceError) {
         guard table.settings.billingMode == .provisioned else { return }
         for holder in table.holders where table.index(holder)?.status != .deleting {
             let scaling = table[holder].state.scaling

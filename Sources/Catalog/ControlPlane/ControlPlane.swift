@@ -49,18 +49,25 @@ public struct ControlPlane {
 
     var regionName: String { self.layout.name(of: self.catalog.region) }
 
-    /// Decides an operation on tables; `isFree` once the region of a new replica has said so.
-    public func decide(
-        _ operation: TableOperation,
-        isFree: Bool = false
-    ) throws(ServiceError) -> Decision {
+    /// Decides an operation on tables.
+    ///
+    /// The regions in `free` have said that the name of a new replica is free there; `hasItems` is
+    /// what is known here of a table that is to be strong.
+    public func decide(_ operation: TableOperation, free: [RegionID] = [], hasItems: Bool = false)
+        throws(ServiceError) -> Decision
+    {
         switch operation {
         case .create(let request): return try self.create(request)
         case .describe(let name): return .describe(try self.table(named: name))
         case .list(let request): return .answer(self.tableNames(request))
         case .delete(let name): return try self.delete(try self.table(named: name))
         case .update(let request):
-            return try self.update(try self.table(named: request.table), request, isFree: isFree)
+            return try self.update(
+                try self.table(named: request.table),
+                request,
+                free,
+                hasItems: hasItems
+            )
         case .option(let option): return try self.decide(option)
         case .trigger(let trigger): return try self.decide(trigger)
         case .listStreams(let request): return .answer(self.streams(request))
@@ -137,6 +144,7 @@ public struct ControlPlane {
             throw .indexesInUse
         }
         guard status == .active else { throw .tableInUse(table.name, status) }
+        guard !table.isStrong else { throw .strongReplicaAlone }
         var next = table
         if table.isGlobal {
             // Another region must know that this one leaves before the local copy goes.
@@ -152,17 +160,24 @@ public struct ControlPlane {
     private func update(
         _ table: TableRecord,
         _ request: UpdateTableRequest,
-        isFree: Bool
+        _ free: [RegionID],
+        hasItems: Bool
     ) throws(ServiceError) -> Decision {
         let status = self.description(of: table).status
         guard status == .active || status == .updating && self.mayChange(table, request) else {
             throw self.inUse(table, status, request)
         }
         var next = table
-        if let update = request.replicas.first {
+        let update = request.replicas.first
+        let isOfMembers = update.map { $0 != .update(region: $0.region) } == true
+        if request.isStrong || request.witness != nil || table.isStrong && isOfMembers {
+            let added = try self.changeStrongRegions(of: &next, request, hasItems: hasItems)
+            if let region = added.first(where: { !free.contains($0) }) { return .inquire(region) }
+        } else if let update {
+            guard request.replicas.count == 1 else { throw .severalReplicas }
             let added = try self.changeReplicas(of: &next, update)
             try self.changeReads(of: &next, in: update, to: request.replicaReads)
-            if let added, !isFree { return .inquire(added) }
+            if let added, !free.contains(added) { return .inquire(added) }
         } else {
             next.settings = try self.settings(of: table, changedBy: request)
             try self.changeOptions(of: &next, from: table, by: request)
@@ -225,7 +240,7 @@ public struct ControlPlane {
             guard settings.stream != nil else {
                 throw .validation("Table has no stream to disable: TableName: \(table.name)")
             }
-            guard !table.isGlobal else {
+            guard !table.isGlobal || table.isStrong else {
                 throw .validation(
                     "One or more parameter values were invalid: Disabling Stream is not allowed "
                         + "for a Global Table replica."
@@ -237,7 +252,9 @@ public struct ControlPlane {
     }
 
     private func tableNames(_ request: ListTablesRequest) -> OperationResponse {
-        let names = self.catalog.tables.map(\.name).sorted {
+        let names = self.catalog.tables.filter { !$0.isWitness(in: self.catalog.region) }.map(
+            \.name
+        ).sorted {
             $0.utf8.lexicographicallyPrecedes($1.utf8)
         }
         let rest = request.exclusiveStart.map { start in

@@ -175,6 +175,7 @@ extension Catalog {
             let home = self.map.table(of: parents[0].id)
         else { throw .unknown }
         guard self.isSettled(home) else { throw .unsettled }
+        guard self.table(home)?.isStrong != true else { throw .strong }
         guard parents.allSatisfy({ self.lineage.succession(of: $0.id) == nil }) else {
             throw .underWay
         }

@@ -19,6 +19,7 @@ public enum ReshapingRefusal: String, Error, Equatable, Sendable {
     case unknown = "no such partition serves; it may have been split or merged meanwhile"
     case underWay = "the partition is being split or merged already"
     case unsettled = "its table or index is still being made, or is being deleted"
+    case strong = "the partitions of a strong table are the same in all its regions, for good"
     case outside = "the cut does not lie inside the partition"
     case localIndex = "an item collection cannot be cut while its table has a local index"
     case apart = "the partitions are not neighbours in one table"

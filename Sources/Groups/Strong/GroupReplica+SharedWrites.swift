@@ -52,7 +52,13 @@ extension GroupReplica {
         let outcome: SharedOutcome
         do throws(WriteError) {
             func decide(_ partition: inout Partition) throws(WriteError) -> Evaluated {
-                try partition.evaluate(shared: write, stamp, indexes: indexes, turn.clocks, turn.store)
+                try partition.evaluate(
+                    shared: write,
+                    stamp,
+                    indexes: indexes,
+                    turn.clocks,
+                    turn.store
+                )
             }
             switch try decide(&self.partition!) {
             case .proposal(let proposal, let written):

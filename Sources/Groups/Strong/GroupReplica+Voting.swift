@@ -1,6 +1,7 @@
 import Consensus
 public import Primitives
 public import Quorum
+import Replication
 import Tables
 
 /// A partition of a strong table: its leader in the region votes on the log that the regions share.
@@ -17,11 +18,13 @@ extension GroupReplica {
         return !(quorum.isEnding && stage == .ended)
     }
 
-    /// Whether the end of a turn has something to do about a shared log.
-    public var sharesLog: Bool {
-        self.raft.isLeader && self.partition != nil
-            && (self.readers.quorum != nil || self.partition?.sharedLog.stage != .closed)
+    /// By the catalog, or by its own record.
+    public var hasSharedLog: Bool {
+        self.readers.quorum != nil || self.partition?.sharedLog.stage ?? .closed != .closed
     }
+
+    /// Whether the end of a turn has something to do about a shared log.
+    public var sharesLog: Bool { self.raft.isLeader && self.hasSharedLog }
 
     /// It was to share a log, and had items, or was being split: the table cannot be strong.
     public var isOccupied: Bool {
@@ -32,6 +35,11 @@ extension GroupReplica {
 
     /// Nil unless the region's voter runs here.
     public func voterStatus(now: Instant) -> VoterStatus? { self.seat?.voter.status(now: now) }
+
+    /// Whether the shared log has a leader, and a region's voter is heard.
+    public func votes(with region: RegionID, now: Instant) -> Bool {
+        self.seat?.voter.leader != nil && self.seat?.voter.hears(region, now: now) == true
+    }
 
     /// Whether a region has said that it has applied the end of the shared log.
     public func hasEndedLog(in region: RegionID) -> Bool {
@@ -76,7 +84,7 @@ extension GroupReplica {
         guard let seat = self.seat, let quorum = self.readers.quorum else { return }
         var effects: [VoterEffect] = []
         if seat.tickAt <= turn.now {
-            seat.tickAt = turn.now + ConsensusLimits.tickInterval
+            seat.tickAt = turn.now + NodeTiming.tick
             seat.voter.electorate = quorum.electorate
             seat.voter.hasEnded = self.partition?.sharedLog.stage == .ended
             if quorum.isEnding, !seat.isOver, seat.voter.isIdle || seat.endAt <= turn.now {
@@ -123,7 +131,9 @@ extension GroupReplica {
         self.seatChangedAt = (try? self.propose(self.partition!.proposal(command), &turn)) ?? .zero
     }
 
-    private func newSeat(_ quorum: Readership.Quorum, _ stored: SharedLog, _ turn: inout Turn) -> VoterSeat {
+    private func newSeat(_ quorum: Readership.Quorum, _ stored: SharedLog, _ turn: inout Turn)
+        -> VoterSeat
+    {
         var record = VoterRecord()
         (record.term, record.vote) = (Term(stored.term), stored.vote)
         (record.base, record.last) = (LogPosition(stored.base), LogPosition(stored.last))

@@ -16,7 +16,8 @@ final class SharedEntries: LogStorage {
     }
 
     func add(_ entries: ArraySlice<Entry>, byCommand command: UInt64) {
-        while let last = self.unsettled.last, last.entry.index >= entries[entries.startIndex].index {
+        while let last = self.unsettled.last, last.entry.index >= entries[entries.startIndex].index
+        {
             self.unsettled.removeLast()
         }
         self.unsettled += entries.map { ($0, command) }
@@ -38,10 +39,20 @@ final class SharedEntries: LogStorage {
         }
         do throws(StoreError) {
             let indexes = from.value...min(through.value, first - 1)
-            let stored = try SharedLog.entries(indexes, of: self.partition, bytesMax: bytesMax, self.store)
+            let stored = try SharedLog.entries(
+                indexes,
+                of: self.partition,
+                bytesMax: bytesMax,
+                self.store
+            )
             let found = zip(indexes, stored).map { index, entry in
                 let kind: Entry.Kind = entry.payload.isEmpty ? .noop : .command
-                return Entry(term: Term(entry.term), index: LogIndex(index), kind: kind, payload: entry.payload)
+                return Entry(
+                    term: Term(entry.term),
+                    index: LogIndex(index),
+                    kind: kind,
+                    payload: entry.payload
+                )
             }
             return found.isEmpty ? nil : found
         } catch {

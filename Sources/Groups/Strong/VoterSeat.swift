@@ -52,13 +52,17 @@ final class VoterSeat {
     func take(_ effects: [VoterEffect], _ turn: inout Turn) {
         for effect in effects {
             switch effect {
-            case .vote(let term, let region): self.unwritten.append(.voted(term: term.value, region))
+            case .vote(let term, let region):
+                self.unwritten.append(.voted(term: term.value, region))
             case .append(let entries): self.append(entries)
-            case .rejected(let ticket, let rejection): turn.ask(.rejected(Ticket(ticket), rejection))
+            case .rejected(let ticket, let rejection):
+                turn.ask(.rejected(Ticket(ticket), rejection))
             case .send(let message, let region, let node):
                 var commands = self.commandCount
                 if turn.settings.bug == .voteLeavesUnrecorded { commands = 0 }
-                self.held.append(Held(commands: commands, message: message, region: region, node: node))
+                self.held.append(
+                    Held(commands: commands, message: message, region: region, node: node)
+                )
             }
         }
     }
@@ -73,7 +77,9 @@ final class VoterSeat {
             }
             rest = rest.dropFirst(part.count)
             let stored = part.map { SharedLog.Entry(term: $0.term.value, payload: $0.payload) }
-            self.unwritten.append(.appended(from: first.index.value, stored, latest: self.voter.latest))
+            self.unwritten.append(
+                .appended(from: first.index.value, stored, latest: self.voter.latest)
+            )
             let command = self.commandCount
             self.log.add(part, byCommand: command)
         }

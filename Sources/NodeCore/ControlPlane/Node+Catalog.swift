@@ -150,6 +150,7 @@ extension Node {
         case .created(let id):
             guard let table = self.catalog.table(id) else { return }
             if table.usesBackups { self.usesBackups = true }
+            if table.isStrong { self.strong.isUsed = true }
             if table.hasDenial { self.usesDenials = true }
             self.replicaMade(of: table)
             self.foundPartitions(of: id)
@@ -251,8 +252,15 @@ extension Node {
     private func reports(of table: TableRecord, _ group: GroupReplica) -> [PartitionReport] {
         let replicas = table.global?.destinations ?? []
         var reports = replicas.filter {
-            $0.status == .creating && !$0.isFilled && group.hasFilled($0.region, $0.joined)
+            $0.status == .creating && !$0.isFilled
+                && (group.hasFilled($0.region, $0.joined)
+                    || group.votes(with: $0.region, now: self.turn.now))
         }.map { PartitionReport(.filled, group.id, $0) }
+        if let since = table.global?.id.createdAt, group.isOccupied {
+            reports.append(
+                PartitionReport(.occupied, group.id, in: self.settings.region, at: since)
+            )
+        }
         // Of a new replica the indexes are to have what it was given; what is added later is not.
         let indexes = table.options.globals.filter { !$0.isAdded && $0.status != .deleting }
         if let own = replicas.first(where: { $0.region == self.settings.region }),
@@ -265,7 +273,9 @@ extension Node {
         if table.global?.status(of: self.settings.region) == .deleting,
             group.leadsAlone(self.turn.peers, now: self.turn.now)
         {
-            reports += replicas.filter { group.hasPassedOnAll(to: $0.region, $0.joined) }.map {
+            reports += replicas.filter {
+                group.hasPassedOnAll(to: $0.region, $0.joined) || group.hasEndedLog(in: $0.region)
+            }.map {
                 PartitionReport(.passedOn, group.id, $0)
             }
         }

@@ -66,15 +66,14 @@ extension Node {
             let answer = GlobalTableAnswer.inquired(call: call, exists: exists)
             self.outbox.send(.globalTableAnswer(answer), to: from)
         case .question(let call, let from, let name, let id):
-            let table = self.catalog.table(named: name)
-            let record = table?.global?.id == id ? table?.shared.encoded : nil
+            let record = self.catalog.table(named: name, id)?.shared.encoded
             let answer = GlobalTableAnswer.present(call: call, record: record)
             self.outbox.send(.globalTableAnswer(answer), to: from)
         case .state(let from, let bytes):
             // Who handed it on may have a later layout; the sender tells it again.
             guard self.outbox.lists(from) else { return }
             guard let record = TableRecord(bytes), let global = record.global else { return }
-            if let table = self.catalog.table(named: record.name), table.global?.id == global.id {
+            if let table = self.catalog.table(named: record.name, global.id) {
                 self.takeIn(record, global, from: from, into: table)
             } else {
                 self.consider(record, global, from: from)
@@ -115,7 +114,9 @@ extension Node {
     private mutating func consider(_ record: TableRecord, _ global: GlobalState, from node: NodeID)
     {
         guard let replica = global[self.settings.region] else { return }
-        let isFree = self.catalog.position(named: record.name) == nil
+        let isFree =
+            self.catalog.position(named: record.name) == nil
+            || record.isWitness(in: self.settings.region)
         guard isFree, replica.status == .creating, !replica.isFilled else {
             let answer = GlobalTableAnswer.absent(
                 table: record.name,
@@ -167,7 +168,8 @@ extension Node {
     mutating func receive(_ answer: GlobalTableAnswer) {
         switch answer {
         case .inquired(let call, let exists):
-            guard case .inquiry(let caller, _, _)? = self.requests.calls.remove(call)?.kind else {
+            guard case .inquiry(let caller, let region, _)? = self.requests.calls.remove(call)?.kind
+            else {
                 return
             }
             guard !exists else { return self.fail(caller.origin, .replicaExists(caller.table)) }
@@ -176,7 +178,7 @@ extension Node {
                 caller.operation,
                 caller.origin,
                 retryUntil: caller.retryUntil,
-                isFree: true
+                free: caller.free + [region]
             )
         case .present(let call, let bytes):
             guard case .question(let id)? = self.requests.calls.remove(call)?.kind,

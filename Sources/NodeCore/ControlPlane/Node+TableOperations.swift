@@ -19,16 +19,22 @@ extension Node {
         )
     }
 
-    /// Decides an operation on tables, as the leader of the region's catalog; `isFree` once the
-    /// region of a new replica has said that the name is free there.
+    /// Decides an operation on tables, as the leader of the region's catalog; the regions in
+    /// `free` have said that the name of a new replica is free there.
     mutating func decide(
         _ operation: TableOperation,
         _ origin: Origin,
         retryUntil: Instant,
-        isFree: Bool = false
+        free: [RegionID] = []
     ) {
+        var hasItems = false
+        if case .update(let request) = operation, request.isStrong,
+            let table = self.catalog.table(named: request.table)
+        {
+            hasItems = self.description(of: table).itemCount > 0
+        }
         do throws(ServiceError) {
-            switch try self.controlPlane.decide(operation, isFree: isFree) {
+            switch try self.controlPlane.decide(operation, free: free, hasItems: hasItems) {
             case .answer(let response): self.succeed(origin, response)
             case .describe(let table):
                 self.succeed(origin, .table(self.description(of: table)))
@@ -46,12 +52,13 @@ extension Node {
                 guard case .update(let request) = operation else {
                     preconditionFailure("only an UpdateTable adds replicas")
                 }
-                let caller = CatalogRequest(
+                var caller = CatalogRequest(
                     operation,
                     origin,
                     retryUntil: retryUntil,
                     table: request.table
                 )
+                caller.free = free
                 self.inquire(caller, in: region)
             }
         } catch {

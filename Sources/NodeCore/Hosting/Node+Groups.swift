@@ -107,6 +107,13 @@ extension Node {
             guard group.isHosted else { return }
             group.trimFeed()
         }
+        if self.strong.isUsed, group.sharesLog {
+            group.flushVoter(&self.turn)
+            self.carryOut(group)
+            for conclusion in self.strong.apply(group, &self.gate, self.catalog, &self.turn) {
+                self.conclude(conclusion, group)
+            }
+        }
         if group.hasFollowers {
             group.feedRegions(&self.turn)
             self.carryOut(group)
@@ -145,6 +152,11 @@ extension Node {
                 }
                 self.tellCatalog(.lineage(report))
             case .archive(let write): self.outbox.add(.archive(write))
+            case .vote(let message, let node):
+                guard let post = QuorumPost(message, of: group, self.catalog) else { break }
+                self.outbox.send(.quorum(post), to: node)
+            case .rejected(let ticket, let rejection):
+                self.conclude(self.strong.rejected(ticket, rejection), nil)
             case .ship(let shipment): self.ship(shipment, of: group)
             case .feed(let origin, let batch, let partition):
                 self.send(batch, origin, to: partition, of: group)
@@ -157,6 +169,8 @@ extension Node {
     /// The replica leads and has applied all that its predecessors did.
     private mutating func beginLeading(_ group: GroupReplica) {
         group.beginLeading(&self.turn)
+        // Its own log may know before the catalog here does.
+        if group.hasSharedLog { self.strong.isUsed = true }
         self.reportReady(group)
     }
 
@@ -169,6 +183,9 @@ extension Node {
             for case let group? in self.groups.slots { group.releaseChanges(&self.turn) }
         }
         if self.rhythm.isDue(every: 25) { self.groups.tickRegions(&self.turn) }
+        if self.strong.isUsed, self.rhythm.isDue(every: 2) {
+            self.strong.tick(self.groups, &self.turn)
+        }
         guard self.rhythm.isDue(every: 5) else { return }
         if self.rhythm.isDue(every: 25) {
             self.openIndexes()

@@ -73,6 +73,7 @@ extension Node {
             group.expect(Kin(of: group.id, self.catalog))
         }
         if group.isArchived { self.usesBackups = true }
+        if group.hasSharedLog { self.strong.isUsed = true }
         self.groups.insert(group, &self.turn)
         return group
     }
@@ -232,7 +233,7 @@ extension Node {
                 id: table.id,
                 name: table.name,
                 schema: table.schema,
-                isGlobal: table.isGlobal,
+                isGlobal: table.isGlobal && !table.isStrong,
                 locals: table.options.locals
             )
         } else if let (table, index) = self.catalog.index(id) {
@@ -319,8 +320,10 @@ extension Node {
         readers.isSealed = self.catalog.table(id) == nil
         let own = self.settings.region
         readers.table = table.name
-        readers.isGlobal = table.isGlobal
-        let others = (table.global?.replicas ?? []).filter { $0.region != own }
+        readers.quorum = .init(table, in: own)
+        // The regions of a strong table are told nothing: each has the same log.
+        readers.isGlobal = table.isGlobal && !table.isStrong
+        let others = (table.global?.replicas ?? []).filter { $0.region != own && !table.isStrong }
         readers.isBeingLeft = others.contains { $0.status == .deleting }
         readers.regions = others.filter { $0.status != .deleting }.map {
             .init(
@@ -364,6 +367,7 @@ extension Node {
     mutating func tableChanged(_ id: TableID) {
         guard let table = self.catalog.streamedTable(id) else { return }
         if table.usesBackups { self.usesBackups = true }
+        if table.isStrong { self.strong.isUsed = true }
         if table.hasDenial { self.usesDenials = true }
         let readers = self.readership(of: id)
         for partition in self.catalog.groups(of: id) {

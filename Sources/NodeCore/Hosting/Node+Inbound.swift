@@ -126,7 +126,8 @@ extension Node {
     private func isMeant(_ message: ReplicationBatch, _ table: TableRecord) -> Bool {
         if self.settings.bug == .namesakeFed { return true }
         let own = self.settings.region
-        return table.global?.id == message.id && table.global?.joined(own) == message.joined
+        return table.global?.id == message.id && !table.isStrong
+            && table.global?.joined(own) == message.joined
             && !table.hasLapsed(in: own)
     }
 
@@ -188,6 +189,19 @@ extension Node {
             }
         } catch {
             self.turn.failure = error
+        }
+    }
+
+    /// A message for the voter of a strong table's partition; what is lost is said again.
+    mutating func receive(_ post: QuorumPost) {
+        guard let partition = post.partition(in: self.catalog) else { return }
+        if let group = self.groups[partition.id], group.isLeader {
+            group.receive(post.message, &self.turn)
+            self.carryOut(group)
+        } else if !post.isRelayed, let node = self.workNode(for: partition) {
+            var relayed = post
+            relayed.isRelayed = true
+            self.outbox.send(.quorum(relayed), to: node)
         }
     }
 

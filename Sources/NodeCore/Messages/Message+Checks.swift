@@ -4,6 +4,7 @@ import DataModel
 import Groups
 public import Placement
 public import Primitives
+import Quorum
 import Replication
 import Tables
 
@@ -111,6 +112,9 @@ private struct MessageCheck {
             try self.node(answer.leader)
             try self.region(answer.destination)
             try self.stamp(answer.joined)
+        case .quorum(let post):
+            try self.node(post.message.node)
+            guard post.message.from != post.message.to else { throw .sender }
         case .globalTable(let notice): try self.notice(notice)
         case .globalTableAnswer(let answer): try self.answer(answer)
         case .trace(let mark):
@@ -222,6 +226,7 @@ private struct MessageCheck {
         guard let global = record.global else { return }
         try self.region(global.id.region)
         try self.version(global.version)
+        for voter in global.strong?.voters ?? [] { try self.region(voter) }
         for stamp in global.stamps { try self.stamp(stamp) }
         for replica in global.replicas {
             try self.region(replica.region)

@@ -45,6 +45,9 @@ extension Message {
         case .trace(let mark):
             writer.u8(110)
             mark.encode(into: &writer)
+        case .quorum(let post):
+            writer.u8(70)
+            post.encode(into: &writer)
         case .heat(let report):
             writer.u8(40)
             report.encode(into: &writer)
@@ -179,6 +182,7 @@ extension Message {
                 sequence: try reader.varint()
             )
         case 110: self = .trace(try TraceMark(decoding: &reader))
+        case 70: self = .quorum(try QuorumPost(decoding: &reader))
         case 40: self = .heat(try HeatReport(decoding: &reader))
         case 41: self = .capacity(try CapacityNews(decoding: &reader))
         case 30: self = .lineage(try LineageReport(from: &reader))

@@ -65,6 +65,8 @@ public enum Message: Sendable {
     case replicate(ReplicationBatch)
     case replicated(ReplicationAnswer)
 
+    /// From format 15 on, and only of strong tables.
+    indirect case quorum(QuorumPost)
     case globalTable(GlobalTableNotice)
     case globalTableAnswer(GlobalTableAnswer)
 
@@ -84,6 +86,7 @@ extension Message {
         switch self {
         case .clockReading: Formats.clocks
         case .capacity, .trace: Formats.capacityAndTraces
+        case .quorum: Formats.strongTables
         default: nil
         }
     }

@@ -235,6 +235,15 @@ extension Node {
 
     /// - Returns: whether the part was read here, so that more may follow.
     private mutating func deliver(_ part: Coordinator.Work, of id: UInt64) -> Bool {
+        if self.sharing(part.work, part.partition.id) != nil {
+            self.requests.coordinators.update(id) { $0.sent(part.part) }
+            self.perform(
+                part.work,
+                on: part.partition.id,
+                for: .part(coordinator: id, part: part.part)
+            )
+            return false
+        }
         switch part.work {
         case .read(let keys, let isConsistent):
             if let group = self.readable(part.partition.id, isConsistent) {

@@ -36,6 +36,11 @@ extension Node {
                 let node = self.workNode(for: partition)
                 return self.send(operation, origin, to: node, retryUntil: retryUntil)
             }
+            if needsLeader, group.isStrong,
+                !plan.isRead || self.strong.holdsBack(readOf: group, self.settings.bug)
+            {
+                return self.submit(.operation(operation, origin, retryUntil: retryUntil), group)
+            }
             guard try self.carryOut(plan, key, group, origin) else {
                 // Once there is a lease, or another leader, it can be decided.
                 return self.send(operation, origin, to: nil, retryUntil: retryUntil)
@@ -175,12 +180,7 @@ extension Node {
             guard isAlone else { return false }
             // It costs as much as the item that it met.
             self.charge(bytes: item?.size ?? 0, [], at: key, group)
-            var error = ServiceError.conditionFailed(
-                item: plan.returnsItemOnConditionFailure ? item : nil
-            )
-            if plan.tellsVersions {
-                error.note = VersionNote(previousStamp: stamp, previousWrite: item?.writeID)
-            }
+            let error = plan.refusal(meeting: item, stamp)
             guard let dependsOn, self.settings.bug != .refusedBeforeCommit else { throw error }
             group.wait(under: dependsOn, self.ticket(for: .refusal(origin, error)))
         case .impossible(let error, let dependsOn):
@@ -203,23 +203,7 @@ extension Node {
     }
 
     private func response(to plan: ItemPlan, _ outcome: WriteOutcome) -> OperationResponse {
-        let attributes: Item?
-        switch plan.returnValues {
-        case .none: attributes = nil
-        case .allOld: attributes = outcome.old
-        case .allNew: attributes = outcome.new
-        case .updatedOld: attributes = outcome.old.flatMap { plan.updatedPart(of: $0) }
-        case .updatedNew: attributes = outcome.new.flatMap { plan.updatedPart(of: $0) }
-        }
-        var response = ItemChangedResponse(attributes: attributes)
-        if plan.capacity != .none {
-            response.consumed = Capacity.written(
-                plan.capacity,
-                table: plan.table,
-                halfUnits: Capacity.writeHalfUnits(bytes: outcome.largerSize),
-                outcome.indexUnits
-            )
-        }
+        var response = plan.response(to: outcome)
         if plan.returnsCollectionSize { response.collection = self.collectionSize(plan, outcome) }
         return .itemChanged(response)
     }
@@ -327,8 +311,40 @@ extension ItemPlan {
 }
 
 extension ItemPlan {
+    func response(to outcome: WriteOutcome) -> ItemChangedResponse {
+        let attributes: Item?
+        switch self.returnValues {
+        case .none: attributes = nil
+        case .allOld: attributes = outcome.old
+        case .allNew: attributes = outcome.new
+        case .updatedOld: attributes = outcome.old.flatMap { self.updatedPart(of: $0) }
+        case .updatedNew: attributes = outcome.new.flatMap { self.updatedPart(of: $0) }
+        }
+        var response = ItemChangedResponse(attributes: attributes)
+        if self.capacity != .none {
+            response.consumed = Capacity.written(
+                self.capacity,
+                table: self.table,
+                halfUnits: Capacity.writeHalfUnits(bytes: outcome.largerSize),
+                outcome.indexUnits
+            )
+        }
+        return response
+    }
+
+    /// What a write is told whose condition does not hold of an item.
+    func refusal(meeting item: Item?, _ stamp: Stamp?) -> ServiceError {
+        var error = ServiceError.conditionFailed(
+            item: self.returnsItemOnConditionFailure ? item : nil
+        )
+        if self.tellsVersions {
+            error.note = VersionNote(previousStamp: stamp, previousWrite: item?.writeID)
+        }
+        return error
+    }
+
     /// What the answer to a write tells of versions, if it was asked.
-    fileprivate func note(of outcome: WriteOutcome) -> VersionNote? {
+    func note(of outcome: WriteOutcome) -> VersionNote? {
         guard self.tellsVersions else { return nil }
         return VersionNote(
             stamp: outcome.stamp,
@@ -350,7 +366,7 @@ extension ServiceError {
         }
     }
 
-    fileprivate init(_ error: WriteError, _ plan: ItemPlan) {
+    init(_ error: WriteError, _ plan: ItemPlan) {
         // What is put is refused in other words than what an update makes.
         if case .itemTooLarge = error, case .put = plan.action {
             self = .itemTooLarge

@@ -45,6 +45,9 @@ extension Node {
                 let node = self.workNode(for: partition)
                 return self.send(operation, origin, to: node, retryUntil: retryUntil)
             }
+            if request.consistentRead, self.strong.holdsBack(readOf: group, self.settings.bug) {
+                return self.submit(.operation(operation, origin, retryUntil: retryUntil), group)
+            }
             // It counts for its partition key as a whole: a cut behind it would not part its heat.
             let collection = ItemKey(trusted: ItemKey(trusted: first).partitionPrefix)
             try self.gate.admit(.read, at: collection, group, self.catalog, now: self.turn.now)

@@ -249,6 +249,36 @@ extension Node {
         }
     }
 
+    // MARK: Strong tables
+
+    /// Passes a request to the shared log of a partition that is led here.
+    mutating func submit(_ request: StrongDesk.Request, _ group: GroupReplica) {
+        let refusal = self.strong.submit(request, group, &self.gate, self.catalog, &self.turn)
+        if let refusal { self.conclude(refusal, group) }
+        self.carryOut(group)
+    }
+
+    mutating func conclude(_ conclusion: StrongDesk.Conclusion, _ group: GroupReplica?) {
+        switch conclusion {
+        case .tell(let pending, let index):
+            guard let index, let group else { return self.tell(pending) }
+            self.wait(for: index, in: group, pending)
+        case .begin(.operation(let operation, let origin, let deadline), isFenced: false):
+            self.park(operation, origin, deadline)
+        case .begin(.work(_, _, let origin), isFenced: false):
+            self.workFinished(origin, .notLeader(hint: nil))
+        case .begin(let request, isFenced: true):
+            self.strong.isFenced = true
+            defer { self.strong.isFenced = false }
+            switch request {
+            case .operation(let operation, let origin, let deadline):
+                self.route(operation, origin, retryUntil: deadline)
+            case .work(let work, let partition, let origin):
+                self.perform(work, on: partition, for: origin)
+            }
+        }
+    }
+
     // MARK: Statements
 
     /// Begins what a client asked in PartiQL; most SELECTs are a GetItem, and go on as one.

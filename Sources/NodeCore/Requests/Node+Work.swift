@@ -11,6 +11,11 @@ extension Node {
     /// Does what another node asks of a partition.
     mutating func perform(_ work: PartitionWork, on partition: PartitionID, for origin: WorkOrigin)
     {
+        if let group = self.sharing(work, partition),
+            work.isWrite || self.strong.holdsBack(readOf: group, self.settings.bug)
+        {
+            return self.submit(.work(work, partition, origin), group)
+        }
         switch work {
         case .read(let keys, let isConsistent):
             guard let group = self.readable(partition, isConsistent) else { break }
@@ -66,10 +71,22 @@ extension Node {
         self.workFinished(origin, .notLeader(hint: self.groups[partition]?.leader?.node))
     }
 
+    /// The leader here of a strong table's partition, for work that passes its shared log.
+    func sharing(_ work: PartitionWork, _ partition: PartitionID) -> GroupReplica? {
+        guard self.strong.isUsed, let group = self.groups[partition], group.serves, group.isStrong
+        else { return nil }
+        switch work {
+        case .read(_, let isConsistent), .page(_, let isConsistent):
+            return isConsistent ? group : nil
+        case .write(let table, _, _): return group.home == table ? group : nil
+        case .index, .bequest, .transaction, .shards: return nil
+        }
+    }
+
     /// Does a transaction's work at the partition's leader.
     mutating func perform(_ work: TransactionWork, _ group: GroupReplica) -> WorkReply {
         if case .prepare(let work) = work,
-            !self.catalog.serves(work.table, in: self.settings.region)
+            group.isStrong || !self.catalog.serves(work.table, in: self.settings.region)
         {
             // This copy of the catalog may be behind.
             return .notLeader
@@ -125,4 +142,8 @@ extension Node {
         guard case .part(let coordinator, let part) = call.kind else { return }
         self.partDone(coordinator, part, result)
     }
+}
+
+extension PartitionWork {
+    fileprivate var isWrite: Bool { if case .write = self { true } else { false } }
 }

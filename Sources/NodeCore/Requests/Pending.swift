@@ -32,6 +32,8 @@ struct CatalogRequest {
     var retryUntil: Instant
     /// The table's name.
     var table: String
+    /// The regions of new replicas that have said that the name is free there.
+    var free: [RegionID] = []
     /// Nil: the table's description.
     var answer: OperationResponse?
 
@@ -81,8 +83,15 @@ extension Node {
     /// The entry is applied.
     mutating func reached(_ ticket: Ticket) {
         self.waited(ticket, isApplied: true)
-        switch self.requests.pending.remove(ticket.number) {
-        case nil: preconditionFailure("a ticket is used once")
+        guard let pending = self.requests.pending.remove(ticket.number) else {
+            preconditionFailure("a ticket is used once")
+        }
+        self.tell(pending)
+    }
+
+    @inline(__always)
+    mutating func tell(_ pending: consuming Pending) {
+        switch consume pending {
         case .answer(let origin, let response, let note):
             self.succeed(origin, response, note: note)
         case .refusal(let origin, let error): self.fail(origin, error)

@@ -17,6 +17,7 @@ extension Node {
         _ retryUntil: Instant
     ) {
         do throws(ServiceError) {
+            if self.strong.isUsed { try self.catalog.refuseStrong(request.actions.map(\.table)) }
             var actions: [ActionPlan] = []
             for action in request.actions { actions.append(try ActionPlan(action)) }
             guard let plan = try TransactionPlan(actions, self.catalog, in: self.settings.region)
@@ -60,6 +61,7 @@ extension Node {
         _ retryUntil: Instant
     ) {
         do throws(ServiceError) {
+            if self.strong.isUsed { try self.catalog.refuseStrong(request.gets.map(\.table)) }
             var projections: [ProjectionExpression?] = []
             for get in request.gets {
                 // Without an expression that could use them, names are passed over.
@@ -176,5 +178,12 @@ extension TransactWriteItemsRequest {
         writer.u8(self.returnConsumedCapacity.rawValue)
         writer.bool(self.returnsCollectionSizes)
         return XXHash64.hash(writer.bytes)
+    }
+}
+
+extension Catalog {
+    fileprivate func refuseStrong(_ names: [String]) throws(ServiceError) {
+        guard names.contains(where: { self.table(named: $0)?.isStrong == true }) else { return }
+        throw .notStrong("Transactions are not supported")
     }
 }

@@ -47,6 +47,13 @@ extension JSONWriter {
         }
         let others = table.replicas.filter { $0.region != table.region }
         if !others.isEmpty { self.write(others, of: table) }
+        if table.isStrong { self.member("MultiRegionConsistency", "STRONG") }
+        if !table.witnesses.isEmpty {
+            self.objects("GlobalTableWitnesses", table.witnesses) { writer, witness in
+                writer.member("RegionName", witness.region)
+                writer.member("WitnessStatus", Choices.replicaStatus.name(of: witness.status))
+            }
+        }
         self.endObject()
     }
 

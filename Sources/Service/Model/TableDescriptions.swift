@@ -74,6 +74,8 @@ public struct TableDescription: Equatable, Sendable {
     public var isDeletionProtected = false
     /// Every region of the table, this one too; empty for a table of one region.
     public var replicas: [ReplicaDescription] = []
+    public var isStrong = false
+    public var witnesses: [ReplicaDescription] = []
     /// `AttributeDefinitions`; of the table's key alone when empty.
     public var attributes: [KeyAttribute] = []
     public var locals: [IndexDescription] = []

@@ -2,6 +2,7 @@
 public enum TableLimits {
     /// Tables of one region.
     public static let tablesMax = 2_500
+    public static let strongTablesMax = 400
     /// Tags of one table; they are listed in one page.
     public static let tagsMax = 50
     /// Indexes of one table.

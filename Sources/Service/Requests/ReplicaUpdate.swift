@@ -58,7 +58,7 @@ public struct ReplicaReads: Equatable, Sendable {
 }
 
 extension ReplicaUpdate {
-    /// Reads `ReplicaUpdates`.
+    /// Reads `ReplicaUpdates`; three are as many as more.
     static func all(_ trees: [RequestTree]) throws(ServiceError) -> [ReplicaUpdate] {
         var updates: [ReplicaUpdate] = []
         for tree in trees {
@@ -85,14 +85,24 @@ extension ReplicaUpdate {
                 )
             }
             // The same action for the same region again is no second one.
-            if updates.count < 2, !updates.contains(only) { updates.append(only) }
-        }
-        guard updates.count < 2 else {
-            throw .validation(
-                "Update table operation with more than one create or delete replica actions not "
-                    + "allowed"
-            )
+            if updates.count < 3, !updates.contains(only) { updates.append(only) }
         }
         return updates
     }
+}
+
+extension ServiceError {
+    public static let severalReplicas = ServiceError.validation(
+        "Update table operation with more than one create or delete replica actions not allowed"
+    )
+
+    /// The service's words for what a strong table does not go with.
+    public static func notStrong(_ what: String) -> ServiceError {
+        .validation("\(what) for global tables with MultiRegionConsistency set to STRONG.")
+    }
+
+    public static let replicatedWriteConflict = ServiceError(
+        .replicatedWriteConflict,
+        "One or more items in this request are being modified by a request in another Region."
+    )
 }

@@ -39,6 +39,7 @@ struct UpdateTableParts {
     }
 
     var changesSomething: Bool { self.count > 0 }
+    var changesReplicasAlone: Bool { self.replicas && self.count == 1 }
 
     /// The refusal of a request that changes nothing; what it has is not in the list.
     static func nothing(_ tree: RequestTree) -> ServiceError {

@@ -141,6 +141,7 @@ struct MessageLog {
         case .replicate(let batch):
             described.kind = .replicate
             Self.describe(batch, &described)
+        case .quorum: described.kind = .replicate
         case .replicated: described.kind = .replicated
         case .snapshotChunk(let chunk):
             described.kind = .snapshot

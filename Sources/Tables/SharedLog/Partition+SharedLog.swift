@@ -1,4 +1,5 @@
-import Primitives
+public import Primitives
+import Replication
 
 /// What commands about the shared log leave in the store.
 extension Partition {

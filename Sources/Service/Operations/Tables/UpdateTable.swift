@@ -9,6 +9,10 @@ public struct UpdateTableRequest: Equatable, Sendable {
     public var tableClass: TableClass?
     public var isDeletionProtected: Bool?
     public var replicas: [ReplicaUpdate] = []
+    /// `MultiRegionConsistency`; nil where it is not named.
+    public var consistency: MultiRegionConsistency?
+    /// `GlobalTableWitnessUpdates`.
+    public var witness: ReplicaUpdate?
     /// Of the replica that is made or updated.
     public var replicaReads: [ReplicaReads] = []
     public var indexUpdates: [IndexUpdate] = []
@@ -18,6 +22,8 @@ public struct UpdateTableRequest: Equatable, Sendable {
     public var encryption: Encryption?
 
     public init(table: String) { self.table = table }
+
+    public var isStrong: Bool { self.consistency == .strong }
 
     /// Whether only deletion protection changes: at once, and whatever else is under way.
     public var isOfProtectionAlone: Bool {
@@ -35,6 +41,9 @@ public struct UpdateTableRequest: Equatable, Sendable {
         return !self.indexUpdates.isEmpty && self == other
     }
 }
+
+/// Whether the regions of a global table agree on a write before it is answered.
+public enum MultiRegionConsistency: Equatable, Sendable { case eventual, strong }
 
 /// What `UpdateTable` does to a table's stream.
 public enum StreamUpdate: Equatable, Sendable {
@@ -74,13 +83,13 @@ extension UpdateTableRequest {
         let settings = TableSettingsParameters(tree)
         let indexes = IndexUpdateParameters(tree)
         let parts = UpdateTableParts(tree, settings, indexes)
-        try tree.refuse([
-            "GlobalTableWitnessUpdates", "VectorIndexUpdates", "DisassociationProtectionEnabled",
-        ])
-        guard tree.string("MultiRegionConsistency") != "STRONG" else {
-            throw .invalid("MultiRegionConsistency STRONG is not supported by this version")
-        }
+        try tree.refuse(["VectorIndexUpdates", "DisassociationProtectionEnabled"])
         guard parts.changesSomething else { throw UpdateTableParts.nothing(tree) }
+        if tree.has("GlobalTableWitnessUpdates"), !parts.changesReplicasAlone {
+            throw .validation(
+                "Requests that modify replicas or witnesses must not also modify other fields"
+            )
+        }
         try parts.checkTogether()
 
         self.init(table: tree.table)
@@ -91,6 +100,7 @@ extension UpdateTableRequest {
         self.tableClass = try settings.tableClass()
         self.isDeletionProtected = settings.isDeletionProtected
         self.replicas = try ReplicaUpdate.all(tree.structures("ReplicaUpdates") ?? [])
+        try self.readRegions(tree)
         self.replicaReads = try ReplicaReads.all(tree.structures("ReplicaUpdates") ?? [])
         try settings.capacity.checkBounds(of: "table", canClear: true)
         self.onDemand = settings.capacity.onDemand
@@ -99,6 +109,41 @@ extension UpdateTableRequest {
         let attributes = NamedType.all(tree)
         try NamedType.checkDistinct(attributes ?? [])
         self.indexUpdates = try indexes.updates(attributes)
+    }
+
+    /// Source: findings 257, 258 and 260 of ack-api-quirks, run against the service in October 2026.
+    private mutating func readRegions(_ tree: RequestTree) throws(ServiceError) {
+        self.consistency = tree.string("MultiRegionConsistency").map {
+            $0 == "STRONG" ? .strong : .eventual
+        }
+        self.witness = try ReplicaUpdate.all(tree.structures("GlobalTableWitnessUpdates") ?? [])
+            .first
+        let created = self.replicas.count { $0 == .create(region: $0.region) }
+        let deleted = self.replicas.count { $0 == .delete(region: $0.region) }
+        let addsWitness = self.witness.map { $0 == .create(region: $0.region) } == true
+        guard !addsWitness || self.isStrong else {
+            throw .validation(
+                "MultiRegionConsistency must be set as STRONG when GlobalTableWitnessUpdates "
+                    + "parameter is present."
+            )
+        }
+        guard self.isStrong else {
+            // Both others of a strong table go at once; whether it is one the catalog knows.
+            if self.replicas.count > 1, deleted != self.replicas.count { throw .severalReplicas }
+            return
+        }
+        guard created == self.replicas.count, created > 0, self.witness == nil || addsWitness else {
+            throw .validation(
+                "Only Replica Create actions are supported when MultiRegionConsistency parameter "
+                    + "is provided."
+            )
+        }
+        guard created + (addsWitness ? 1 : 0) == 2 else {
+            throw .notStrong("Unsupported replica count")
+        }
+        guard self.witness?.region != self.replicas[0].region else {
+            throw .validation("Cannot target multiple regions with the same action")
+        }
     }
 
     private func checkMode() throws(ServiceError) {
