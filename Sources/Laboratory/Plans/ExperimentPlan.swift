@@ -62,6 +62,10 @@ public struct ExperimentPlan: Sendable {
     var topologyText: [UInt8]
     /// Files that describe tables.
     var tables: [String] = []
+    /// Of the table of a load, and of ``tables``; nil where nobody says, which is eventual.
+    var consistency: Consistency.Choice?
+    /// The region that only votes when tables are strong.
+    var witness: String?
     /// A line for a shell that makes ready; it is not judged.
     var setup: String?
     public var traffic: Traffic?
@@ -70,6 +74,8 @@ public struct ExperimentPlan: Sendable {
     public var steps: [Step] = []
     var alarms: [PlannedAlarm] = []
     public var expectations: [Expectation] = []
+    /// More of them, each for one kind of table.
+    var expectationsByKind: [Consistency: [Expectation]] = [:]
 
     var time: TimeScale { self.topology.tables.time }
 
@@ -100,6 +106,8 @@ public struct LoadPlan: Equatable, Sendable {
     var rates: [(region: String, perSecond: Int)]
     /// In hundredths.
     var reads = 50
+    /// Reads say `ConsistentRead`.
+    var readsStrongly = false
     var items = Items.own
     /// How many items are shared; nil for one for each request of a second.
     var keys: Int?
@@ -123,6 +131,7 @@ public struct LoadPlan: Equatable, Sendable {
     public static func == (lhs: LoadPlan, rhs: LoadPlan) -> Bool {
         lhs.rates.elementsEqual(rhs.rates, by: ==) && lhs.reads == rhs.reads
             && lhs.items == rhs.items && lhs.triggers == rhs.triggers
+            && lhs.readsStrongly == rhs.readsStrongly
             && lhs.keys == rhs.keys && lhs.writers == rhs.writers
             && lhs.table == rhs.table && lhs.idleTables == rhs.idleTables
     }

@@ -7,7 +7,8 @@ public import Topology
 /// Turns a YAML tree into an ``ExperimentPlan`` and collects every fault on the way.
 public struct PlanReader: FileReader {
     static let keys = [
-        "title", "regions", "topology", "tables", "setup", "program", "load", "steps", "expect",
+        "title", "regions", "topology", "consistency", "witness", "tables", "setup", "program",
+        "load", "steps", "expect",
         "alarms", "dax", "time",
     ]
 
@@ -94,22 +95,39 @@ public struct PlanReader: FileReader {
             .map(\.text)
         plan.setup = self.text(fields["setup"], of: "setup", allowed: "a command")
         plan.traffic = self.traffic(fields, topology)
+        self.readConsistency(fields, into: &plan)
         plan.steps = self.steps(fields["steps"], topology)
         self.checkFailovers(plan, fields["steps"]?.line)
         plan.alarms = self.alarms(fields["alarms"], regions: topology.regions.map(\.name))
-        let expectations = ExpectationReader(plan)
-        for (text, line) in self.texts(
-            fields["expect"],
-            of: "expect",
-            allowed: "a list such as [unavailable < 20s, lost = 0]"
-        ) {
+        self.readExpectations(fields["expect"], into: &plan)
+        return plan
+    }
+
+    /// A list, or one for each kind of table: `{both: […], eventual: […], strong: […]}`.
+    private mutating func readExpectations(_ node: YAMLNode?, into plan: inout ExperimentPlan) {
+        guard let node, case .mapping = node.content else {
+            plan.expectations = self.expectations(node, of: plan)
+            return
+        }
+        let known = Consistency.Choice.allCases.map(\.rawValue)
+        guard let fields = self.fields(node, of: "expect", known: known) else { return }
+        plan.expectations = self.expectations(fields["both"], of: plan)
+        for kind in Consistency.allCases {
+            plan.expectationsByKind[kind] = self.expectations(fields[kind.rawValue], of: plan)
+        }
+    }
+
+    private mutating func expectations(_ node: YAMLNode?, of plan: ExperimentPlan) -> [Expectation]
+    {
+        let allowed = "a list such as [unavailable < 20s, lost = 0]"
+        return self.texts(node, of: "expect", allowed: allowed).compactMap { text, line in
             do throws(ExpectationError) {
-                plan.expectations.append(try expectations.read(text))
+                return try ExpectationReader(plan).read(text)
             } catch {
                 self.report(line, error.message)
+                return nil
             }
         }
-        return plan
     }
 
     static func name(of path: String) -> String {
@@ -196,7 +214,7 @@ public struct PlanReader: FileReader {
         return program.map { .program($0) }
     }
 
-    private static let loadWords = ["reads", "items", "keys", "writers", "triggers"]
+    private static let loadWords = ["reads", "reading", "items", "keys", "writers", "triggers"]
 
     private mutating func load(_ node: YAMLNode, _ topology: Topology) -> LoadPlan? {
         let regions = topology.regions.map(\.name)
@@ -231,6 +249,8 @@ public struct PlanReader: FileReader {
             }
             load.reads = percent
         }
+        load.readsStrongly =
+            self.choice(fields["reading"], of: "reading", Consistency.self) == .strong
         load.items = self.choice(fields["items"], of: "items", LoadPlan.Items.self) ?? .own
         load.triggers = self.regions(fields["triggers"], of: "triggers", among: regions)
         self.readSharing(fields, into: &load, among: regions)

@@ -163,7 +163,7 @@ import Topology
         let maker = TableMaker(self.cluster.state, on: self.loop)
         if case .load(let load) = self.plan.traffic {
             let names = [load.table] + load.idleTables
-            _ = try await maker.make(names.map { self.table($0, of: load) })
+            _ = try await maker.make(names.map { self.plan.shaped(self.table($0, of: load)) })
             for region in try await self.functions.missing(load.triggers) {
                 try await self.setUp(LoadFunctions.command(in: region))
             }
@@ -171,7 +171,9 @@ import Topology
         if !self.plan.tables.isEmpty {
             for file in self.plan.tables {
                 let path = file.hasPrefix("/") ? file : self.plan.directory + "/" + file
-                for name in try await maker.make(from: path) { self.progress.say("table \(name)") }
+                for name in try await maker.make(from: path, shaped: self.plan.shaped) {
+                    self.progress.say("table \(name)")
+                }
             }
         }
         guard let setup = self.plan.setup else { return }

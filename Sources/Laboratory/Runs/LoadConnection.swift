@@ -10,6 +10,11 @@ struct LoadReply {
     /// A cache has answered by itself.
     var isHit: Bool { self.headers.firstRange(of: Array("x-atoll-cache: hit".utf8)) != nil }
 
+    /// Another region was writing the item: the service is well, and says so.
+    var isConflict: Bool {
+        self.status == 400 && self.body.firstRange(of: Array("ReplicatedWriteConflict".utf8)) != nil
+    }
+
     /// The name of the write whose item was read, empty where it has none; nil for no item.
     var write: String? {
         (try? JSONValue(parsing: self.body))?["Item"].map { $0["w"]?["S"]?.string ?? "" }

@@ -177,7 +177,8 @@ private final class LoadClient {
         let isRead = self.random.next() % 100 < UInt64(self.plan.reads) || !mayWrite
         let (key, name) = (self.key(isRead: isRead), "\(self.region)#\(self.run)-\(self.count)")
         let (pk, write): (JSONValue, JSONValue) = (["S": .string(key)], ["S": .string(name)])
-        let body: JSONValue = isRead ? ["Key": ["pk": pk]] : ["Item": ["pk": pk, "w": write]]
+        var body: JSONValue = isRead ? ["Key": ["pk": pk]] : ["Item": ["pk": pk, "w": write]]
+        if isRead, self.plan.readsStrongly { body["ConsistentRead"] = true }
         let endpoint = self.endpoint
         let place = self.attempts.count
         self.attempts.append(
@@ -199,8 +200,8 @@ private final class LoadClient {
             self.ask(isRead ? "GetItem" : "PutItem", body, until: start + Attempt.patience) {
                 reply in
                 let answer: Attempt.Answer =
-                    reply.map { $0.status == 200 ? .served : .failed } ?? .none
-                if endpoint.isCache, answer == .served, let reply {
+                    reply.map { $0.status == 200 || $0.isConflict ? .served : .failed } ?? .none
+                if endpoint.isCache, let reply, reply.status == 200 {
                     self.onVisit(
                         CacheLog.Visit(
                             !isRead ? .write : reply.isHit ? .hit : .miss,

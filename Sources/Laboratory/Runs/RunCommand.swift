@@ -42,7 +42,9 @@ public struct RunCommand {
         }
         if !command.values("--expect").isEmpty {
             plan.expectations = try self.expectations(command, plan)
+            plan.expectationsByKind = [:]
         }
+        if plan.consistency != .both { plan = plan.on(plan.isStrong ? .strong : .eventual) }
         let progress = RunProgress(console, isForPrograms: command.has("--json"))
         return try RunCommand(
             command: command,

@@ -71,6 +71,7 @@ struct SimulatedRun {
             put: UInt64(100 - self.load.reads),
             eventualGet: UInt64(self.load.reads)
         )
+        if self.load.readsStrongly { swap(&workload.mix.strongGet, &workload.mix.eventualGet) }
         if !self.load.triggers.isEmpty {
             let regions = self.plan.topology.regions.map(\.name)
             var stream = TablePlan.Stream(
@@ -88,6 +89,12 @@ struct SimulatedRun {
             duration: self.plan.end + Self.aftermath
         )
         scenario.faults = self.faults
+        if self.plan.isStrong {
+            let regions = self.plan.topology.regions
+            scenario.strong = StrongPlan(
+                witness: regions.firstIndex { $0.name == self.plan.witness }
+            )
+        }
         scenario.caches = self.caches.plan
         scenario.backups = self.restores.backups
         for step in self.plan.steps {

@@ -13,6 +13,9 @@ public struct TableDescription: Equatable, Sendable {
     public var protected: [String] = []
     /// Members of the file that do nothing here.
     public var leftOut: [String] = []
+    /// Its regions, and the witness if there is one, are three that agree on each write.
+    var isStrong = false
+    var witness: String?
 }
 
 /// What two tables must have in common to be the same one, as texts for people.

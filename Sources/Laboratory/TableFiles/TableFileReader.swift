@@ -74,7 +74,7 @@ struct TableFileReader: FileReader {
 
     mutating func note(_ text: String) { self.notes.append(text) }
 
-    /// Says what no table here can do, of one that does it on AWS.
+    /// Says what a table does on AWS, and here only in an experiment that asks for it.
     mutating func noteConsistency(of table: YAMLNode, _ name: String) {
         guard table["MultiRegionConsistency"]?.text == "STRONG" else { return }
         self.note("\(name) is strongly consistent among regions on AWS, and is not here")

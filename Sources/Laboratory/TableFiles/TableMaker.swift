@@ -31,10 +31,12 @@ import HTTP
     /// Makes every table of a file.
     ///
     /// - Returns: their names.
-    func make(from path: String) async throws(ClusterError) -> [String] {
+    func make(from path: String, shaped: (TableDescription) -> TableDescription)
+        async throws(ClusterError) -> [String]
+    {
         let regions = self.cluster.regions.map(\.name)
         let file = try TableFile.read(path, TableFile.Settings(regions: regions))
-        _ = try await self.make(file.tables)
+        _ = try await self.make(file.tables.map(shaped))
         return file.tables.map(\.name)
     }
 
@@ -87,6 +89,14 @@ import HTTP
         for region in table.regions {
             guard let found = try await self.client.find(table.name, in: region) else { continue }
             let replicas = found.list("Replicas").compactMap { $0["RegionName"]?.string }
+            let isStrong = found["MultiRegionConsistency"]?.string == "STRONG"
+            if !replicas.isEmpty, isStrong != table.isStrong {
+                throw self.differs(
+                    table.name,
+                    region,
+                    "it is \(isStrong ? "" : "not ")strong there"
+                )
+            }
             if present.isEmpty {
                 present = [region] + replicas.filter { $0 != region }
                 // Descriptions do not tell a time to live, and a table that was being made may not
@@ -130,7 +140,10 @@ import HTTP
             try await self.client.wait(for: table.name, in: home, replicas: [])
         }
         let lacking = table.regions.filter { $0 != home && !present.contains($0) }
-        for region in lacking {
+        if table.isStrong, !lacking.isEmpty {
+            try await self.update(table.name, Self.strengthening(lacking, table.witness), in: home)
+        }
+        for region in lacking where !table.isStrong {
             let create: JSONValue = ["Create": ["RegionName": .string(region)]]
             try await self.update(table.name, ["ReplicaUpdates": [create]], in: home)
             try await self.client.wait(for: table.name, in: home, replicas: [region])
@@ -146,6 +159,17 @@ import HTTP
             try await self.update(table.name, ["DeletionProtectionEnabled": true], in: region)
         }
         return present.isEmpty ? .made : .extended(lacking)
+    }
+
+    /// A strong table gets all its regions at once.
+    private static func strengthening(_ replicas: [String], _ witness: String?) -> JSONValue {
+        let create = { (region: String) -> JSONValue in ["Create": ["RegionName": .string(region)]]
+        }
+        var change: JSONValue = [
+            "MultiRegionConsistency": "STRONG", "ReplicaUpdates": .array(replicas.map(create)),
+        ]
+        if let witness { change["GlobalTableWitnessUpdates"] = [create(witness)] }
+        return change
     }
 
     /// Gives a table the time to live that it has not.
