@@ -136,6 +136,9 @@ END
 BEGIN("report.html")
 #embed "../Laboratory/Reports/Data/report.html"
 END
+BEGIN("strong-or-fast.yaml")
+#embed "../../scripts/experiments/strong-or-fast.yaml"
+END
     {0, 0},
 };
 

@@ -23,6 +23,7 @@ public enum LaboratoryCommands {
             --minute DURATION: of a template: how long its minutes take, such as 2s
             --region REGION: of a template: where it is started (default: as its ARNs say)
             --time FACTOR: in place of the file's: long rules run so much faster, such as x1000
+            --consistency KIND: of its tables: eventual, strong, or both side by side
             --repeat N: so many runs, to tell habit from luck
             --simulate: in virtual time; for experiments with a load
             --seeds A..B: simulated runs with these seeds; the first that fails is made small
@@ -33,6 +34,7 @@ public enum LaboratoryCommands {
             $ atoll run template.json --minute 2s # a template of AWS FIS, in a hurry
             $ atoll run nightly.yaml --repeat 5 # one of your own, five times
             $ atoll run lose-a-region --seeds 1..200 # two hundred times, in virtual time
+            $ atoll run strong-or-fast --consistency both # what strong tables buy, and cost
             $ atoll run step-in-load # what a step in load costs until auto scaling follows
             = every expectation held
             = one did not

@@ -12,6 +12,9 @@ public enum Figure: String, CaseIterable, Sendable {
     case staleness
     case staleAfterFailover = "stale after failover"
     case tookEffect = "took effect"
+    case anomalies
+    case oldReads = "old reads"
+    case refusedWrites = "refused writes"
     /// Of an alarm that an experiment's file defines.
     case alarm
 
@@ -33,7 +36,7 @@ public enum Figure: String, CaseIterable, Sendable {
         case .spread, .restore, .globalAgain, .staleness, .staleAfterFailover: [.time]
         case .late: [.time, .count]
         case .lost, .overwritten, .conflicts, .deliveredTwice, .spoilt, .differ: [.count]
-        case .staleReads: [.count]
+        case .staleReads, .anomalies, .oldReads, .refusedWrites: [.count]
         case .tookEffect: [.longTime]
         }
     }
@@ -59,12 +62,16 @@ public enum Figure: String, CaseIterable, Sendable {
         [.hits, .staleReads, .staleness, .staleAfterFailover].contains(self)
     }
 
+    /// Those that tell the two kinds of global table apart.
+    public var isOfConsistency: Bool { [.anomalies, .oldReads, .refusedWrites].contains(self) }
+
     /// Those that more requests cannot make better.
     var onlyGrows: Bool {
         switch self {
         case .unavailable, .detection, .lost, .overwritten, .conflicts, .deliveredTwice: true
         case .restore, .globalAgain, .differ, .staleReads, .staleness, .staleAfterFailover: true
         case .tookEffect: true
+        case .anomalies, .oldReads, .refusedWrites: true
         // It counts anew after each healing.
         case .converged: false
         case .availability, .late, .lag, .latency, .fracture, .alarm, .spread, .spoilt, .hits: false
@@ -112,6 +119,14 @@ public enum Figure: String, CaseIterable, Sendable {
                 + "the failover"
         case .tookEffect:
             "from the cause of the long rule that was watched until its effect, as on the service"
+        case .anomalies:
+            "items whose writes and strongly consistent reads, over all regions, fit no one order: "
+                + "they are not linearizable"
+        case .oldReads:
+            "strongly consistent reads that missed a write which was acknowledged before they began"
+        case .refusedWrites:
+            "writes that got ReplicatedWriteConflictException: nothing was written, and the client "
+                + "knows it"
         case .alarm:
             "how long one of the experiment's alarms was in ALARM while something was broken"
         }

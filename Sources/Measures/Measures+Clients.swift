@@ -14,7 +14,7 @@ extension Measures {
     }
 
     /// A fault that is over costs clients some time yet: a restart costs them nothing but that.
-    private static let aftermath: HistoryTime = 2_000_000_000
+    static let aftermath: HistoryTime = 2_000_000_000
 
     func availability(_ subject: Subject) -> Reading {
         let regions = self.regions(subject)

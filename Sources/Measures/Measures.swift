@@ -19,6 +19,8 @@ public struct Measures: Sendable {
     public let healedAt: HistoryTime?
     public let lost: [LostWrite]
     let file: CaseFile
+    /// As it was before it was filed, for the checkers.
+    let record: (evidence: Evidence, names: HistoryNames)
     let arrivals: Arrivals
     let findings: Findings
     let cached: CachedReads
@@ -29,6 +31,7 @@ public struct Measures: Sendable {
     /// Lost versions that no request of the record made.
     private let strays: Int
     private let conflicts: Int
+    private let refusals: Int
     private let deliveries: Deliveries
     /// Why the experiment says nothing at all; nil when it does.
     public private(set) var silence: String?
@@ -65,6 +68,8 @@ public struct Measures: Sendable {
         self.trouble = Span(outages.map(\.from).min() ?? start, min(healing ?? end, end))
         self.healedAt = healing == .max ? nil : healing ?? start
         self.file = file
+        self.record = (log.evidence, names)
+        self.refusals = log.refusals.count { $0 >= since }
         // What a fault held up counts, however long ago that began.
         self.arrivals = Arrivals(file, since: min(start, self.trouble.from))
         let losses = file.losses()
@@ -145,6 +150,11 @@ public struct Measures: Sendable {
         case .lost: return self.allLosses
         case .overwritten: return self.losses(self.lost.count { $0.winner != nil })
         case .conflicts: return self.count(self.conflicts)
+        case .anomalies: return self.anomalies()
+        case .oldReads: return self.oldReadCount()
+        case .refusedWrites:
+            let lack = self.refusals == 0 ? self.lackOfWrites : nil
+            return lack.map { .unknown($0) } ?? .known(UInt64(self.refusals))
         case .deliveredTwice: return self.deliveries.repeated
         case .spread: return self.spread()
         case .tookEffect: return self.findings.watched

@@ -28,6 +28,8 @@ public struct RunLog: Sendable {
     public private(set) var evidence: Evidence
     /// What functions of triggers took.
     public private(set) var deliveries: [Delivery] = []
+    /// When writes were refused because another region was writing their item.
+    private(set) var refusals: [HistoryTime] = []
     /// The time of the last event.
     public private(set) var end: HistoryTime = 0
     /// Attempts under way, by the ids of their operations.
@@ -59,7 +61,11 @@ public struct RunLog: Sendable {
             )
         case .ok(let completion): self.close(completion.id, answer, at: completion.time)
         case .page(let page): self.close(page.id, answer, at: page.time)
-        case .fail(let refusal): self.close(refusal.id, answer, at: refusal.time)
+        case .fail(let refusal):
+            self.close(refusal.id, answer, at: refusal.time)
+            if names.bytes(of: refusal.error).starts(with: "ReplicatedWriteConflict".utf8) {
+                self.refusals.append(refusal.time)
+            }
         case .info(let doubt): self.close(doubt.id, answer, at: doubt.time)
         case .unheard(let departure):
             if let index = self.open[departure.id] { self.unheard.insert(index) }

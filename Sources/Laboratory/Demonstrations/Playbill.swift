@@ -6,7 +6,8 @@ public struct Playbill: Sendable {
     /// One line for the list of all.
     var summary: String
     var opening: String
-    var scenery: Scenery
+    /// Nil for one whose commands start their clusters themselves.
+    var scenery: Scenery?
     /// Command lines that work as printed, without `atoll`, each with what it is for.
     public var next: [(command: String, purpose: String)]
 
@@ -14,7 +15,7 @@ public struct Playbill: Sendable {
     static let demonstrations: [any Demonstration.Type] = [
         StaleRead.self, LostUpdate.self, ClockSkew.self, CutAndHeal.self, HalfATransaction.self,
         LoseARegion.self, DoubleEmail.self, HotPartition.self, BadDeploy.self, Migration.self,
-        StaleCache.self,
+        StaleCache.self, StrongOrFast.self,
     ]
 
     public static var all: [Playbill] { self.demonstrations.map { $0.playbill } }

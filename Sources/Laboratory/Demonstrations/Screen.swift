@@ -6,7 +6,7 @@ import Glibc
 /// A picture is drawn over the one before. Where that cannot be, because the output is no terminal,
 /// only pictures that stay are printed.
 @FleetLoop final class Screen {
-    private let style: TextStyle
+    let style: TextStyle
     /// Whether one picture can be drawn over another.
     let isLive: Bool
     /// Called when nobody reads any more, as behind `| head`.

@@ -12,6 +12,8 @@ import Topology
     private let audience: Audience
     private let directory: RunDirectory
     private var cluster: RunCluster?
+    /// An experiment that is under way, with a cluster of its own.
+    private var experiment: RunProgram?
     private(set) var virginia: Customer
     private(set) var ireland: Customer
     private var demonstration: (any Demonstration)?
@@ -40,12 +42,14 @@ import Topology
         self.screen.title(playbill.title)
         self.screen.say(playbill.opening)
         async let reading: Void = self.audience.hasRead(playbill.opening)
-        try await self.open(playbill.scenery)
+        try await self.open(playbill)
         await reading
-        let count = self.cluster?.state.nodes.count ?? 0
-        self.screen.aside(
-            "This happens in a real cluster of \(count) nodes, started on this machine just now."
-        )
+        if let count = self.cluster?.state.nodes.count {
+            self.screen.aside(
+                "This happens in a real cluster of \(count) nodes, started on this machine just "
+                    + "now."
+            )
+        }
         // It ends with this function.
         async let _: Void = self.film()
         try await demonstration.play(on: self)
@@ -58,7 +62,9 @@ import Topology
     // MARK: The cluster
 
     /// Starts a cluster with an empty table; the one before ends.
-    func open(_ scenery: Scenery) async throws(ClusterError) {
+    func open(_ playbill: Playbill, settings: [String]? = nil) async throws(ClusterError) {
+        guard var scenery = playbill.scenery else { return }
+        scenery.settings = settings ?? scenery.settings
         guard !self.isClosed else { throw ClusterError("the demonstration is over", hint: "") }
         await self.cluster?.stop()
         let text = Array(scenery.topology.utf8)
@@ -106,6 +112,7 @@ import Topology
         self.screen.close()
         while self.isOpening { await self.loop.sleep(milliseconds: 20) }
         await self.cluster?.stop()
+        await self.experiment?.stop()
         try? Files.remove(self.directory.path)
         self.audience.leave()
     }
@@ -149,19 +156,8 @@ import Topology
     /// The same with those lines that `chosen` takes of all that are not empty.
     func run(_ line: String, showing chosen: ([String]) -> [String]) async throws(ClusterError) {
         self.screen.command("atoll " + line)
-        let path = self.directory.path + "/output"
-        let output = Glibc.open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
-        defer { Glibc.close(output) }
-        let program = try RunProgram(
-            [UpCommand.program] + line.split(separator: " ").map(String.init),
-            isLine: false,
-            in: self.directory.path,
-            ClientEnvironment.current.setting(["ATOLL_DIR": self.directory.cluster]),
-            output: output,
-            on: self.loop
-        )
-        let end = await program.ended()
-        let text = String(decoding: (try? Files.read(path)) ?? [], as: UTF8.self)
+        let end = await (try self.start(line)).ended()
+        let text = self.text(of: "output")
         guard end == .status(0) else {
             throw ClusterError("\"atoll \(line)\" failed: \(text)", hint: "")
         }
@@ -169,6 +165,51 @@ import Topology
         guard !lines.isEmpty else { return }
         self.screen.print(lines + [""])
         await self.audience.hasRead(lines.joined(separator: " "))
+    }
+
+    /// What it prints goes to the file `output`.
+    private func start(_ line: String) throws(ClusterError) -> RunProgram {
+        let path = self.directory.path + "/output"
+        let output = Glibc.open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
+        defer { Glibc.close(output) }
+        return try RunProgram(
+            [UpCommand.program] + line.split(separator: " ").map(String.init),
+            isLine: false,
+            in: self.directory.path,
+            ClientEnvironment.current.setting(["ATOLL_DIR": self.directory.cluster]),
+            output: output,
+            on: self.loop
+        )
+    }
+
+    /// Runs an experiment that is built in on one kind of table; gives its report, held or not.
+    func report(of name: String, on kind: Consistency) async throws(ClusterError) -> JSONValue {
+        guard !self.isClosed else { throw ClusterError("the demonstration is over", hint: "") }
+        let line = "run \(name) --consistency \(kind.rawValue)"
+        try? Files.write(
+            EmbeddedFiles.bytes(of: name + ".yaml"),
+            to: "\(self.directory.path)/\(name)"
+        )
+        self.screen.command("atoll " + line)
+        self.screen.prompt("running on this machine, for about 15 s …")
+        defer { self.screen.removePrompt() }
+        self.experiment = try self.start(line)
+        _ = await self.experiment?.ended()
+        let text = self.text(of: "cluster/runs/\(name)-\(kind.rawValue)-1/report.json")
+        guard !self.isClosed, let report = try? JSONValue(parsing: Array(text.utf8)) else {
+            throw ClusterError("\"atoll \(line)\" failed: \(self.text(of: "output"))", hint: "")
+        }
+        return report
+    }
+
+    /// Shows two kinds side by side, and keeps their report where those of all runs are.
+    func keep(_ comparison: SideBySide) async throws(ClusterError) {
+        let (report, place) = (comparison.json, try RunDirectory.make(comparison.name))
+        try ReportFiles.write(report, to: place)
+        let table = SideBySide.table(of: report, self.screen.style)
+        self.screen.print([""] + table.split(separator: "\n").map(String.init) + [""])
+        self.screen.print(["The picture of both: \(place.page)", ""])
+        await self.audience.hasRead(table)
     }
 
     /// Makes a shell script where commands begin, and shows it.

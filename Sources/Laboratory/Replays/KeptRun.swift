@@ -60,7 +60,9 @@ struct KeptRun {
     var lackOfFilm: ClusterError {
         ClusterError(
             "\(self.name) was not filmed",
-            hint: "Its report: \(self.directory.page). Filmed is what atoll run does."
+            hint: self.report["kinds"] == nil
+                ? "Its report: \(self.directory.page). Filmed is what atoll run does."
+                : "Each kind of table has a film: atoll replay \(self.directory.name)-strong"
         )
     }
 }

@@ -7,8 +7,11 @@ import Measures
 struct FigureList {
     let measures: Measures
     let previous: [JSONValue]
+    /// Judging a history across regions takes its time, and is for those who ask.
+    let hasConsistency: Bool
 
-    init(_ measures: Measures, _ previous: JSONValue?) {
+    init(_ measures: Measures, _ previous: JSONValue?, hasConsistency: Bool) {
+        self.hasConsistency = hasConsistency
         self.measures = measures
         self.previous = previous?.list("figures") ?? []
     }
@@ -23,6 +26,7 @@ struct FigureList {
     private var entries: [Entry] {
         var entries: [Entry] = []
         for figure in Figure.allCases where figure != .latency && figure != .alarm {
+            if figure.isOfConsistency, !self.hasConsistency { continue }
             // Most experiments have no such steps, and no cache.
             let isRare = figure.isOfTables || figure.isOfCaches
             if isRare, self.measures.reading(of: Subject(figure)).value == nil {

@@ -39,13 +39,15 @@ struct ReportBuilder {
 
     private var origin: Nanoseconds { self.events.firstRequest ?? self.measures.span.from }
 
-    private func time(_ time: Nanoseconds?) -> JSONValue {
+    func time(_ time: Nanoseconds?) -> JSONValue {
         guard let time else { return .null }
         return FigureText.seconds(Int64(time) - Int64(self.origin))
     }
 
     func json() -> JSONValue {
-        [
+        let hasKind = self.plan.consistency != nil
+        let figures = FigureList(self.measures, self.previous, hasConsistency: hasKind)
+        return [
             "format": .integer(Self.format), "atoll": .string(self.identity.atoll),
             "title": .string(self.identity.title), "name": .string(self.identity.name),
             "host": .string(self.identity.host),
@@ -53,6 +55,7 @@ struct ReportBuilder {
             "startedAt": .string(self.identity.startedAt),
             "verdict": .string(self.judgement.result.word),
             "reason": .string(self.judgement.reason),
+            "isInterrupted": .bool(self.events.isInterrupted),
             "repeat": .array(self.identity.repeating.map { .string($0) }),
             "regions": .array(self.measures.names.regions.map { .string($0) }),
             "traffic": self.traffic, "end": self.time(self.measures.span.until),
@@ -60,7 +63,8 @@ struct ReportBuilder {
             "healedAt": self.measures.outages.isEmpty ? .null : self.time(self.measures.healedAt),
             "convergedAt": self.convergedAt,
             "expectations": .array(self.judgement.lines.map(self.expectation)),
-            "figures": .array(FigureList(self.measures, self.previous).rows),
+            "figures": .array(figures.rows),
+            "consistency": hasKind ? ConsistencyAccount(self).json : .null,
             "timeline": self.timeline, "windows": self.windows, "writes": self.writes,
             "runs": .null, "previousRun": self.previousRun,
         ]

@@ -8,7 +8,8 @@ struct ReportView {
     let style: TextStyle
 
     var text: String {
-        self.headline + self.expectations + self.figures
+        SideBySide.table(of: self.json, self.style) + self.headline + self.expectations
+            + self.figures
     }
 
     private var headline: String {
@@ -54,7 +55,9 @@ struct ReportView {
 
     private static let main =
         ["unavailable", "late", "lost", "lag", "converged", "conflicts"]
-        + Figure.allCases.filter { $0.isOfTables || $0.isOfCaches }.map(\.rawValue)
+        + Figure.allCases.filter { $0.isOfTables || $0.isOfCaches || $0.isOfConsistency }.map(
+            \.rawValue
+        )
 
     /// Of the main figures those that no expectation is about.
     private var figures: String {

@@ -12,7 +12,7 @@ public struct RunCommand {
     private let command: ParsedCommand
     private let console: Console
     private let version: String
-    private let plan: ExperimentPlan
+    private var plan: ExperimentPlan
     private let progress: RunProgress
 
     public static func run(
@@ -44,7 +44,7 @@ public struct RunCommand {
             plan.expectations = try self.expectations(command, plan)
             plan.expectationsByKind = [:]
         }
-        if plan.consistency != .both { plan = plan.on(plan.isStrong ? .strong : .eventual) }
+        try self.chooseKind(command, of: &plan)
         let progress = RunProgress(console, isForPrograms: command.has("--json"))
         return try RunCommand(
             command: command,
@@ -53,6 +53,32 @@ public struct RunCommand {
             plan: plan,
             progress: progress
         ).run()
+    }
+
+    /// Takes `--consistency`; a plan that is not of both kinds is of one afterwards.
+    private static func chooseKind(_ command: ParsedCommand, of plan: inout ExperimentPlan)
+        throws(UsageError)
+    {
+        if let word = command.value("--consistency") {
+            guard let choice = Consistency.Choice(rawValue: word) else {
+                throw UsageError(
+                    "--consistency \(word) is not eventual, strong or both",
+                    hint: "For example: --consistency both"
+                )
+            }
+            // A run is held against the one before it, which should be of its kind.
+            if choice != .both, choice != plan.consistency ?? .eventual { plan.name += "-\(word)" }
+            plan.consistency = choice
+        }
+        if plan.consistency?.kinds.contains(.strong) == true, let why = plan.obstacleToStrength {
+            throw UsageError(why, hint: "One that can: atoll run strong-or-fast")
+        }
+        guard plan.consistency == .both else {
+            plan = plan.on(plan.isStrong ? .strong : .eventual)
+            return
+        }
+        guard let option = ["--both", "--cluster"].first(where: command.has) else { return }
+        throw UsageError("\(option) takes one kind of table", hint: "Name it: --consistency strong")
     }
 
     /// Those of the command line, in place of the file's.
@@ -100,15 +126,12 @@ public struct RunCommand {
         let count = try self.number("--repeat") ?? 1
         do throws(ClusterError) {
             let directory = try RunDirectory.make(self.plan.name)
-            let reports: [JSONValue]
             if self.command.has("--both") {
                 return try self.compareHosts(directory, seed: seeds.lowerBound)
-            } else if self.isSimulated {
-                reports = try self.simulate(seeds, directory)
-            } else {
-                reports = try self.repeated(count, directory)
             }
-            let report = ReportSeries(reports: reports).json
+            let report =
+                self.plan.consistency == .both
+                ? try self.compareKinds(seeds, count) : try self.report(seeds, count, directory)
             try ReportFiles.write(report, to: directory)
             self.tell(report, directory)
             return ReportFiles.exitCode(report)
@@ -189,6 +212,7 @@ public struct RunCommand {
         for option in options + ["--time"] {
             words += self.command.values(option).flatMap { [option, $0] }
         }
+        if let choice = self.plan.consistency { words += ["--consistency", choice.rawValue] }
         if self.command.has("--wait") { words.append("--wait") }
         if !self.command.program.isEmpty { words += ["--"] + self.command.program }
         return words.map(StartCommand.quoted).joined(separator: " ")
@@ -209,6 +233,37 @@ public struct RunCommand {
     }
 
     // MARK: Hosts
+
+    private func report(_ seeds: ClosedRange<UInt64>, _ count: Int, _ directory: RunDirectory)
+        throws(ClusterError) -> JSONValue
+    {
+        let reports =
+            self.isSimulated
+            ? try self.simulate(seeds, directory) : try self.repeated(count, directory)
+        return ReportSeries(reports: reports).json
+    }
+
+    /// Each kind has a run of its own, which can be replayed and priced.
+    private func compareKinds(_ seeds: ClosedRange<UInt64>, _ count: Int) throws(ClusterError)
+        -> JSONValue
+    {
+        var reports: [JSONValue] = []
+        for kind in Consistency.allCases {
+            self.say("on \(kind.rawValue) tables")
+            var one = self
+            one.plan = self.plan.on(kind)
+            one.plan.name += "-\(kind.rawValue)"
+            let directory = try RunDirectory.make(one.plan.name)
+            let report = try one.report(seeds, count, directory)
+            try ReportFiles.write(report, to: directory)
+            // Who interrupts one run wants no other.
+            if report["isInterrupted"] == true { return report }
+            reports.append(report)
+        }
+        let host = self.isSimulated ? " --seeds \(seeds.lowerBound)..\(seeds.upperBound)" : ""
+        let line = self.line(isReal: !self.isSimulated) + host
+        return SideBySide(name: self.plan.name, reports: reports, line: line).json
+    }
 
     private func repeated(
         _ count: Int,

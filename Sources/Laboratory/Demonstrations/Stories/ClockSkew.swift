@@ -38,9 +38,7 @@ import Fleet
         self.virginia = nil
         self.ireland = nil
         self.isSettled = false
-        var scenery = Self.playbill.scenery
-        scenery.settings = ["stamps: hybrid"]
-        try await stage.open(scenery)
+        try await stage.open(Self.playbill, settings: ["stamps: hybrid"])
 
         await stage.scene(
             "The same with hybrid stamps, which count on from all that was seen."

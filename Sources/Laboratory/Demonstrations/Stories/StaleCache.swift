@@ -52,9 +52,10 @@ import Primitives
     }
 
     private func countDown(_ stage: Stage) async throws(ClusterError) {
-        var scenery = Self.playbill.scenery
-        scenery.settings = ["dax: {nodes: 1, item-ttl: \(Self.shortSeconds)s}"]
-        try await stage.open(scenery)
+        try await stage.open(
+            Self.playbill,
+            settings: ["dax: {nodes: 1, item-ttl: \(Self.shortSeconds)s}"]
+        )
         self.isLost = false
         await stage.scene(
             "Or the time to live is short. From 10 to 12 again, with \(Self.shortSeconds) s."
