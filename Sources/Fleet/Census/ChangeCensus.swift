@@ -1,4 +1,5 @@
 public import HTTP
+import Topology
 
 /// What every node said last of the changes that it holds: who lacks what, whoever has died.
 ///
@@ -70,6 +71,12 @@ public struct ChangeCensus: Sendable {
     /// The tables that a region has, or had when it was last heard of.
     func tableNames(in region: String) -> [String] {
         self.account(region)?.tables.keys.sorted() ?? []
+    }
+
+    /// Once for each region that has a replica, in no order.
+    var strongTables: [Holdings.Strong] {
+        self.accounts.flatMap { $0.tables }.filter { !$1.voters.isEmpty }.map {
+ Holdings.Strong(name: $0, regions: $1.voters) }
     }
 
     /// What a node said when all were asked last; nil when it did not answer.

@@ -10,10 +10,12 @@ struct ChangeRoute {
     /// The tables that both regions have as one.
     var linkedTables: [String] { self.witness.tables.keys.filter(self.areLinked) }
 
-    /// Whether both regions have a table as one.
-    func areLinked(in table: String) -> Bool {
-        let regions = self.witness.tables[table]?.regions ?? [:]
-        return regions[self.source.name] != nil && regions[self.destination.name] != nil
+    /// Whether both regions have a table as one, and send each other its changes.
+    ///
+    /// Those of a strong table do not: what one has answered is not with it alone.
+    func areLinked(in name: String) -> Bool {
+        guard let table = self.witness.tables[name], table.voters.isEmpty else { return false }
+        return table.regions[self.source.name] != nil && table.regions[self.destination.name] != nil
     }
 
     /// Who knows best: a region that does not answer may not know that it is linked no more.

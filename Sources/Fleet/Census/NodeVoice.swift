@@ -20,6 +20,8 @@ struct NodeVoice: Sendable {
         ///
         /// Those are joining that are still being given the items.
         var regions: [String: Bool] = [:]
+        /// Of a strong table the regions that share its logs, the witness included.
+        var voters: [String] = []
 
         /// Those that serve any of these keys.
         func serving(_ span: KeySpan) -> ArraySlice<Partition> {
@@ -120,6 +122,7 @@ struct NodeVoice: Sendable {
                 guard let name = region["region"]?.string else { continue }
                 table.regions[name] = region["joining"]?.bool ?? false
             }
+            table.voters = entry.texts("voters")
             self.tables[name] = table
         }
         for entry in json.list("replicas") {

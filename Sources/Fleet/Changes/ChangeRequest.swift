@@ -83,6 +83,6 @@ extension Holdings {
         for account in census.accounts where account.isPresent {
             tables[account.name] = account.tables.mapValues { $0.regions.keys.sorted() }
         }
-        self.init(tables)
+        self.init(tables, strong: census.strongTables)
     }
 }

@@ -13,7 +13,14 @@ public struct LagView {
         let silent = self.json.texts("silent").map {
             self.style.yellow("no node of \($0) answers") + ": its indexes are missing\n"
         }.joined()
+        let strong = self.json.texts("strong")
+        let unlagged =
+            strong.isEmpty
+            ? ""
+            : "strongly consistent, and so without lag: \(NameList.text(strong, max: 8))\n"
+                + self.style.dim("how their regions stand: atoll status\n")
         guard !entries.isEmpty else {
+            guard strong.isEmpty else { return unlagged + StrandedView.text(self.json, self.style) }
             guard silent.isEmpty else { return silent }
             guard !self.isOfIndexes else { return "no table has a global index\n" }
             return Self.unlinked(self.json, self.style)
@@ -41,7 +48,7 @@ public struct LagView {
                 )
             }
         }
-        return table.rendered(self.style) + note + silent + StrandedView.text(self.json, self.style)
+        return table.rendered(self.style) + note + silent + unlagged + StrandedView.text(self.json, self.style)
     }
 
     /// Without global tables a region that died may still have what is nowhere else.

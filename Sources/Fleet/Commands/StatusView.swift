@@ -18,6 +18,7 @@ public struct StatusView {
     public var text: String {
         let dax = DaxTables(clusters: self.json.list("dax"), style: self.style).nodes
         var text = self.headline + "\n" + self.nodeTable + "\n" + dax + self.tableTable
+        text += StrongTable.text(self.json.list("strong"), self.style)
         for node in self.regions.flatMap({ $0.list("nodes") }) {
             guard let stall = NodeState.stall(node["report"]) else { continue }
             text += self.style.red("\(node["name"]?.string ?? "?") cannot write: ") + stall + "\n"

@@ -202,6 +202,7 @@ private struct TableCensus {
         for region in self.regions where region.problem == nil || region.isNew {
             tables[region.name] = Dictionary(region.tables.map { ($0.name, $0.regions) }) { $1 }
         }
-        return Holdings(tables)
+        let strong = self.regions.flatMap(\.tables).filter(\.isStrong)
+        return Holdings(tables, strong: strong.map { .init(name: $0.name, regions: $0.regions) })
     }
 }

@@ -5,11 +5,14 @@ public struct DataReader: Sendable {
     /// A table, and the regions that it is in.
     public struct Table: Equatable, Sendable {
         public var name: String
+        /// A witness is among them.
         public var regions: [String]
+        public var isStrong: Bool
 
-        public init(name: String, regions: [String]) {
+        public init(name: String, regions: [String], isStrong: Bool = false) {
             self.name = name
             self.regions = regions
+            self.isStrong = isStrong
         }
     }
 

@@ -50,6 +50,7 @@ extension Supervisor {
         }
         let now = self.loop.now
         let told = LeaderlessGroups.told(of: leaderless)
+        let strong = StrongTable.all(in: regions)
         return [
             "cluster": .string(self.options.cluster),
             "phase": .string(
@@ -57,7 +58,7 @@ extension Supervisor {
                     phase: self.phase.rawValue,
                     regions: regions,
                     gateway: gateway,
-                    hasLeaderless: !told.isEmpty,
+                    hasLeaderless: !told.isEmpty || strong.contains(where: \.isRefusing),
                     dax: dax
                 )
             ),
@@ -70,6 +71,7 @@ extension Supervisor {
             ),
             "change": self.desk.json, "route": await route ?? .null,
             "time": .integer(self.topology.tables.time.factor),
+            "strong": .array(strong.map(\.json)),
             "stranded": self.stranded(), "leaderless": self.json(told),
             "shortStreams": await streams.shortened,
             "faults": .array(self.inForce.map { $0.json(now: now) }),
@@ -170,7 +172,10 @@ extension Supervisor {
         let answers = await self.askAll("/_atoll/lag")
         for case let answer? in answers { report.addArrivals(answer) }
         report.blindUntil = self.blindness(answers)
-        return ["lag": .array(report.json(now: now)), "stranded": self.stranded()]
+        return [
+            "lag": .array(report.json(now: now)), "stranded": self.stranded(),
+            "strong": .array(Set(census.strongTables.map(\.name)).sorted().map { .string($0) }),
+        ]
     }
 
     /// By region, until when what its nodes measured may be missing in their answers.

@@ -1,4 +1,5 @@
 import HTTP
+import Topology
 import Views
 
 /// What the gateway said of itself, and when.
@@ -85,13 +86,16 @@ struct MomentMaker {
             backlogs[way] = backlogs[way].map { $0 + backlog } ?? backlog
         }
         var figures = self.ways.map { _ in Moment.Way() }
+        let voters = Set(census.strongTables.map(\.regions))
         for index in self.ways.indices {
             let (from, to) = self.ways[index]
             figures[index].link = links[index]
             if let backlog = backlogs[self.regions[from] + ">" + self.regions[to]] {
                 figures[index].behind = Self.figure(backlog.changes)
                 figures[index].oldest = Self.figure(backlog.age)
-            } else if census.isPresent(self.regions[from]) {
+            } else if census.isPresent(self.regions[from]),
+                !voters.contains(where: { $0.contains(self.regions[from]) && $0.contains(self.regions[to]) })
+            {
                 // Without a table at both ends there is nothing that could wait.
                 (figures[index].behind, figures[index].oldest) = (0, 0)
                 if links[index] == .open { figures[index].link = .unused }

@@ -5,13 +5,29 @@ public struct Holdings: Equatable, Sendable {
     /// Of a region that is missing here nobody can say.
     public var tables: [String: [String: [String]]]
 
-    public init(_ tables: [String: [String: [String]]]) { self.tables = tables }
+    /// A table whose regions cannot change; its witness is among them.
+    public struct Strong: Equatable, Sendable {
+        public var name: String
+        public var regions: [String]
 
-    /// The global tables that are in every one of these regions.
+        public init(name: String, regions: [String]) {
+            self.name = name
+            self.regions = regions
+        }
+    }
+
+    public var strong: [Strong]
+
+    public init(_ tables: [String: [String: [String]]], strong: [Strong] = []) {
+        self.tables = tables
+        self.strong = strong
+    }
+
+    /// The global tables that are in every one of these regions, and can be in another.
     func shared(by regions: [String]) -> [String] {
         let known = regions.compactMap { self.tables[$0] }.joined()
         let shared = known.filter { $1.count > 1 && regions.allSatisfy($1.contains) }
-        return Set(shared.map(\.key)).sorted()
+        return Set(shared.map(\.key)).subtracting(self.strong.map(\.name)).sorted()
     }
 }
 
@@ -95,6 +111,14 @@ extension TopologyPlan {
                 "nobody can say what \(region) holds, and what only it has would be lost",
                 wayOut: "Bring it back first: atoll heal --all; or give up its data: atoll down; "
                     + "atoll up FILE --fresh-region \(region)"
+            )
+        }
+        let strong = Set(holdings.strong.filter { $0.regions.contains(region) }.map(\.name))
+        guard strong.isEmpty else {
+            return self.refuse(
+                "\(region) is one of the three regions of strong \(Self.list(strong.sorted()))",
+                wayOut: "Keep \(region) in the file until one UpdateTable in a region that stays "
+                    + "has deleted both others: docs/STRONG.md"
             )
         }
         let lost = replicas.filter { !(tables[$0] ?? []).contains(where: staying.contains) }

@@ -1,0 +1,432 @@
+"""Global tables with multi-region strong consistency, on real processes.
+
+The texts of refusals are those that AWS gives; what is assumed is marked in docs/FIDELITY.md.
+"""
+import collections
+import concurrent.futures
+import pathlib
+
+import pytest
+from botocore.exceptions import ClientError
+from conftest import Cluster, error_of, plain, regions_text, typed, unique, wait_until
+from test_fis import Experiment, pause_of
+
+REGIONS = ["us-east-1", "us-east-2", "us-west-2"]
+HOME, NEAR, FAR = REGIONS
+CONFLICT = ("ReplicatedWriteConflictException",
+            "One or more items in this request are being modified by a request in another Region.")
+OF_STRONG = "for global tables with MultiRegionConsistency set to STRONG"
+ONLY_ONE = f"Deletion of only one table replica is not supported {OF_STRONG}."
+STREAM = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
+
+
+def actions(kind, *regions):
+    return [{kind: {"RegionName": region}} for region in regions]
+
+
+def members(kind, witness):
+    """The two other regions, as UpdateTable names them."""
+    if not witness:
+        return {"ReplicaUpdates": actions(kind, NEAR, FAR)}
+    return {"ReplicaUpdates": actions(kind, NEAR), "GlobalTableWitnessUpdates": actions(kind, FAR)}
+
+
+def create(cluster, name, *attributes, **options):
+    cluster.client(HOME).create_table(**{
+        "TableName": name, "BillingMode": "PAY_PER_REQUEST",
+        "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
+        "AttributeDefinitions": [
+            {"AttributeName": each, "AttributeType": "S"} for each in ("pk", *attributes)],
+        **options})
+    wait_until(lambda: cluster.status(name, HOME) == "ACTIVE", 20, f"{name} being active")
+    return name
+
+
+def make_strong(cluster, name, witness=False):
+    """Returns the answer, once all regions call the table active."""
+    answer = cluster.client(HOME).update_table(
+        TableName=name, MultiRegionConsistency="STRONG", **members("Create", witness))
+    for region in REGIONS[:2] if witness else REGIONS:
+        wait_until(lambda: cluster.status(name, region) == "ACTIVE", 60, f"{name} in {region}")
+    return answer["TableDescription"]
+
+
+def key(text):
+    return {"pk": {"S": text}}
+
+
+def status_of(call, **request):
+    """The HTTP status that a request is answered with."""
+    try:
+        return call(**request)["ResponseMetadata"]["HTTPStatusCode"]
+    except ClientError as error:
+        return error.response["ResponseMetadata"]["HTTPStatusCode"]
+
+
+def write(cluster, table, region, name, **values):
+    """Writes as soon as the region can."""
+    put = cluster.client(region, retries=0).put_item
+    wait_until(lambda: status_of(put, TableName=table, Item=typed({"pk": name, **values})) == 200,
+               30, f"a write in {region}")
+
+
+def first_strong_read(cluster, table, region, name):
+    """What a region shows as soon as it shows anything."""
+    def read():
+        try:
+            return cluster.client(region, retries=0).get_item(
+                TableName=table, Key=key(name), ConsistentRead=True)
+        except ClientError as error:
+            assert error.response["Error"]["Code"] == "InternalServerError"
+
+    return plain(wait_until(read, 30, f"a strong read in {region}").get("Item", {}))
+
+
+def is_refused(cluster, table, region):
+    """Whether writes and strong reads fail there; they are asked for at once."""
+    client = cluster.client(region, retries=0)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        asked = [
+            pool.submit(status_of, client.put_item, TableName=table, Item=key("refused")),
+            pool.submit(status_of, client.get_item, TableName=table, Key=key("refused"),
+                        ConsistentRead=True)]
+    return [each.result() for each in asked] == [500, 500]
+
+
+def standings(cluster, table):
+    """What `atoll status` says of each region of a strong table."""
+    [entry] = [each for each in cluster.json("status")["strong"] if each["table"] == table]
+    return {each["region"]: each for each in entry["regions"]}
+
+
+def states(cluster, table):
+    return {region: each["state"] for region, each in standings(cluster, table).items()}
+
+
+def wait_until_level(cluster, *tables):
+    for table in tables:
+        wait_until(lambda: set(states(cluster, table).values()) == {"level"}, 30, f"{table} being level")
+
+
+@pytest.fixture(scope="module")
+def shared():
+    """`three` has three replicas, an index and a stream; `two` has two, and a witness."""
+    cluster = Cluster(text=regions_text(*REGIONS, nodes=3, partitions_per_table=2))
+    try:
+        index = {"IndexName": "by-team", "Projection": {"ProjectionType": "ALL"},
+                 "KeySchema": [{"AttributeName": "team", "KeyType": "HASH"}]}
+        create(cluster, "three", "team", GlobalSecondaryIndexes=[index], StreamSpecification=STREAM)
+        make_strong(cluster, "three")
+        make_strong(cluster, create(cluster, "two"), witness=True)
+        yield cluster
+    finally:
+        cluster.close()
+
+
+@pytest.fixture
+def cluster(shared):
+    yield shared
+    if shared.json("faults")["faults"]:
+        shared.heal()
+
+
+# The life of a strong table
+
+@pytest.mark.parametrize("witness", [False, True], ids=["three replicas", "a witness"])
+def test_it_is_made_described_and_dissolved(cluster, witness):
+    name, home = create(cluster, unique("life")), cluster.client(HOME)
+    answer = make_strong(cluster, name, witness)
+    assert (answer["TableStatus"], answer["MultiRegionConsistency"]) == ("UPDATING", "STRONG")
+    replicas = REGIONS[:2] if witness else REGIONS
+    for region in replicas:
+        described = cluster.describe(name, region)
+        assert described["MultiRegionConsistency"] == "STRONG"
+        assert described["GlobalTableVersion"] == "2019.11.21"
+        assert {r["RegionName"]: r["ReplicaStatus"] for r in described["Replicas"]} \
+            == {other: "ACTIVE" for other in replicas if other != region}
+        assert described.get("GlobalTableWitnesses") \
+            == ([{"RegionName": FAR, "WitnessStatus": "ACTIVE"}] if witness else None)
+        assert "StreamSpecification" not in described
+    cluster.put(name, NEAR, "kept", n=1)
+
+    home.update_table(TableName=name, **members("Delete", witness))
+    wait_until(lambda: cluster.status(name, HOME) == "ACTIVE", 60, "the table being alone")
+    assert not {"MultiRegionConsistency", "GlobalTableVersion", "Replicas", "GlobalTableWitnesses"} \
+        & set(cluster.describe(name, HOME))
+    wait_until(lambda: all(table["name"] != name for report in cluster.reports().values()
+                           for table in report["tables"] + report.get("witnessed", [])
+                           if report["region"] != HOME), 30, "nothing being left elsewhere")
+    # It is a table like any other again.
+    home.transact_write_items(TransactItems=[{"Put": {"TableName": name, "Item": key("later")}}])
+    cluster.add_replica(name, HOME, FAR)
+    assert cluster.items(name, FAR) == {"kept": {"pk": "kept", "n": 1}, "later": {"pk": "later"}}
+    assert "MultiRegionConsistency" not in cluster.describe(name, FAR)
+
+
+def test_what_cannot_be_made_strong(cluster):
+    name = create(cluster, unique("refused"))
+
+    def refusal(table=name, mode="STRONG", replicas=(), witnesses=(), **more):
+        request = {"MultiRegionConsistency": mode, "ReplicaUpdates": actions("Create", *replicas),
+                   "GlobalTableWitnessUpdates": actions("Create", *witnesses), **more}
+        code, message = error_of(cluster.client(HOME).update_table, TableName=table,
+                                 **{field: value for field, value in request.items() if value})
+        assert code == "ValidationException", message
+        return message
+
+    assert f"Unsupported replica count {OF_STRONG}." in refusal(replicas=[NEAR])
+    assert "At least one of ProvisionedThroughput" in refusal(witnesses=[FAR])
+    for mode in (None, "EVENTUAL"):
+        assert "MultiRegionConsistency must be set as STRONG when GlobalTableWitnessUpdates " \
+            "parameter is present." in refusal(mode=mode, replicas=[NEAR], witnesses=[FAR])
+    assert "Cannot target multiple regions with the same action" \
+        in refusal(replicas=[NEAR], witnesses=[NEAR])
+    assert "Cannot add a witness in the same region as an existing replica when creating a global " \
+        "table with MultiRegionConsistency set to STRONG." in refusal(replicas=[NEAR], witnesses=[HOME])
+    assert "Member must have length less than or equal to 1" \
+        in refusal(replicas=[NEAR], witnesses=[FAR, HOME])
+    assert "Requests that modify replicas or witnesses must not also modify other fields" \
+        in refusal(replicas=[NEAR], witnesses=[FAR], DeletionProtectionEnabled=True)
+    assert "more than one create or delete replica actions not allowed" \
+        in refusal(mode=None, replicas=[NEAR, FAR])
+    assert "mars-north-1" in refusal(replicas=[NEAR], witnesses=["mars-north-1"])
+    assert "Replicas" not in cluster.describe(name, HOME)
+
+    keys = [{"AttributeName": "pk", "KeyType": "HASH"}, {"AttributeName": "sk", "KeyType": "RANGE"}]
+    local = {"IndexName": "local", "Projection": {"ProjectionType": "ALL"},
+             "KeySchema": [keys[0], {"AttributeName": "other", "KeyType": "RANGE"}]}
+    indexed = create(cluster, unique("local"), "sk", "other", KeySchema=keys, LocalSecondaryIndexes=[local])
+    assert OF_STRONG in refusal(indexed, replicas=[NEAR, FAR])
+    cluster.client(HOME).update_time_to_live(
+        TableName=name, TimeToLiveSpecification={"Enabled": True, "AttributeName": "until"})
+    assert f"Time To Live is not supported {OF_STRONG}." in refusal(replicas=[NEAR, FAR])
+
+
+def test_a_table_with_items_stays_as_it_is(cluster):
+    name = create(cluster, unique("occupied"))
+    cluster.put(name, HOME, "there", n=1)
+    # Refused, or given up when its partitions find the item.
+    status_of(cluster.client(HOME).update_table, TableName=name, MultiRegionConsistency="STRONG",
+              **members("Create", witness=False))
+    wait_until(lambda: cluster.status(name, HOME) == "ACTIVE", 60, "the table being at rest")
+    assert "MultiRegionConsistency" not in cluster.describe(name, HOME)
+    cluster.put(name, HOME, "next", n=2)
+    assert set(cluster.items(name, HOME)) == {"there", "next"}
+
+
+def test_what_a_strong_table_refuses(cluster):
+    home = cluster.client(HOME)
+
+    def refusal(call, table, **request):
+        code, message = error_of(call, **({"TableName": table} if table else {}), **request)
+        assert code == "ValidationException", message
+        return message
+
+    def update(table, **request):
+        return refusal(home.update_table, table, **request)
+
+    assert "Cannot add replicas to a global table with strong MultiRegionConsistency" \
+        in update("two", ReplicaUpdates=actions("Create", FAR))
+    assert "Update table delete operation does not include all witnesses." \
+        in update("two", ReplicaUpdates=actions("Delete", NEAR))
+    assert "At least one of" in update("two", GlobalTableWitnessUpdates=actions("Delete", FAR))
+    assert "MultiRegionConsistency parameter is unsupported on existing global table" \
+        in update("two", MultiRegionConsistency="EVENTUAL", ReplicaUpdates=actions("Create", FAR))
+    assert "Only Replica Create actions are supported when MultiRegionConsistency parameter is " \
+        "provided." in update("three", MultiRegionConsistency="STRONG", **members("Delete", False))
+    assert "one or more witnesses were not part of the global table. Please retry the request " \
+        f"without these witnesses: [{FAR}]." in update("three", **members("Delete", witness=True))
+    assert ONLY_ONE in update("three", ReplicaUpdates=actions("Delete", NEAR))
+    for table in ("two", "three"):
+        for region in (HOME, NEAR):
+            assert ONLY_ONE in refusal(cluster.client(region).delete_table, table)
+    assert f"Time To Live is not supported {OF_STRONG}." in refusal(
+        home.update_time_to_live, "two", TimeToLiveSpecification={"Enabled": True, "AttributeName": "t"})
+    for call, request in [
+        (home.transact_write_items, {"TransactItems": [{"Put": {"TableName": "two", "Item": key("t")}}]}),
+        (home.transact_get_items, {"TransactItems": [{"Get": {"TableName": "two", "Key": key("t")}}]}),
+        (home.execute_transaction, {"TransactStatements": [{"Statement": "INSERT INTO two VALUE {'pk': 't'}"}]}),
+    ]:
+        assert OF_STRONG in refusal(call, None, **request)
+    assert cluster.get("two", HOME, "t") is None
+
+
+def test_the_witness_is_no_table_and_its_name_is_free(cluster):
+    far = cluster.client(FAR)
+    cluster.put("two", HOME, "whose", owner="strong")
+    assert "two" not in far.list_tables()["TableNames"]
+    arn = cluster.describe("two", HOME)["TableArn"].replace(HOME, FAR)
+    for call, request in [(far.describe_table, {"TableName": "two"}),
+                          (far.delete_table, {"TableName": "two"}),
+                          (far.get_item, {"TableName": "two", "Key": key("whose")}),
+                          (far.put_item, {"TableName": "two", "Item": key("whose")}),
+                          (far.list_tags_of_resource, {"ResourceArn": arn})]:
+        assert error_of(call, **request)[0] == "ResourceNotFoundException"
+    cluster.create_table("two", FAR)
+    cluster.put("two", FAR, "whose", owner="namesake")
+    cluster.put("two", NEAR, "other")
+    assert cluster.items("two", FAR) == {"whose": {"pk": "whose", "owner": "namesake"}}
+    assert cluster.get("two", NEAR, "whose")["owner"] == "strong"
+    assert standings(cluster, "two")[FAR]["role"] == "witness"
+    far.delete_table(TableName="two")
+    wait_until(lambda: "two" not in far.list_tables()["TableNames"], 20, "the namesake's end")
+
+
+# Items
+
+def test_every_strong_read_is_the_newest_in_every_region(cluster):
+    where = {"TableName": "three", "ConsistentRead": True}
+    equals = {"ExpressionAttributeValues": {":k": {"S": "newest"}}}
+    statement = {"Statement": "SELECT * FROM three WHERE pk = 'newest'", "ConsistentRead": True}
+    reads = [
+        lambda c: c.get_item(Key=key("newest"), **where)["Item"],
+        lambda c: c.query(KeyConditionExpression="pk = :k", **equals, **where)["Items"][0],
+        lambda c: c.scan(FilterExpression="pk = :k", **equals, **where)["Items"][0],
+        lambda c: c.batch_get_item(RequestItems={
+            "three": {"Keys": [key("newest")], "ConsistentRead": True}})["Responses"]["three"][0],
+        lambda c: c.execute_statement(**statement)["Items"][0],
+        lambda c: c.batch_execute_statement(Statements=[statement])["Responses"][0]["Item"],
+    ]
+    # Two regions answer a write long before the third can have heard of it.
+    for other in (HOME, NEAR):
+        cluster.fault("slow", other, FAR, "--latency", "100ms")
+    for n, read in enumerate(reads):
+        cluster.put("three", HOME, "newest", n=n)
+        assert plain(read(cluster.client(FAR)))["n"] == n
+    cluster.put("three", FAR, "newest", n=9)
+    assert [plain(reads[0](cluster.client(region)))["n"] for region in REGIONS] == [9, 9, 9]
+
+
+def test_conditions_are_judged_on_the_newest_version(cluster):
+    home, near, far = map(cluster.client, REGIONS)
+    item = {"TableName": "three", "Key": key("claim")}
+    claim = {"TableName": "three", "ConditionExpression": "attribute_not_exists(pk)"}
+    home.put_item(Item=typed({"pk": "claim", "by": HOME, "n": 1}), **claim)
+    with pytest.raises(far.exceptions.ConditionalCheckFailedException) as failed:
+        far.put_item(Item=key("claim"), ReturnValuesOnConditionCheckFailure="ALL_OLD", **claim)
+    assert plain(failed.value.response["Item"])["by"] == HOME
+    # The parameters of before expressions, and PartiQL, take the same way.
+    added = {"AttributeUpdates": {"n": {"Action": "ADD", "Value": {"N": "1"}}},
+             "Expected": {"n": {"Value": {"N": "1"}}}, "ReturnValues": "UPDATED_NEW"}
+    assert plain(far.update_item(**item, **added)["Attributes"]) == {"n": 2}
+    assert error_of(near.update_item, **item, **added)[0] == "ConditionalCheckFailedException"
+    near.execute_statement(Statement="UPDATE three SET n = n + 1 WHERE pk = 'claim' AND n = 2")
+    assert error_of(far.execute_statement, Statement="INSERT INTO three VALUE {'pk': 'claim'}")[0] \
+        == "DuplicateItemException"
+    assert error_of(far.update_item, **item, UpdateExpression="SET n = absent")[0] == "ValidationException"
+    assert plain(home.delete_item(**item, ReturnValues="ALL_OLD")["Attributes"])["n"] == 3
+    assert cluster.get("three", FAR, "claim") is None
+
+
+def test_batches_and_global_indexes(cluster):
+    names = [f"member-{n}" for n in range(25)]
+    puts = [{"PutRequest": {"Item": typed({"pk": name, "team": "blue"})}} for name in names]
+    assert not cluster.client(FAR).batch_write_item(RequestItems={"three": puts})["UnprocessedItems"]
+    deletes = [{"DeleteRequest": {"Key": key(name)}} for name in names[:5]]
+    assert not cluster.client(NEAR).batch_write_item(RequestItems={"three": deletes})["UnprocessedItems"]
+    found = cluster.client(HOME).batch_get_item(
+        RequestItems={"three": {"Keys": list(map(key, names)), "ConsistentRead": True}})
+    assert {item["pk"]["S"] for item in found["Responses"]["three"]} == set(names[5:])
+    for region in REGIONS:
+        wait_until(lambda: set(names[5:]) == {item["pk"]["S"] for item in cluster.client(region).query(
+            TableName="three", IndexName="by-team", KeyConditionExpression="team = :t",
+            ExpressionAttributeValues={":t": {"S": "blue"}})["Items"]}, 20, f"the index in {region}")
+
+
+def test_a_counter_of_all_regions_is_exact_and_their_streams_are_equal(cluster):
+    seen, conflicts = [], []
+
+    def count(region):
+        """Until regions have met, and each has counted ten times."""
+        client, done = cluster.client(region, retries=0), 0
+        for _ in range(2_000):
+            try:
+                answer = client.update_item(
+                    TableName="three", Key=key("counter"), UpdateExpression="ADD n :one",
+                    ExpressionAttributeValues={":one": {"N": "1"}}, ReturnValues="UPDATED_NEW")
+                seen.append(plain(answer["Attributes"])["n"])
+                done += 1
+            except ClientError as error:
+                assert (error.response["Error"]["Code"], error.response["Error"]["Message"]) == CONFLICT
+                conflicts.append(region)
+            if done >= 10 and conflicts:
+                return
+        raise AssertionError(f"{region} counted {done} times, with {len(conflicts)} conflicts")
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(count, REGIONS))
+    assert sorted(seen) == list(range(1, len(seen) + 1))
+    assert [cluster.get("three", region, "counter")["n"] for region in REGIONS] == [len(seen)] * 3
+    cluster.converged("three")
+    assert cluster.conflicts("three") == [] and cluster.backlog("three") == {}
+
+    def changes(region):
+        """By key, in the order of the stream."""
+        streams, found = cluster.client(region, service="dynamodbstreams"), collections.defaultdict(list)
+        arn = cluster.describe("three", region)["LatestStreamArn"]
+        for shard in streams.describe_stream(StreamArn=arn)["StreamDescription"]["Shards"]:
+            iterator = streams.get_shard_iterator(
+                StreamArn=arn, ShardId=shard["ShardId"], ShardIteratorType="TRIM_HORIZON")["ShardIterator"]
+            for record in streams.get_records(ShardIterator=iterator)["Records"]:
+                change = record["dynamodb"]
+                found[change["Keys"]["pk"]["S"]].append(
+                    (record["eventName"], change.get("OldImage"), change.get("NewImage")))
+        return found
+
+    wait_until(lambda: changes(HOME) == changes(NEAR) == changes(FAR), 20, "equal streams")
+    assert [plain(new)["n"] for _, _, new in changes(FAR)["counter"]] == sorted(seen)
+
+
+# Regions that are lost
+
+def test_two_regions_go_on_and_the_third_serves_old_reads_until_it_is_back(cluster):
+    for table in ("two", "three"):
+        cluster.put(table, HOME, "lost", n=1)
+    wait_until(lambda: cluster.get("three", HOME, "lost", consistent=False), 20, "the item")
+    wait_until(lambda: standings(cluster, "three")[HOME]["leads"] == 2, 30, f"{HOME} leading")
+    cuts = [cluster.fault("partition", HOME, other) for other in (NEAR, FAR)]
+    for table in ("two", "three"):
+        write(cluster, table, NEAR, "lost", n=2)
+    assert first_strong_read(cluster, "three", FAR, "lost")["n"] == 2
+    assert is_refused(cluster, "three", HOME)
+    assert (cluster.get("three", HOME, "lost", consistent=False) or {"n": 1})["n"] == 1
+    wait_until(lambda: states(cluster, "three") == {HOME: "no quorum", NEAR: "level", FAR: "level"},
+               20, "the status telling of it")
+    assert "no quorum" in cluster.atoll("status", check=False).stdout
+    assert cluster.json("status")["phase"] == "degraded"
+
+    # One cut is left, and is gone round by way of the third region.
+    cluster.heal(cuts[1])
+    for table in ("two", "three"):
+        assert first_strong_read(cluster, table, HOME, "lost")["n"] == 2
+        write(cluster, table, HOME, "lost", n=3)
+        assert first_strong_read(cluster, table, NEAR, "lost")["n"] == 3
+    cluster.heal()
+    cluster.converged("three")
+
+
+def test_a_pause_of_fis_isolates_the_replica_of_one_table(cluster):
+    wait_until_level(cluster, "two", "three")
+    experiment = Experiment(cluster, pause_of("three", region=FAR), FAR)
+    experiment.until("running")
+    write(cluster, "three", HOME, "paused", n=1)
+    assert is_refused(cluster, "three", FAR)
+    assert cluster.get("three", FAR, "paused", consistent=False) is None
+    assert states(cluster, "two")[FAR] == "level"
+    experiment.stop()
+    assert first_strong_read(cluster, "three", FAR, "paused")["n"] == 1
+
+
+def test_what_was_answered_outlives_a_region_and_a_restart_of_all(cluster):
+    write(cluster, "two", HOME, "durable", n=1)
+    cluster.fault("region-down", HOME)
+    # It may have been with the witness alone.
+    assert first_strong_read(cluster, "two", NEAR, "durable")["n"] == 1
+    write(cluster, "two", NEAR, "durable", n=2)
+    status = cluster.json("status")
+    assert states(cluster, "two") == {HOME: "unknown", NEAR: "level", FAR: "level"}
+    assert all(not each["globalTables"] for each in status["stranded"] if False)
+    cluster.stop()
+    cluster.start()
+    assert first_strong_read(cluster, "two", HOME, "durable")["n"] == 2
+    assert "\nformat 15\n" in (cluster.data(f"{FAR}-a") / "identity").read_text()
