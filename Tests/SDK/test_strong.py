@@ -4,7 +4,6 @@ The texts of refusals are those that AWS gives; what is assumed is marked in doc
 """
 import collections
 import concurrent.futures
-import pathlib
 
 import pytest
 from botocore.exceptions import ClientError
@@ -154,7 +153,7 @@ def test_it_is_made_described_and_dissolved(cluster, witness):
     assert not {"MultiRegionConsistency", "GlobalTableVersion", "Replicas", "GlobalTableWitnesses"} \
         & set(cluster.describe(name, HOME))
     wait_until(lambda: all(table["name"] != name for report in cluster.reports().values()
-                           for table in report["tables"] + report.get("witnessed", [])
+                           for table in report["tables"] + report["strongTables"]
                            if report["region"] != HOME), 30, "nothing being left elsewhere")
     # It is a table like any other again.
     home.transact_write_items(TransactItems=[{"Put": {"TableName": name, "Item": key("later")}}])
@@ -377,6 +376,33 @@ def test_a_counter_of_all_regions_is_exact_and_their_streams_are_equal(cluster):
     assert [plain(new)["n"] for _, _, new in changes(FAR)["counter"]] == sorted(seen)
 
 
+def test_bills_metrics_and_plans_know_a_strong_table(cluster):
+    cluster.put("two", HOME, "billed")
+    assert cluster.get("two", NEAR, "billed")
+    assert {each["region"] for each in cluster.json("partitions", "two")["tables"]} == {HOME, NEAR}
+    assert [each["region"] for each in cluster.converged("two")["tables"][0]["regions"]] == [HOME, NEAR]
+    uses = cluster.json("cost")["observation"]["uses"]
+    assert {use["region"] for use in uses if use["table"] == "two"} == {HOME, NEAR}
+    assert "strongly consistent, and so without lag" in cluster.atoll("lag").stdout
+
+    def metrics(region):
+        found = cluster.client(region, service="cloudwatch").list_metrics(
+            Dimensions=[{"Name": "TableName", "Value": "two"}])["Metrics"]
+        return {metric["MetricName"] for metric in found}
+
+    wait_until(lambda: "ConsumedWriteCapacityUnits" in metrics(NEAR), 20, "the replica's metrics")
+    assert "ReplicationLatency" not in metrics(HOME) and metrics(FAR) == set()
+
+    def plan(*regions):
+        file = cluster.directory / "wished.yaml"
+        file.write_text(regions_text(*regions, nodes=3, partitions_per_table=2))
+        done = cluster.atoll("plan", file, check=False)
+        return " ".join((done.stdout + done.stderr).split())
+
+    assert "joins without tables" in plan(*REGIONS, "eu-west-1")
+    assert f"{FAR} is one of the three regions of strong tables three, two" in plan(HOME, NEAR)
+
+
 # Regions that are lost
 
 def test_two_regions_go_on_and_the_third_serves_old_reads_until_it_is_back(cluster):
@@ -423,10 +449,7 @@ def test_what_was_answered_outlives_a_region_and_a_restart_of_all(cluster):
     # It may have been with the witness alone.
     assert first_strong_read(cluster, "two", NEAR, "durable")["n"] == 1
     write(cluster, "two", NEAR, "durable", n=2)
-    status = cluster.json("status")
     assert states(cluster, "two") == {HOME: "unknown", NEAR: "level", FAR: "level"}
-    assert all(not each["globalTables"] for each in status["stranded"] if False)
     cluster.stop()
     cluster.start()
     assert first_strong_read(cluster, "two", HOME, "durable")["n"] == 2
-    assert "\nformat 15\n" in (cluster.data(f"{FAR}-a") / "identity").read_text()

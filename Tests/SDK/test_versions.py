@@ -205,6 +205,23 @@ def test_backups_and_a_binary_that_has_none_do_not_meet(cluster_factory, earlier
     assert "are of format 14, and it reads" in refusal(cluster, earlier)
 
 
+def test_strong_tables_and_a_binary_that_has_none_do_not_meet(cluster_factory, earlier):
+    others = ["us-east-2", "us-west-2"]
+    cluster = cluster_factory(text=regions_text(US, *others))
+    client = cluster.create_table("kept")
+    upgrade(cluster, earlier, "--only", "us-west-2")
+    request = {"TableName": "kept", "MultiRegionConsistency": "STRONG",
+               "ReplicaUpdates": [{"Create": {"RegionName": other}} for other in others]}
+    cluster.cross(US, "us-west-2")
+    with pytest.raises(client.exceptions.ClientError, match="us-west-2-a runs an Atoll that has no strong"):
+        client.update_table(**request)
+    upgrade(cluster, BINARY)
+    cluster.cross(US, "us-west-2")
+    client.update_table(**request)
+    wait_until(lambda: "\nformat 15\n" in (cluster.data("us-west-2-a") / "identity").read_text())
+    assert "are of format 15, and it reads" in refusal(cluster, earlier)
+
+
 def test_capacity_and_a_binary_that_cannot_throttle_do_not_meet(cluster_factory, earlier):
     text = regions_text(US, nodes=1)
     cluster = cluster_factory(text=text + "capacity: real\n")

@@ -7,6 +7,7 @@ private struct Cluster {
     var file: Topology
     var charter: Charter
     var tables: [String: [String: [String]]] = [:]
+    var strong: [Holdings.Strong] = []
 
     init(_ text: String) throws {
         self.file = try Self.read(text)
@@ -33,7 +34,7 @@ private struct Cluster {
     }
 
     func plan(_ text: String, nodes: TopologyPlan.NodeScope = .all) throws -> TopologyPlan {
-        let holdings = Holdings(self.tables)
+        let holdings = Holdings(self.tables, strong: self.strong)
         return TopologyPlan(
             try Self.read(text),
             self.charter,
@@ -81,6 +82,19 @@ struct TopologyPlanTests {
         #expect(cluster.charter.layout.members.map(\.isFounder).count { $0 } == 6)
         let small = try Cluster("regions: [{name: us, nodes: 1}]\nreplication-factor: 1")
         #expect(small.adding(2).steps == "us-b joins, us-c joins")
+    }
+
+    @Test("a strong table gets no fourth region, and keeps its witness")
+    func strongTables() throws {
+        var cluster = try Cluster("regions: [us, eu, ap]")
+        let all = ["us", "eu", "ap"]
+        cluster.strong = [.init(name: "t", regions: all)]
+        #expect(
+            try cluster.plan("regions: [us, eu]").reasons
+                == "ap is one of the three regions of strong table t"
+        )
+        for region in all { cluster.tables[region] = ["t": all] }
+        #expect(try cluster.plan("regions: [us, eu, ap, sa]").steps == "joins without tables")
     }
 
     @Test("a later node takes the name and the ports of one that is gone, and never its number")
