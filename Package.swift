@@ -190,7 +190,7 @@ let package = Package(
                 "Primitives", "DataModel", "Journaling", "Groups", "NodeCore", "Tables", "HTTP",
                 "EventLoop",
                 "RocksStore", "Topology", "Replication", "History", "Compression", "Service",
-                "Catalog", "Placement", "Throttling", "Tracing", "Consensus",
+                "Catalog", "Placement", "Throttling", "Tracing", "Consensus", "Quorum",
             ]
         ),
         module(

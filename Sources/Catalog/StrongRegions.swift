@@ -48,6 +48,11 @@ extension TableRecord {
 }
 
 extension Catalog {
+    /// The tables that people know of: the record of a witness is none.
+    public var visibleTables: [TableRecord] {
+        self.tables.filter { !$0.isWitness(in: self.region) }
+    }
+
     /// What a table is found by here: a witness leaves its name free for others.
     func key(of table: TableRecord) -> String {
         guard let global = table.global, table.isWitness(in: self.region) else { return table.name }

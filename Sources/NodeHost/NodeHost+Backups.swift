@@ -78,8 +78,9 @@ extension NodeHost {
         }
     }
 
-    /// Why a table cannot be archived or loaded yet: a node of the region could not read its log.
+    /// Why a table cannot be archived, loaded or strong yet: a node could not read its log.
     func refusal(of operation: Service.Operation) -> ServiceError? {
+        if case .table(.update(let request)) = operation { return self.refusal(ofStrong: request) }
         guard case .table(.archive(let order)) = operation, order != .list else { return nil }
         let older = self.topology.presentNodes.first { node in
             node.region == self.member.region

@@ -39,7 +39,10 @@ extension NodeHost {
     }
 
     private func json(_ table: ChangeReport.Table) -> JSONValue {
-        let regions = table.replicas.filter { $0.status != .deleting }.map { replica -> JSONValue in
+        let holders = table.replicas.filter {
+            $0.status != .deleting && $0.region != table.strong?.witness
+        }
+        let regions = holders.map { replica -> JSONValue in
             [
                 "region": .string(self.topology.region(replica.region).name),
                 "joining": .bool(replica.status == .creating),
@@ -57,6 +60,7 @@ extension NodeHost {
             "cuts": .array(table.partitions.dropFirst().map { Self.place($0.range.start) }),
             "retired": .array(retired),
             "regions": .array(regions),
+            "voters": self.names(table.strong == nil ? [] : table.replicas.map(\.region)),
         ]
     }
 

@@ -195,6 +195,7 @@ extension NodeHost {
                 "total": .integer(report.groups), "leading": .integer(report.leading),
             ],
             "tables": .array(report.tables.map(self.json)),
+            "strongTables": .array(report.strongTables.map(self.json)),
             "ring": .array(
                 report.ring.map { share in
                     [

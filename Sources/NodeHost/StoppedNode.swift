@@ -1,3 +1,4 @@
+import Catalog
 import NodeCore
 import Placement
 import Primitives
@@ -16,7 +17,7 @@ public enum StoppedNode {
     /// A node's copy of its region's catalog: tables with the regions that they are in.
     public struct Catalog: Sendable {
         public var version: UInt64
-        public var tables: [(name: String, regions: [String])]
+        public var tables: [(name: String, regions: [String], isStrong: Bool)]
     }
 
     public static func catalog(in directory: String) throws(NodeHostError) -> Catalog {
@@ -40,7 +41,8 @@ public enum StoppedNode {
             return Catalog(
                 version: node.catalogVersion,
                 tables: node.status(now: .zero).tables.map { table in
-                    (table.name, table.replicas.map { settings.layout.name(of: $0) })
+                    let regions = table.replicas.map { settings.layout.name(of: $0) }
+                    return (table.name, regions, node.record(of: table.name)?.isStrong == true)
                 }
             )
         } catch {

@@ -106,7 +106,10 @@ extension DataReader {
             do throws(NodeHostError) {
                 let found = try StoppedNode.catalog(in: directory)
                 return (
-                    found.version, found.tables.map { Table(name: $0.name, regions: $0.regions) }
+                    found.version,
+                    found.tables.map {
+                        Table(name: $0.name, regions: $0.regions, isStrong: $0.isStrong)
+                    }
                 )
             } catch {
                 throw ClusterError(error.description, hint: "")

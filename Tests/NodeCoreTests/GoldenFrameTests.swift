@@ -64,6 +64,19 @@ import Testing
         #expect(!archived.shared.usesBackups, "other regions may run an earlier binary")
     }
 
+    @Test func strongTables() throws {
+        var record = CatalogSamples.records[2]
+        // The regions of a strong table follow all that one with backups has.
+        record.options.archive = TableArchive(id: 1 << 50, isContinuous: true)
+        let bytes = [8] + record.encoded.dropFirst() + [0, 2, 1, 1]
+        var reader = ByteReader(bytes)
+        let strong = try TableRecord(decoding: &reader)
+        #expect(strong.isWitness(in: RegionID(1)) && strong.encoded == bytes)
+        let samples = [CatalogCommand.changeTable(strong).encoded]
+        let golden = GoldenBytes("strong-commands")
+        #expect(try golden.differences(samples, from: Formats.strongTables) == [])
+    }
+
     /// Every copy places partitions by itself, so where they go is part of the format.
     @Test("the same commands make the same catalog") func catalog() throws {
         var catalog = CatalogSamples.catalog(nodes: 5)

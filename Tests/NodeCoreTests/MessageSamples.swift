@@ -16,7 +16,26 @@ enum MessageSamples {
     static let bytes: [UInt8] = Array(0...200)
 
     static let all: [NodeCore.Message] =
-        Self.region + Self.work + TransactionSamples.all + Self.replication
+        Self.region + Self.work + TransactionSamples.all + Self.replication + Self.quorum
+
+    /// Only voters make these, so they are read from bytes: a beat, a fence, an end, writes and a
+    /// rejection.
+    static var quorum: [NodeCore.Message] {
+        let time = [UInt8](repeating: 7, count: 8)
+        let submitted = [3, 9, 1, 2, 5] + time
+        let bodies: [[UInt8]] = [
+            [1, 9, 1, 6, 4, 1, 0] + time + time, submitted + [1], submitted + [2],
+            submitted + [3, 1, 2, 0xA, 0xB, 1, 0xC], [4, 2, 5, 0],
+        ]
+        return bodies.compactMap { body in
+            var writer = ByteWriter()
+            writer.u8(70)
+            writer.string("music")
+            CatalogSamples.global.id.encode(into: &writer)
+            KeyRange.whole.encode(into: &writer)
+            return try? CodecTests.message(writer.bytes + [0, 1, 0, 3, 0, 2, 1] + body)
+        }
+    }
 
     static let region: [NodeCore.Message] = [
         .greeting(sentAt: Instant(nanoseconds: 1 << 60), boot: 9),

@@ -381,7 +381,7 @@ def test_bills_metrics_and_plans_know_a_strong_table(cluster):
     assert cluster.get("two", NEAR, "billed")
     assert {each["region"] for each in cluster.json("partitions", "two")["tables"]} == {HOME, NEAR}
     assert [each["region"] for each in cluster.converged("two")["tables"][0]["regions"]] == [HOME, NEAR]
-    uses = cluster.json("cost")["observation"]["uses"]
+    uses = cluster.json("cost")["observation"]["resources"]
     assert {use["region"] for use in uses if use["table"] == "two"} == {HOME, NEAR}
     assert "strongly consistent, and so without lag" in cluster.atoll("lag").stdout
 

@@ -148,7 +148,8 @@ import Testing
             .updateTable,
             #"{"TableName":"tab","DeletionProtectionEnabled":true,"#
                 + #""MultiRegionConsistency":"STRONG"}"#,
-            invalidParameters + "MultiRegionConsistency STRONG is not supported by this version"
+            "Only Replica Create actions are supported when MultiRegionConsistency parameter is "
+                + "provided."
         ),
     ]
 

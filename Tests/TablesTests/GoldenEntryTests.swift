@@ -120,6 +120,22 @@ import Testing
         #expect(try GoldenBytes("archive").differences(samples, from: Formats.backups) == [])
     }
 
+    @Test("and those of a partition that shares its log with other regions") func shared() throws {
+        var rig = Rig(region: 0, id: 60, mode: .wall)
+        let entries = [[], [1, 2], [3]].map { SharedLog.Entry(term: 2, payload: $0) }
+        let commands: [SharedLogCommand] = [
+            .opened(id: 1 << 60, catalog: 3), .voted(term: 2, RegionID(1)),
+            .appended(from: 1, entries, latest: 1 << 50),
+            .passed(applied: 2, base: .init(index: 1, term: 2)), .ended(at: 3),
+        ]
+        for command in commands { rig.append(rig.partition.proposal(command)) }
+        try rig.settle()
+        let closed = rig.partition.proposal(SharedLogCommand.closed(catalog: 4))
+        let samples = try rig.log + [closed.payload] + self.records(rig)
+        let golden = GoldenBytes("shared-log")
+        #expect(try golden.differences(samples, from: Formats.strongTables) == [])
+    }
+
     @Test("what is of a later format is called so, and not corrupt") func later() throws {
         var rig = Rig()
         #expect(throws: StoreError.later("a log entry of kind 200")) {

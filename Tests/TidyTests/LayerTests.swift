@@ -73,7 +73,7 @@ import Testing
             "Primitives", "DataModel", "Placement", "Journaling", "Groups", "Service", "Catalog",
             "NodeCore", "Tables", "HTTP", "EventLoop", "RocksStore", "Topology", "Replication",
             "History", "Throttling",
-            "Compression", "Glibc", "Tracing", "Consensus",
+            "Compression", "Glibc", "Tracing", "Consensus", "Quorum",
         ],
         "CacheHost": [
             "Primitives", "DataModel", "Replication", "HTTP", "Service", "Caching", "EventLoop",

@@ -43,7 +43,7 @@ extension ControlPlane {
 
     /// By the names of the tables, each before its indexes.
     func insights(_ request: ListInsightsRequest) throws(ServiceError) -> OperationResponse {
-        var tables = self.catalog.tables
+        var tables = self.catalog.visibleTables
         if let name = request.table { tables = [try self.table(named: name)] }
         let path = { (insights: InsightsDescription) in
             insights.table + (insights.index.map { "/" + $0 } ?? "")

@@ -252,7 +252,7 @@ public struct ControlPlane {
     }
 
     private func tableNames(_ request: ListTablesRequest) -> OperationResponse {
-        let names = self.catalog.tables.filter { !$0.isWitness(in: self.catalog.region) }.map(
+        let names = self.catalog.visibleTables.map(
             \.name
         ).sorted {
             $0.utf8.lexicographicallyPrecedes($1.utf8)

@@ -76,7 +76,8 @@ public struct ChangeCensus: Sendable {
     /// Once for each region that has a replica, in no order.
     var strongTables: [Holdings.Strong] {
         self.accounts.flatMap { $0.tables }.filter { !$1.voters.isEmpty }.map {
- Holdings.Strong(name: $0, regions: $1.voters) }
+            Holdings.Strong(name: $0, regions: $1.voters)
+        }
     }
 
     /// What a node said when all were asked last; nil when it did not answer.

@@ -140,7 +140,9 @@ import Views
     private func tables(binding region: String) async -> [String] {
         await self.fleet.changes.look()
         let tables = self.fleet.changes.census.accounts.flatMap { account in
-            account.tables.filter { account.name == region || $1.regions[region] != nil || $1.voters.contains(region) }.keys
+            account.tables.filter {
+                account.name == region || $1.regions[region] != nil || $1.voters.contains(region)
+            }.keys
         }
         return Set(tables).sorted()
     }

@@ -48,7 +48,8 @@ public struct LagView {
                 )
             }
         }
-        return table.rendered(self.style) + note + silent + unlagged + StrandedView.text(self.json, self.style)
+        return table.rendered(self.style) + note + silent + unlagged
+            + StrandedView.text(self.json, self.style)
     }
 
     /// Without global tables a region that died may still have what is nowhere else.

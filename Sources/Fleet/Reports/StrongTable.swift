@@ -121,7 +121,10 @@ public struct StrongTable: Sendable {
                 table.row(
                     [entry["table"], region["region"], region["role"]].map {
                         .plain($0?.string ?? "")
-                    } + [state == .level ? .good(word) : state == .noQuorum ? .bad(word) : .warning(word)]
+                    } + [
+                        state == .level
+                            ? .good(word) : state == .noQuorum ? .bad(word) : .warning(word)
+                    ]
                         + ["leads", "entriesBehind"].map { .number(region[$0]?.numberText ?? "–") }
                 )
             }

@@ -48,8 +48,7 @@ extension Supervisor {
                 ),
             ]
         }
-        let now = self.loop.now
-        let told = LeaderlessGroups.told(of: leaderless)
+        let (now, told) = (self.loop.now, LeaderlessGroups.told(of: leaderless))
         let strong = StrongTable.all(in: regions)
         return [
             "cluster": .string(self.options.cluster),

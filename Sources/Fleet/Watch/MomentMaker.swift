@@ -94,7 +94,9 @@ struct MomentMaker {
                 figures[index].behind = Self.figure(backlog.changes)
                 figures[index].oldest = Self.figure(backlog.age)
             } else if census.isPresent(self.regions[from]),
-                !voters.contains(where: { $0.contains(self.regions[from]) && $0.contains(self.regions[to]) })
+                !voters.contains(where: {
+                    $0.contains(self.regions[from]) && $0.contains(self.regions[to])
+                })
             {
                 // Without a table at both ends there is nothing that could wait.
                 (figures[index].behind, figures[index].oldest) = (0, 0)

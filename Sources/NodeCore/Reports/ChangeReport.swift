@@ -21,6 +21,7 @@ public struct ChangeReport: Sendable {
         public var retired: [RetiredPartition]
         /// The regions that it is linked with, this one included; empty for a table of its own.
         public var replicas: [GlobalState.Replica]
+        public var strong: StrongRegions?
     }
 
     /// A replica of a partition of a table that several regions have, or that has lost a write.
@@ -100,12 +101,13 @@ extension Node {
                 )
             },
             catalogVersion: self.catalog.version,
-            tables: self.catalog.tables.map { table in
+            tables: self.catalog.visibleTables.map { table in
                 .init(
                     name: table.name,
                     partitions: self.catalog.partitions(of: table.id),
                     retired: self.catalog.lineage.retired.filter { $0.home == table.id },
-                    replicas: table.global?.replicas ?? []
+                    replicas: table.global?.replicas ?? [],
+                    strong: table.global?.strong
                 )
             },
             replicas: self.groups.slots.compactMap { group in

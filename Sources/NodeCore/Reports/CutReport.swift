@@ -44,7 +44,7 @@ extension Node {
     /// Of one table or of all, each with its global indexes behind it.
     public func cutReports(of name: String?, now: Instant) -> [CutReport] {
         let tables = name.map { self.catalog.table(named: $0).map { [$0] } ?? [] }
-        return (tables ?? self.catalog.tables).flatMap { table in
+        return (tables ?? self.catalog.visibleTables).flatMap { table in
             [self.cutReport(table, nil, now)]
                 + table.options.globals.map { self.cutReport(table, $0, now) }
         }

@@ -43,7 +43,7 @@ extension Node {
 
     /// The partitions of global indexes with a replica here.
     public var indexPlaces: [IndexPlace] {
-        self.catalog.tables.flatMap { table in
+        self.catalog.visibleTables.flatMap { table in
             table.options.globals.flatMap { index in
                 self.catalog.partitions(of: index.id).compactMap { partition in
                     guard let group = self.groups[partition.id], group.partition != nil
@@ -70,7 +70,7 @@ extension Node {
     /// - Throws: what the store answered.
     public func indexDigests() throws(StoreError) -> [IndexDigest] {
         var found: [IndexDigest] = []
-        for table in self.catalog.tables {
+        for table in self.catalog.visibleTables {
             for index in table.options.globals {
                 var digest = IndexDigest(table: table.name, index: index.name)
                 for partition in self.catalog.partitions(of: table.id) {

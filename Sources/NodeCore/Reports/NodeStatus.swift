@@ -40,6 +40,7 @@ public struct NodeStatus: Sendable {
     public struct Table: Sendable {
         public var name: String
         public var status: String
+        /// A witness is among them.
         public var replicas: [RegionID]
         /// Regions that lack changes of a table which leaves this one: it waits for them.
         public var awaited: [RegionID]
@@ -60,6 +61,7 @@ public struct NodeStatus: Sendable {
     /// Groups that this node leads and may answer for; a leader without followers may not.
     public var leading: Int
     public var tables: [Table]
+    public var strongTables: [StrongReport]
     public var ring: [(node: NodeID, partsPerMillion: UInt32)]
     public var membership: RingStatus
     /// The greatest time of all versions here; of a hybrid clock, too, which counts on from there.
@@ -101,7 +103,7 @@ extension Node {
             },
             groups: groups,
             leading: leading,
-            tables: self.catalog.tables.map { table in
+            tables: self.catalog.visibleTables.map { table in
                 .init(
                     name: table.name,
                     status: Self.name(self.description(of: table).status),
@@ -116,6 +118,9 @@ extension Node {
                         self.status(of: partition.id)
                     }
                 )
+            },
+            strongTables: self.catalog.tables.compactMap {
+                StrongReport($0, self.catalog, self.groups, self.turn.peers, now: now)
             },
             ring: self.catalog.ownership,
             membership: self.ringStatus(now: now),

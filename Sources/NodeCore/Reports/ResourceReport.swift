@@ -31,7 +31,7 @@ public struct BackfillShare: Sendable {
 extension Catalog {
     /// Each table with its global indexes behind it.
     func resourceReports(in region: RegionID) -> [ResourceReport] {
-        self.tables.flatMap { table in
+        self.visibleTables.flatMap { table in
             ([nil] + table.options.globals).compactMap { Self.report(table, $0, in: region) }
         }
     }

@@ -54,7 +54,7 @@ public enum StreamUpdate: Equatable, Sendable {
 extension ServiceOperation {
     public static let updateTable = ServiceOperation(
         "UpdateTable",
-        "settings, replicas, global indexes one at a time",
+        "settings, replicas, witnesses, global indexes one at a time",
         members: """
             TableName string
             AttributeDefinitions [AttributeDefinition]

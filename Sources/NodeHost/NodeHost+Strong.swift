@@ -1,0 +1,45 @@
+import HTTP
+import NodeCore
+import Primitives
+import Quorum
+import Service
+import Topology
+
+/// Strong tables: how they stand, and when there can be none.
+extension NodeHost {
+    func json(_ report: StrongReport) -> JSONValue {
+        let name = { (region: RegionID?) -> JSONValue in
+            region.map { .string(self.topology.region($0).name) } ?? .null
+        }
+        let logs = report.logs.map { log -> JSONValue in
+            guard let log else { return .null }
+            return [
+                "leader": name(log.leader), "term": .integer(log.term),
+                "commit": .integer(log.commit), "applied": .integer(log.applied),
+                "heard": self.names(log.heard), "level": .bool(log.isLevel),
+            ]
+        }
+        return [
+            "name": .string(report.name), "voters": self.names(report.voters),
+            "witness": name(report.witness), "gone": self.names(report.gone), "logs": .array(logs),
+        ]
+    }
+
+    func names(_ regions: [RegionID]) -> JSONValue {
+        .array(regions.map { .string(self.topology.region($0).name) })
+    }
+
+    /// Why a table cannot be strong yet: a node that could not read its record must not meet it.
+    func refusal(ofStrong request: UpdateTableRequest) -> ServiceError? {
+        guard request.isStrong else { return nil }
+        let older = self.topology.presentNodes.first { node in
+            self.network.format(with: node.id).map { $0 < Formats.strongTables } == true
+        }
+        return older.map {
+            .validation(
+                "Node \($0.name) runs an Atoll that has no strong tables; finish with: "
+                    + "atoll upgrade"
+            )
+        }
+    }
+}
