@@ -1,0 +1,55 @@
+"""The recipes of docs/recipes, in the clients by which `scripts/bench fallback` measures them."""
+import contextlib
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+from conftest import ROOT, regions_text, wait_until
+
+sys.path.append(str(ROOT / "scripts" / "bench.d"))
+import fallback  # noqa: E402
+
+US, EU = "us-east-1", "eu-west-1"
+
+
+def test_each_recipe_falls_back_remembers_and_returns(cluster_factory, tmp_path):
+    cluster = cluster_factory(text=regions_text(US, EU))
+    # Two tables that know nothing of each other: where an item is, it was written.
+    for region in (US, EU):
+        cluster.create_table("orders", region)
+    commands = fallback.commands(tmp_path)
+
+    def places(key):
+        return [region for region in (US, EU) if cluster.get("orders", region, key)]
+
+    def each(step):
+        with ThreadPoolExecutor() as pool:
+            return dict(zip(commands, pool.map(step, commands)))
+
+    def all_say(value):
+        return dict.fromkeys(commands, value)
+
+    with contextlib.ExitStack() as stack:
+        patient, eager = (
+            {name: stack.enter_context(fallback.Client(command, 8000 + cluster.offset, rest))
+             for name, command in commands.items()} for rest in (600, 1))
+        # What is the caller's own fault sends nobody away.
+        assert each(lambda name: patient[name].put("nothing", name, "once")) == all_say("failed")
+        fault = cluster.fault("endpoint", US, "--shape", "silent")
+        assert each(lambda name: patient[name].put("orders", name, "once")) == all_say("unknown")
+        assert each(lambda name: cluster.get("orders", EU, name)) == all_say(None)
+        for clients in (patient, eager):
+            assert each(lambda name: clients[name].put("orders", name)) == all_say("ok")
+        assert all(each(lambda name: cluster.get("orders", EU, name)).values())
+        cluster.heal(fault)
+        each(lambda name: patient[name].put("orders", f"{name}-later"))
+        assert each(lambda name: places(f"{name}-later")) == all_say([EU])
+        each(lambda name: wait_until(
+            lambda: eager[name].put("orders", f"{name}-back") and US in places(f"{name}-back"),
+            what=f"the return of {name}"))
+
+
+def test_the_sources_in_go_are_formatted():
+    folders = [ROOT / "docs" / "recipes", fallback.DRIVERS]
+    done = subprocess.run(["gofmt", "-l", *folders], capture_output=True, text=True)
+    assert (done.returncode, done.stdout) == (0, "")
