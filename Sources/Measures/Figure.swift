@@ -15,6 +15,11 @@ public enum Figure: String, CaseIterable, Sendable {
     case anomalies
     case oldReads = "old reads"
     case refusedWrites = "refused writes"
+    case failover
+    case failoverDetection = "failover detection"
+    case failoverDecision = "failover decision"
+    case failoverRedirection = "failover redirection"
+    case failoverRecovery = "failover recovery"
     /// Of an alarm that an experiment's file defines.
     case alarm
 
@@ -34,6 +39,8 @@ public enum Figure: String, CaseIterable, Sendable {
         case .availability, .hits: [.share]
         case .unavailable, .detection, .lag, .converged, .latency, .fracture, .alarm: [.time]
         case .spread, .restore, .globalAgain, .staleness, .staleAfterFailover: [.time]
+        case .failover, .failoverDetection, .failoverDecision: [.time]
+        case .failoverRedirection, .failoverRecovery: [.time]
         case .late: [.time, .count]
         case .lost, .overwritten, .conflicts, .deliveredTwice, .spoilt, .differ: [.count]
         case .staleReads, .anomalies, .oldReads, .refusedWrites: [.count]
@@ -64,6 +71,13 @@ public enum Figure: String, CaseIterable, Sendable {
 
     /// Those that tell the two kinds of global table apart.
     public var isOfConsistency: Bool { [.anomalies, .oldReads, .refusedWrites].contains(self) }
+    /// What ``failover`` is the sum of, in the order of time.
+    public static let failoverParts: [Figure] = [
+        .failoverDetection, .failoverDecision, .failoverRedirection, .failoverRecovery,
+    ]
+
+    /// Those that only a global endpoint brings about.
+    public var isOfFailover: Bool { self == .failover || Self.failoverParts.contains(self) }
 
     /// Those that more requests cannot make better.
     var onlyGrows: Bool {
@@ -74,6 +88,9 @@ public enum Figure: String, CaseIterable, Sendable {
         case .anomalies, .oldReads, .refusedWrites: true
         // It counts anew after each healing.
         case .converged: false
+        // Until it is over, a request that is merely under way looks like an end.
+        case .failover, .failoverDetection, .failoverDecision: false
+        case .failoverRedirection, .failoverRecovery: false
         case .availability, .late, .lag, .latency, .fracture, .alarm, .spread, .spoilt, .hits: false
         }
     }
@@ -127,6 +144,13 @@ public enum Figure: String, CaseIterable, Sendable {
         case .refusedWrites:
             "writes that got ReplicatedWriteConflictException: nothing was written, and the client "
                 + "knows it"
+        case .failover: "from the fault until the global endpoint's clients were served elsewhere"
+        case .failoverDetection:
+            "from the fault until health checks called the region unhealthy; for a switch that "
+                + "came before that, until the clients' alarm"
+        case .failoverDecision: "from then until the name server named another region"
+        case .failoverRedirection: "from then until the first request went there"
+        case .failoverRecovery: "from then until no request failed or waited in vain any more"
         case .alarm:
             "how long one of the experiment's alarms was in ALARM while something was broken"
         }

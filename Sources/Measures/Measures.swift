@@ -24,6 +24,8 @@ public struct Measures: Sendable {
     let arrivals: Arrivals
     let findings: Findings
     let cached: CachedReads
+    /// In the order of time; nil without a global endpoint.
+    public let routes: [RouteChange]?
     /// Writes that are lost with a table that clients have left; none of ``lost`` is among them.
     let leftBehind: [Operation]
     /// Why more may have been left behind.
@@ -51,6 +53,7 @@ public struct Measures: Sendable {
         undelivered: String? = nil,
         findings: Findings = Findings(),
         caches: CacheLog = CacheLog(),
+        routes: [RouteChange]? = nil,
         since: HistoryTime = 0
     ) {
         let attempts = (attempts ?? log.attempts).filter { $0.end >= since }
@@ -77,6 +80,7 @@ public struct Measures: Sendable {
         let left = findings.move.map { LeftBehind($0, log.evidence, names) }
         let counted = Set(losses.writes.map(\.write))
         self.findings = findings
+        self.routes = routes
         self.cached = CachedReads(caches, file)
         self.leftBehind = (left?.writes ?? []).filter { write in
             write.returnedAt >= since && !(write.write.map(counted.contains) ?? false)
@@ -86,17 +90,18 @@ public struct Measures: Sendable {
         self.conflicts = file.conflictCount(since: since)
         self.deliveries = Deliveries(log.deliveries, since: since, undelivered: undelivered)
         // Every figure asks for it.
-        self.silence = self.findSilence()
+        self.silence = self.findSilence(arrived: routes == nil ? [] : log.attempts)
     }
 
-    private func findSilence() -> String? {
+    /// Through a global endpoint only the record knows where requests have `arrived`.
+    private func findSilence(arrived: [Attempt]) -> String? {
         guard !self.attempts.isEmpty else { return "no request was made" }
         guard self.attempts.contains(where: { $0.answer != .absent }) else {
             return "every request was for a table that is not there; a run begins without tables, "
                 + "so the program has to make its own"
         }
         for outage in self.outages {
-            let met = self.attempts.filter {
+            let met = (self.attempts + arrived).filter {
                 $0.start <= outage.until ?? .max && $0.end >= outage.from
             }
             guard !met.isEmpty else { return "no request was made during \(outage.text)" }
@@ -176,6 +181,9 @@ public struct Measures: Sendable {
                 of: subject.figure,
                 in: region.map { RegionRank(clamping: $0) }
             )
+        case .failover, .failoverDetection, .failoverDecision, .failoverRedirection,
+            .failoverRecovery:
+            return self.failover(subject.figure)
         case .alarm:
             return self.alarms[subject.alarm ?? ""] ?? .unknown("the experiment has no such alarm")
         }

@@ -1,0 +1,93 @@
+public import History
+
+/// What a global endpoint did, as far as a failover is made of it.
+public struct RouteChange: Equatable, Sendable {
+    public enum Kind: Sendable {
+        /// Health checks call a region unhealthy.
+        case noticed
+        /// Somebody has switched a region off.
+        case switched
+        /// The name leads to other regions than before.
+        case answered
+        /// The first request has gone there.
+        case redirected
+    }
+
+    public var kind: Kind
+    public var time: HistoryTime
+
+    public init(_ kind: Kind, at time: HistoryTime) {
+        self.kind = kind
+        self.time = time
+    }
+}
+
+/// The first failover through a global endpoint, in parts that add up to the whole.
+///
+/// ```
+/// fault ─detection─▶ known ─decision─▶ new answer ─redirection─▶ first request ─recovery─▶ served
+/// ```
+extension Measures {
+    /// When a part ended, or why that is not known.
+    private typealias Moment = Reading
+
+    func failover(_ figure: Figure) -> Reading {
+        guard let routes = self.routes else { return .unknown("there was no global endpoint") }
+        guard !self.outages.isEmpty else { return .unknown("nothing was broken") }
+        let moments = self.moments(routes.filter { $0.time >= self.trouble.from })
+        let (from, until) =
+            Figure.failoverParts.firstIndex(of: figure).map { (moments[$0], moments[$0 + 1]) }
+            ?? (moments[0], moments[4])
+        guard let start = from.value else { return from }
+        switch until {
+        case .known(let end): return .known(end - start)
+        case .atLeast(let end, let why): return .atLeast(end - start, why)
+        case .unknown: return until
+        }
+    }
+
+    /// The five of the picture; none is earlier than one before it.
+    private func moments(_ changes: [RouteChange]) -> [Moment] {
+        let first = { (kind: RouteChange.Kind, since: HistoryTime?) in
+            changes.first { $0.kind == kind && $0.time >= since ?? .max }?.time
+        }
+        let noticed = first(.noticed, 0)
+        let answered = first(.answered, [noticed, first(.switched, 0)].compactMap { $0 }.min())
+        let redirected = first(.redirected, answered)
+        // Where health checks had seen nothing, whoever switched had the clients' alarm to go by.
+        let alarm = Availability.alarm(self.attempts, in: Span(self.trouble.from, self.span.until))
+        let known = [noticed, alarm].compactMap { $0 }.first { $0 <= answered ?? .max }
+        // Of faults that overlap the first began it; one that was over had no part in it.
+        let moment = known ?? answered ?? self.trouble.from
+        let faults = self.outages.filter { $0.from <= moment && moment <= $0.until ?? .max }
+        let stayed = Moment.unknown("the name never led elsewhere")
+        guard let began = faults.map(\.from).min() else {
+            let healed = Moment.unknown("the fault was over before it was noticed")
+            return Array(repeating: healed, count: 5)
+        }
+        let trouble = Span(began, faults.map { $0.until ?? .max }.max() ?? .max)
+        let unmoved = answered == nil ? stayed : .unknown("no request followed the new answer")
+        return [
+            .known(began),
+            known.map(Moment.known) ?? .unknown("neither checks nor clients noticed it in time"),
+            answered.map(Moment.known) ?? stayed,
+            redirected.map(Moment.known) ?? unmoved,
+            redirected.map { self.recovery(after: $0, in: trouble) } ?? unmoved,
+        ]
+    }
+
+    /// When clients were served again; that must be the failover's doing, and not the healing's.
+    private func recovery(after redirected: HistoryTime, in trouble: Span) -> Moment {
+        guard redirected < trouble.until else {
+            return .unknown("the fault was over before clients went elsewhere")
+        }
+        let windows = self.windowsOverall
+        guard let last = windows.last(where: { $0.from < trouble.until && $0.until > trouble.from })
+        else { return .unknown("clients noticed nothing") }
+        let end = max(redirected, min(last.until, trouble.until))
+        let isServed = self.attempts.contains {
+            $0.isGood && $0.start >= end && $0.start < trouble.until
+        }
+        return isServed ? .known(end) : .atLeast(end, "not all were served while the fault lasted")
+    }
+}
