@@ -170,7 +170,7 @@ let package = Package(
             [
                 "Primitives", "DataModel", "Consensus", "Replication", "Tables", "Journaling",
                 "Groups", "NodeCore", "HTTP", "History", "Checkers", "Service", "Catalog",
-                "Placement", "Archive", "Caching",
+                "Placement", "Archive", "Caching", "Routing",
             ]
         ),
 
@@ -251,7 +251,7 @@ let package = Package(
                 "Primitives", "History", "Checkers", "Measures", "Simulation", "EventLoop",
                 "HTTP", "Topology", "Fleet", "Service", "Views", "Protocols", "Monitoring",
                 "Pricing",
-                "Throttling", "Scaling", "FaultInjection",
+                "Throttling", "Scaling", "FaultInjection", "Routing",
             ],
             files: "Reports/Data"
         ),

@@ -70,6 +70,8 @@ final class Clients {
     @exclusivity(unchecked) var endpoints: [EndpointTrouble?]
     /// Takes those requests that go through a cache.
     var detour: ((Pending) -> Bool)?
+    /// Nil where clients ask regions themselves.
+    var routes: RouteStage?
     /// Requests that a slow endpoint has let go on.
     @exclusivity(unchecked) private var delayed: Set<UInt64> = []
     /// When each region last served a request, for liveness.
@@ -131,7 +133,10 @@ final class Clients {
         if var drawn = self.source.next() {
             let time = self.world.now.since(self.beganAt ?? self.world.now)
             drawn.region = self.plan.asked(by: drawn.region, after: time)
-            self.offer(drawn)
+            if let region = self.routes.map({ $0.region(for: drawn) }) ?? drawn.region {
+                drawn.region = region
+                self.offer(drawn)
+            }
         }
         self.planArrival()
     }

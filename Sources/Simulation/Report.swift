@@ -97,6 +97,8 @@ public struct Report: Sendable {
     /// Reads of the history that a cache answered by itself, and how many it could not.
     public var cacheHits: Set<UInt64> = []
     public var cacheMisses = 0
+    /// Nil without a global endpoint.
+    public var routes: RouteReport?
     public var frames: UInt64 = 0
     public var turns: UInt64 = 0
     public var traceHash: UInt64 = 0
@@ -145,6 +147,7 @@ public enum Simulator {
         report.watched = run.watcher?.result
         report.cacheHits = run.caches?.hits ?? []
         report.cacheMisses = run.caches?.misses.count ?? 0
+        report.routes = run.clients.routes?.report
         report.footage = run.endFilm()
         report.unseed = run.unseed()
         report.traceHash = run.world.trace.hash ^ report.unseed

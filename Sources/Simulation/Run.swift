@@ -132,6 +132,9 @@ final class Run: WorldObserver {
         self.world.planHealthCheck()
         if self.scenario.losesPower { self.planFlushes() }
         if let capacity = self.scenario.capacity { self.world.set(capacity: capacity) }
+        self.clients.routes = self.scenario.routes.map {
+            RouteStage($0, self.clients, seed: self.scenario.seeds.run)
+        }
         self.clients.start()
         self.injector.start()
         self.planIndexChanges()
@@ -470,19 +473,11 @@ final class Run: WorldObserver {
             if b == Archivist.milestone { return self.archivist!.errands.due(a) }
             if b == CacheStage.milestone { return self.caches!.errands.due(a) }
             if b == Watcher.milestone { return self.watcher!.errands.due(a) }
+            if b == RouteStage.milestone { return self.clients.routes!.errands.due(a) }
             if b == Self.indexMilestone { return self.changeIndexes() }
-            if b == Churn.milestone {
-                self.churn?.operate(a)
-                return
-            }
-            if b == Bank.milestone {
-                self.bank?.serve(a)
-                return
-            }
-            if b == Bank.retryMilestone {
-                self.bank?.retry(a)
-                return
-            }
+            if b == Churn.milestone { return self.churn!.operate(a) }
+            if b == Bank.milestone { return self.bank!.serve(a) }
+            if b == Bank.retryMilestone { return self.bank!.retry(a) }
             self.isChanging[a] = false
             self.changeMembership(a)
         case .tick, .turn, .synced, .retryCommit, .frame, .chunk, .dial, .flushDisk,

@@ -18,7 +18,7 @@ extension Scenario {
         }
     }
 
-    /// The scenario with one region less; nil when its clients are all there.
+    /// The scenario with one region less; nil when its clients are all there, or may go there.
     func without(region: Int) -> Scenario? {
         var smaller = self
         let nodes = self.plan.regionOfNode
@@ -33,7 +33,7 @@ extension Scenario {
             self.plan.clocks[$0]
         }
         smaller.workload = self.workload.without(region: region)
-        guard !smaller.workload.regions.isEmpty else { return nil }
+        guard !smaller.workload.regions.isEmpty, self.routes == nil else { return nil }
         smaller.backups = self.backups?.without(region: region)
         smaller.caches = self.caches?.without(region: region)
         var places: [Int?] = []

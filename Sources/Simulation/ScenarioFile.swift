@@ -29,6 +29,7 @@ extension Scenario {
         if let backups = self.backups { top["backups"] = backups.json }
         if let caches = self.caches { top["caches"] = caches.json }
         if let watch = self.watch { top["watch"] = watch.json }
+        if let routes = self.routes { top["routes"] = routes.json }
         if let bank = self.bank { top["bank"] = bank.json }
         return top
     }
@@ -70,6 +71,9 @@ extension Scenario {
         if let watch = json["watch"] { self.watch = try PlannedWatch(json: watch) }
         if let caches = json["caches"] {
             self.caches = try CachePlan(json: caches, regions: cluster.regions.count)
+        }
+        if let routes = json["routes"] {
+            self.routes = try RoutePlan(json: routes, regions: cluster.regions.count)
         }
         if let bank = json["bank"] {
             self.bank = try BankPlan(json: bank, regions: cluster.regions.count)

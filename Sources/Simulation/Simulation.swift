@@ -34,6 +34,8 @@ public struct Scenario: Equatable, Sendable {
     public var watch: PlannedWatch?
     /// The table is strongly consistent over the cluster's three regions.
     public var strong: StrongPlan?
+    /// Clients ask through a global endpoint.
+    public var routes: RoutePlan?
 
     public init(seed: UInt64, plan: ClusterPlan, workload: WorkloadPlan, duration: Nanoseconds) {
         self.seed = seed

@@ -60,7 +60,7 @@ import Testing
         "Simulation": [
             "Primitives", "DataModel", "Placement", "Consensus", "Replication", "Tables",
             "Journaling", "Groups", "Service", "Catalog", "NodeCore", "HTTP", "History", "Checkers",
-            "Archive", "Caching",
+            "Archive", "Caching", "Routing",
         ],
         "EventLoop": ["CUV", "Glibc"],
         "Tracing": ["EventLoop", "HTTP", "Primitives", "Glibc"],
@@ -90,7 +90,7 @@ import Testing
             "Primitives", "History", "Checkers", "Measures", "Simulation", "EventLoop", "HTTP",
             "Topology", "Fleet", "NodeCore", "DataModel", "Service", "Views", "Glibc",
             "Synchronization", "Protocols", "Monitoring", "Pricing",
-            "Throttling", "Scaling", "FaultInjection",
+            "Throttling", "Scaling", "FaultInjection", "Routing",
         ],
         "Buckets": ["CCrypto", "Primitives", "EventLoop", "HTTP", "Fleet", "Glibc"],
         "Views": ["HTTP", "Primitives"],
