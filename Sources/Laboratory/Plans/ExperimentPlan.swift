@@ -26,6 +26,8 @@ public struct ExperimentPlan: Sendable {
             case table(TableStep)
             /// The load's clients that ask one region ask another one from now on.
             case failOver(from: String, to: String)
+            /// A routing control of the global endpoint is switched.
+            case route(region: String, isOn: Bool)
         }
 
         /// From the first request; with a ``pause`` the earliest.
@@ -48,7 +50,11 @@ public struct ExperimentPlan: Sendable {
 
         /// What a file calls steps of its kind.
         var word: String {
-            self.isFault ? "fault" : self.table == nil && self.failover == nil ? "run" : "do"
+            switch self.action {
+            case .fault: "fault"
+            case .run, .template: "run"
+            case .table, .failOver, .route: "do"
+            }
         }
     }
 
@@ -85,6 +91,9 @@ public struct ExperimentPlan: Sendable {
     /// The regions in which a load goes through a cache.
     var cachedRegions: [String] { self.topology.regions.filter { $0.dax != nil }.map(\.name) }
 
+    /// Whether clients go through a global endpoint.
+    var isRouted: Bool { self.topology.routing != nil }
+
     /// Whether it matters what functions of triggers got.
     var asksForDeliveries: Bool {
         self.expectations.contains { $0.subject.figure == .deliveredTwice }
@@ -108,6 +117,8 @@ public struct LoadPlan: Equatable, Sendable {
     var reads = 50
     /// Reads say `ConsistentRead`.
     var readsStrongly = false
+    /// Requests that open a connection of their own, likewise.
+    var reconnects = 0
     var items = Items.own
     /// How many items are shared; nil for one for each request of a second.
     var keys: Int?
@@ -131,7 +142,7 @@ public struct LoadPlan: Equatable, Sendable {
     public static func == (lhs: LoadPlan, rhs: LoadPlan) -> Bool {
         lhs.rates.elementsEqual(rhs.rates, by: ==) && lhs.reads == rhs.reads
             && lhs.items == rhs.items && lhs.triggers == rhs.triggers
-            && lhs.readsStrongly == rhs.readsStrongly
+            && lhs.readsStrongly == rhs.readsStrongly && lhs.reconnects == rhs.reconnects
             && lhs.keys == rhs.keys && lhs.writers == rhs.writers
             && lhs.table == rhs.table && lhs.idleTables == rhs.idleTables
     }

@@ -133,6 +133,7 @@ extension PlanReader {
             return self.fault(fault ?? "", at, fields["fault"]?.line ?? line, topology)
         }
         if work.hasPrefix("fail") { return self.failover(work, at, line, topology) }
+        if work.hasPrefix("route") { return self.route(work, at, line, topology) }
         do throws(TableStepError) {
             let step = try TableStep(work, regions: topology.regions.map(\.name))
             return ExperimentPlan.Step(at: at, text: work, action: .table(step))

@@ -9,7 +9,7 @@ public struct PlanReader: FileReader {
     static let keys = [
         "title", "regions", "topology", "consistency", "witness", "tables", "setup", "program",
         "load", "steps", "expect",
-        "alarms", "dax", "time",
+        "alarms", "dax", "time", "global-endpoint",
     ]
 
     public let path: String
@@ -98,6 +98,7 @@ public struct PlanReader: FileReader {
         self.readConsistency(fields, into: &plan)
         plan.steps = self.steps(fields["steps"], topology)
         self.checkFailovers(plan, fields["steps"]?.line)
+        self.checkRoutes(plan, fields)
         plan.alarms = self.alarms(fields["alarms"], regions: topology.regions.map(\.name))
         self.readExpectations(fields["expect"], into: &plan)
         return plan
@@ -171,7 +172,9 @@ public struct PlanReader: FileReader {
             }
             let names = self.texts(regions, of: "regions", allowed: "a list of regions")
             // A topology's reader knows what is wrong with a region.
-            let text = Self.topology(of: names.map(\.text)) + self.cacheLine(fields["dax"])
+            let text =
+                Self.topology(of: names.map(\.text)) + self.cacheLine(fields["dax"])
+                + self.routingLine(fields["global-endpoint"], names.map(\.text))
             do throws(TopologyError) {
                 return (try Topology(yaml: text, path: self.path, defaultName: "experiment"), text)
             } catch {
@@ -181,6 +184,9 @@ public struct PlanReader: FileReader {
         }
         if let dax = fields["dax"] {
             self.report(dax.line, "dax goes with regions; a topology names its caches itself")
+        }
+        if let node = fields["global-endpoint"] {
+            self.report(node.line, "global-endpoint goes with regions; a topology has its own")
         }
         let allowed = "a topology's name or file"
         let word = self.text(fields["topology"], of: "topology", allowed: allowed)
@@ -214,7 +220,9 @@ public struct PlanReader: FileReader {
         return program.map { .program($0) }
     }
 
-    private static let loadWords = ["reads", "reading", "items", "keys", "writers", "triggers"]
+    private static let loadWords = [
+        "reads", "reading", "items", "keys", "writers", "triggers", "reconnects",
+    ]
 
     private mutating func load(_ node: YAMLNode, _ topology: Topology) -> LoadPlan? {
         let regions = topology.regions.map(\.name)
@@ -237,18 +245,8 @@ public struct PlanReader: FileReader {
             }
             load.rates.append((entry.key, number))
         }
-        if let share = self.text(fields["reads"], of: "reads", allowed: "a share such as 50%") {
-            guard share.hasSuffix("%"), let percent = Int(share.dropLast()),
-                (0...100).contains(percent)
-            else {
-                self.report(
-                    fields["reads"]?.line,
-                    "reads is \(Self.quoted(share)); allowed is a share such as 50%"
-                )
-                return nil
-            }
-            load.reads = percent
-        }
+        load.reads = self.percent(fields["reads"], of: "reads") ?? load.reads
+        load.reconnects = self.percent(fields["reconnects"], of: "reconnects") ?? 0
         load.readsStrongly =
             self.choice(fields["reading"], of: "reading", Consistency.self) == .strong
         load.items = self.choice(fields["items"], of: "items", LoadPlan.Items.self) ?? .own
@@ -258,6 +256,17 @@ public struct PlanReader: FileReader {
             self.report(node.line, "load names no region; write {\(regions[0]): 200/s}")
         }
         return load
+    }
+
+    private mutating func percent(_ node: YAMLNode?, of key: String) -> Int? {
+        let allowed = "a share such as 50%"
+        guard let share = self.text(node, of: key, allowed: allowed) else { return nil }
+        guard share.hasSuffix("%"), let percent = Int(share.dropLast()), (0...100).contains(percent)
+        else {
+            self.report(node?.line, "\(key) is \(Self.quoted(share)); allowed is \(allowed)")
+            return nil
+        }
+        return percent
     }
 
     private mutating func readSharing(

@@ -32,6 +32,7 @@ struct FigureList {
             if isRare, self.measures.reading(of: Subject(figure)).value == nil {
                 continue
             }
+            if figure.isOfFailover, self.measures.routes == nil { continue }
             for unit in figure.units {
                 let subject = Subject(figure, unit: unit)
                 let scope = figure == .lag ? "p99" : figure.units.count > 1 ? Self.name(unit) : nil

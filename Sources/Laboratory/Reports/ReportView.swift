@@ -9,7 +9,7 @@ struct ReportView {
 
     var text: String {
         SideBySide.table(of: self.json, self.style) + self.headline + self.expectations
-            + self.figures
+            + self.failover + self.figures
     }
 
     private var headline: String {
@@ -51,6 +51,19 @@ struct ReportView {
         case "broken": .bad("✗")
         default: .warning("?")
         }
+    }
+
+    /// `failover 5.1 s = detection 2.5 s + …`; medians of several runs are no sum.
+    private var failover: String {
+        let texts = ([.failover] + Figure.failoverParts).compactMap { figure in
+            self.json.list("figures").first { $0["name"]?.string == figure.rawValue }.map {
+                "\(figure.rawValue.split(separator: " ").last ?? "") \($0["text"]?.string ?? "")"
+            }
+        }
+        guard let whole = texts.first else { return "" }
+        let (sign, between) =
+            self.json.list("runs").count > 1 ? ("; medians: ", ", ") : (" = ", " + ")
+        return "  " + whole + sign + texts.dropFirst().joined(separator: between) + "\n"
     }
 
     private static let main =

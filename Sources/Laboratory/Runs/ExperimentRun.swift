@@ -100,6 +100,7 @@ import Topology
         // Also of what commands had left running.
         await self.awaitLastWrites()
         await self.runbook.inspect()
+        if self.plan.isRouted { self.events.routes = try? await self.cluster.routes() }
         self.events.findings = self.runbook.findings
         if self.events.firstRequest != nil { self.events.steps = self.steps.results }
         return self.events
@@ -158,7 +159,21 @@ import Topology
             .setting(["PATH": "\(environment["PATH"] ?? ""):\(folder)"])
     }
 
+    /// That of the program, whose calls of DynamoDB go through a global endpoint if there is one.
+    private var clientEnvironment: ClientEnvironment {
+        guard self.plan.isRouted, let port = self.cluster.state.globalPort else {
+            return self.environment
+        }
+        return self.environment.setting(["AWS_ENDPOINT_URL_DYNAMODB": "http://127.0.0.1:\(port)"])
+    }
+
     private func prepare() async throws(ClusterError) {
+        if self.plan.isRouted, self.cluster.state.globalPort == nil {
+            throw ClusterError(
+                "the experiment has a global endpoint, and \(self.cluster.state.name) has none",
+                hint: "Leave out --cluster, or start it with one: atoll up --global-endpoint on"
+            )
+        }
         try self.runbook.use([])
         let maker = TableMaker(self.cluster.state, on: self.loop)
         if case .load(let load) = self.plan.traffic {
@@ -213,12 +228,12 @@ import Topology
         return table
     }
 
-    private func shell(_ line: String) throws(ClusterError) -> RunProgram {
+    private func shell(_ line: String, isClient: Bool = false) throws(ClusterError) -> RunProgram {
         try RunProgram(
             [line],
             isLine: true,
             in: self.plan.directory,
-            self.environment,
+            isClient ? self.clientEnvironment : self.environment,
             output: self.progress.programOutput,
             on: self.loop
         )
@@ -229,14 +244,14 @@ import Topology
         switch self.plan.traffic {
         case .program(let line):
             self.progress.say("program: \(line)")
-            self.program = try self.shell(line)
+            self.program = try self.shell(line, isClient: true)
         case .command(let words):
             self.progress.say("program: \(words.joined(separator: " "))")
             self.program = try RunProgram(
                 words,
                 isLine: false,
                 in: Files.currentDirectory,
-                self.environment,
+                self.clientEnvironment,
                 output: self.progress.programOutput,
                 on: self.loop
             )
@@ -249,6 +264,7 @@ import Topology
                 load,
                 self.cluster.state,
                 cachedIn: self.plan.cachedRegions,
+                through: self.plan.isRouted ? self.cluster.state.globalPort : nil,
                 on: self.loop
             )
             self.load = generator

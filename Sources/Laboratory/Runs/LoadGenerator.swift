@@ -31,13 +31,14 @@ extension LoadPlan {
         _ plan: LoadPlan,
         _ cluster: ClusterState,
         cachedIn cached: [String],
+        through globalPort: UInt16? = nil,
         on loop: EventLoop
     ) throws(ClusterError) {
         var endpoints: [LoadEndpoint] = []
         for (rank, region) in cluster.regions.enumerated() {
             let isCache = cached.contains(region.name)
             let port = isCache ? cluster.dax.first { $0.region == region.name }?.port : region.port
-            guard let port else {
+            guard let port = globalPort ?? port else {
                 throw ClusterError(
                     "the load goes through a cache, and \(cluster.name) has none in \(region.name)",
                     hint: "Leave out --cluster, or start one with caches: atoll up cached"
@@ -95,7 +96,7 @@ extension LoadPlan {
     }
 }
 
-/// Where a region is asked: at its own port, or at the plain endpoint of its cache.
+/// Where a region's clients ask: at its own port, its cache's plain endpoint, or a global one.
 private struct LoadEndpoint {
     var region: String
     var rank: UInt8
@@ -229,12 +230,22 @@ private final class LoadClient {
     ) {
         self.busyCount += 1
         let port = self.endpoint.port
-        let connection = self.idle.popLast() ?? LoadConnection(port: port, on: self.loop)
-        let question = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(port)")
+        let isOwn = self.plan.reconnects > 0 && self.random.next() % 100 < self.plan.reconnects
+        let connection =
+            (isOwn ? nil : self.idle.popLast()) ?? LoadConnection(port: port, on: self.loop)
+        var question = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(port)")
+        // A global endpoint learns from it where the client is.
+        let scope = "local/20260101/\(self.endpoint.region)/dynamodb/aws4_request"
+        question.setHeader(
+            "Authorization",
+            "AWS4-HMAC-SHA256 Credential=\(scope), SignedHeaders=host, Signature=0"
+        )
         connection.ask(question.bytes(body: body.serialized()), until: deadline) { reply in
             self.busyCount -= 1
             done(reply)
-            guard reply != nil, port == self.endpoint.port else { return connection.close() }
+            guard reply != nil, !isOwn, port == self.endpoint.port else {
+                return connection.close()
+            }
             self.idle.append(connection)
         }
     }

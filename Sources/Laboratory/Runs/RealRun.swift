@@ -167,6 +167,7 @@ struct RealRun {
             undelivered: events.undelivered,
             findings: events.findings,
             caches: events.caches,
+            routes: events.routes,
             since: max(since, events.firstRequest ?? 0)
         )
     }

@@ -2,7 +2,9 @@ import EventLoop
 import Fleet
 import Glibc
 import HTTP
+import Measures
 import Primitives
+import Routing
 import Topology
 
 /// The cluster of a run, its own or one that runs already, through the control API.
@@ -238,6 +240,16 @@ import Topology
             return nil
         }
         return answer.body
+    }
+
+    /// What its global endpoint has done lately.
+    func routes() async throws(ClusterError) -> [RouteChange] {
+        try await self.ask("GET", "/v1/route", patience: 10_000).list("events").compactMap {
+            guard let kind = RouteEvent.Kind(rawValue: $0["kind"]?.string ?? ""),
+                let time = $0["at"]?.uint64
+            else { return nil }
+            return RouteChange(kind, $0["region"]?.string ?? "", at: time)
+        }
     }
 
     struct Fault {

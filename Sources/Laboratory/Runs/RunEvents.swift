@@ -2,6 +2,7 @@ import Fleet
 import HTTP
 import Measures
 import Primitives
+import Routing
 
 /// What became of a step.
 struct StepResult: Sendable {
@@ -45,4 +46,22 @@ struct RunEvents: Sendable {
     /// What our own load saw, with the starts that it intended.
     var attempts: [Attempt]?
     var caches = CacheLog()
+    /// What the global endpoint did; nil without one.
+    var routes: [RouteChange]?
+}
+
+extension RouteChange {
+    /// Nil for what is no step of a failover.
+    init?(_ kind: RouteEvent.Kind, _ region: String, at time: Nanoseconds) {
+        switch kind {
+        case .unhealthy: self.init(.noticed, at: time)
+        case .switchedOff: self.init(.switched, at: time)
+        // An empty answer leads nowhere.
+        case .answerChanged where !region.isEmpty: self.init(.answered, at: time)
+        case .redirected: self.init(.redirected, at: time)
+        case .answerChanged, .checkFailed, .checkPassed, .healthy, .switchedOn, .recordEmptied,
+            .recordRestored:
+            return nil
+        }
+    }
 }

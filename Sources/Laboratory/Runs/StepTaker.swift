@@ -89,6 +89,9 @@ import Primitives
             case .failOver(let from, let to):
                 guard let load = self.load else { throw ClusterError(Self.lackOfLoad, hint: "") }
                 try load.failOver(from: from, to: to)
+            case .route(let region, let isOn):
+                let body: JSONValue = ["region": .string(region), "on": .bool(isOn)]
+                _ = try await self.cluster.ask("POST", "/v1/route", body)
             case .table(let work):
                 let start = self.loop.now
                 let outcome = try await self.runbook.take(work, origin: origin)

@@ -73,6 +73,8 @@ struct SimulatedFaults {
         case "endpoint":
             let region = try arguments.region("region")
             return [.endpoint(region: region, try self.trouble(arguments))]
+        // It is a part of the `RoutePlan`.
+        case "empty-dns" where self.topology.routing != nil: return []
         case "region-down": return try self.outage(arguments)
         default: throw FaultError.notSimulated("\(kind) is not simulated")
         }

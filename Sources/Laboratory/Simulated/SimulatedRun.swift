@@ -13,6 +13,7 @@ struct SimulatedRun {
     private let faults: [PlannedFault]
     private let restores: SimulatedRestores
     private let caches: SimulatedCaches
+    private let routes: RoutePlan?
 
     /// How long clients go on once everything is healed.
     private static let aftermath: Nanoseconds = .seconds(3)
@@ -40,6 +41,7 @@ struct SimulatedRun {
             for step in plan.steps { faults += try simulated.planned(step) }
             self.restores = try SimulatedRestores(plan, of: load.table)
             self.caches = try SimulatedCaches(plan, load)
+            self.routes = try RoutePlan(plan, load)
             if load.items == .new { throw .notSimulated("a load of new items is not simulated") }
         } catch {
             throw ClusterError(error.message, hint: error.hint)
@@ -96,6 +98,7 @@ struct SimulatedRun {
             )
         }
         scenario.caches = self.caches.plan
+        scenario.routes = self.routes
         scenario.backups = self.restores.backups
         for step in self.plan.steps {
             guard let work = step.table, let rule = work.watched else { continue }
@@ -148,9 +151,11 @@ struct SimulatedRun {
         let measures = Measures(
             log,
             history.names,
+            attempts: report.routes?.attempts(log.attempts),
             outages: outages,
             findings: events.findings,
             caches: self.caches.log(of: report, log, history.names),
+            routes: report.routes?.changes,
             since: began
         )
         return (events, self.plan.withAlarms(measures))
