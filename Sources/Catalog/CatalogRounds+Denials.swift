@@ -1,5 +1,5 @@
 public import Primitives
-import Service
+public import Service
 
 /// The tables of a region whose replicas have no permission to replicate, as an operator says.
 public enum DeniedTables: Equatable, Sendable {
@@ -18,8 +18,9 @@ public enum DeniedTables: Equatable, Sendable {
 /// What becomes of a replica that has no permission to replicate.
 ///
 /// Its own catalog notes since when, and all regions come to know that. When its time is up it
-/// takes a new ``GlobalTableID`` and goes on alone. The others keep asking a replica that is
-/// denied, hear that there is none of their table any more, and go on without it.
+/// takes a new ``GlobalTableID`` and goes on alone; one of a strong table stays denied for ever.
+/// The others keep asking a replica that is denied, hear that there is none of their table any
+/// more, and go on without it.
 extension CatalogRounds {
     /// An operator says which tables are denied from now on.
     public mutating func deny(_ tables: DeniedTables) {
@@ -30,7 +31,7 @@ extension CatalogRounds {
     /// Begins or ends the denial of a table here, or lets it take effect for good.
     func permission(of table: TableRecord, _ global: GlobalState) -> CatalogCommand? {
         // A process that has just started must not take silence for a permission.
-        guard let denied, let own = global[self.region], own.status == .active else { return nil }
+        guard let denied, let own = global[self.region], own.status == .active, !own.isLost else { return nil }
         let isDenied = table.isGlobal && denied.contains(table.name)
         var next = table
         guard isDenied, own.deniedSince != nil else {
@@ -40,8 +41,13 @@ extension CatalogRounds {
         guard table.timeLeft(in: self.region, at: self.exact, self.time) == 0,
             self.isDenialKnown(of: table, global)
         else { return nil }
+        guard !table.isWitness(in: self.region) else { return self.removal(of: table) }
         let id = GlobalTableID(region: self.region, table: table.id, createdAt: self.exact)
         next.global = GlobalState(id)
+        if table.isStrong {
+            next.global?.replicas[0].deniedSince = own.deniedSince
+            next.global?.replicas[0].isLost = true
+        }
         return .changeTable(next)
     }
 
@@ -65,11 +71,48 @@ extension TableRecord {
     /// Whether some replica has no permission: then the record is of format 15.
     public var hasDenial: Bool { self.global?.replicas.contains { $0.deniedSince != nil } ?? false }
 
-    /// How long a region's permission can still be given back; nil while it has it.
+    /// Whether it was the replica of a strong table, and was denied for too long.
+    public var isLost: Bool { self.global?.replicas.first?.isLost ?? false }
+
+    /// Whether a region must refuse writes and strong reads: it cannot ask the others.
+    public func isInaccessible(in region: RegionID) -> Bool {
+        (self.isStrong || self.isLost) && self.global?[region]?.deniedSince != nil
+    }
+
+    /// How long a region's permission can still be given back; nil while it has it, or is lost.
     public func timeLeft(in region: RegionID, at now: WallTime, _ time: TimeScale) -> Nanoseconds? {
-        guard let since = self.global?[region]?.deniedSince else { return nil }
+        guard let since = self.global?[region]?.deniedSince, !self.isLost else { return nil }
         let passed = now.nanoseconds - min(now.nanoseconds, since.nanoseconds)
-        let span = time.span(of: .denial)
+        let span = time.span(of: self.isStrong ? .strongDenial : .denial)
         return span - min(span, passed)
+    }
+}
+
+extension Catalog {
+    /// Why an operation is refused here, if it writes or strongly reads a table that is inaccessible.
+    public func denial(of operation: Operation) -> ServiceError? {
+        let names: [String] =
+            switch operation {
+            case .write(let write): [write.table]
+            case .getItem(let read): read.consistentRead ? [read.table] : []
+            case .query(let read): read.consistentRead ? [read.table] : []
+            case .scan(let read): read.consistentRead ? [read.table] : []
+            case .batchGetItem(let batch): batch.tables.filter { $0.consistentRead == true }.map(\.table)
+            case .batchWriteItem(let batch): batch.tables.map(\.table)
+            case .transactGetItems(let request): request.gets.map(\.table)
+            case .transactWriteItems(let request): request.actions.map(\.table)
+            // Statements come to the others.
+            case .statement, .table, .stream, .load, .answered: []
+            }
+        let denied = names.first { name in
+            self.position(named: name).map { self.tables[$0].isInaccessible(in: self.region) } == true
+        }
+        return denied.map(ServiceError.replicationDenied)
+    }
+}
+
+extension ServiceError {
+    static func replicationDenied(_ table: String) -> ServiceError {
+        ServiceError(.accessDenied, "The replica of table \(table) in this region is not authorized to replicate")
     }
 }

@@ -56,6 +56,7 @@ extension GlobalState {
 extension GlobalState.Replica {
     /// Since format 15, beside the bit of protection: the time of its denial follows.
     private static let deniedBit: UInt8 = 2
+    private static let lostBit: UInt8 = 4
 
     public func encode(into writer: inout ByteWriter) {
         writer.u8(self.region.rank)
@@ -63,7 +64,8 @@ extension GlobalState.Replica {
         writer.u8(self.sponsor.rank)
         self.joined.encode(into: &writer)
         writer.bool(self.isFilled)
-        writer.u8((self.isProtected ? 1 : 0) | (self.deniedSince == nil ? 0 : Self.deniedBit))
+        let denial = self.deniedSince == nil ? 0 : Self.deniedBit
+        writer.u8((self.isProtected ? 1 : 0) | denial | (self.isLost ? Self.lostBit : 0))
         if let since = self.deniedSince { writer.u64(since.nanoseconds) }
     }
 
@@ -78,8 +80,9 @@ extension GlobalState.Replica {
             isFilled: try reader.bool()
         )
         let flags = try reader.u8()
-        guard flags <= 1 | Self.deniedBit else { throw DecodingError(offset: reader.offset) }
+        guard flags < 2 * Self.lostBit else { throw DecodingError(offset: reader.offset) }
         self.isProtected = flags & 1 != 0
+        self.isLost = flags & Self.lostBit != 0
         if flags & Self.deniedBit != 0 { self.deniedSince = try reader.time() }
     }
 }

@@ -42,6 +42,8 @@ public struct GlobalState: Equatable, Sendable {
         var isProtected: Bool
         /// Since when it has no permission to replicate; only its own region says so.
         public internal(set) var deniedSince: WallTime?
+        /// It was one of a strong table, and its permission comes too late; it is alone then.
+        var isLost = false
 
         public init(
             region: RegionID,

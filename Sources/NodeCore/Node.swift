@@ -98,6 +98,7 @@ public struct Node {
             self.identity = ReplicaID(node: settings.id, incarnation: settings.incarnation)
             try self.restoreGroups()
         }
+        self.usesDenials = self.catalog.tables.contains(where: \.hasDenial)
         self.followRoster()
     }
 

@@ -242,7 +242,12 @@ extension NodeHost {
                 table.partitions.enumerated().map { self.json($0.element, place: $0.offset + 1) }
             ),
         ]
-        if let left = table.timeLeft { json["denial"] = ["leftMs": .integer(left / 1_000_000)] }
+        if table.timeLeft != nil || table.isInaccessible {
+            json["denial"] = [
+                "leftMs": table.timeLeft.map { .integer($0 / 1_000_000) } ?? .null,
+                "isStrong": .bool(table.isInaccessible),
+            ]
+        }
         return json
     }
 

@@ -167,6 +167,8 @@ public struct ControlPlane {
         guard status == .active || status == .updating && self.mayChange(table, request) else {
             throw self.inUse(table, status, request)
         }
+        // Whoever is to delete it may have to lift its protection.
+        guard !table.isLost || request.isOfProtectionAlone else { throw .replicationDenied(table.name) }
         var next = table
         let update = request.replicas.first
         let isOfMembers = update.map { $0 != .update(region: $0.region) } == true

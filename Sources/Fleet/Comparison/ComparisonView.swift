@@ -59,7 +59,7 @@ public struct ComparisonView {
         case "equal":
             let others = table.texts("separateFrom")
             guard !others.isEmpty else { return .good("one region only") }
-            return .good("a table of its own, never linked with \(others.joined(separator: ", "))")
+            return .good("a table of its own, not linked with \(others.joined(separator: ", "))")
         default: return .warning(regions.count > 1 ? "equal as far as compared" : "not compared")
         }
     }

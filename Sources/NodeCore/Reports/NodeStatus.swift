@@ -46,6 +46,8 @@ public struct NodeStatus: Sendable {
         public var awaited: [RegionID]
         /// How long its permission to replicate can still be given back; nil while it has it.
         public var timeLeft: Nanoseconds?
+        /// It is, or was, one of a strong table, and is denied.
+        public var isInaccessible: Bool
         public var partitions: [Partition]
     }
 
@@ -114,6 +116,7 @@ extension Node {
                         at: self.turn.clocks.exact,
                         self.settings.time
                     ),
+ isInaccessible: table.isInaccessible(in: self.settings.region),
                     partitions: self.catalog.partitions(of: table.id).map { partition in
                         self.status(of: partition.id)
                     }

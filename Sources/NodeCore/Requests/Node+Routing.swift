@@ -21,6 +21,9 @@ extension Node {
     }
 
     mutating func route(_ operation: Operation, _ origin: Origin, retryUntil: Instant) {
+        if self.usesDenials, let error = self.catalog.denial(of: operation) {
+            return self.fail(origin, error)
+        }
         switch operation {
         case .write, .getItem:
             self.routeItemOperation(operation, origin, retryUntil: retryUntil)
