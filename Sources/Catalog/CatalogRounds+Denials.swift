@@ -31,7 +31,9 @@ extension CatalogRounds {
     /// Begins or ends the denial of a table here, or lets it take effect for good.
     func permission(of table: TableRecord, _ global: GlobalState) -> CatalogCommand? {
         // A process that has just started must not take silence for a permission.
-        guard let denied, let own = global[self.region], own.status == .active, !own.isLost else { return nil }
+        guard let denied, let own = global[self.region], own.status == .active, !own.isLost else {
+            return nil
+        }
         let isDenied = table.isGlobal && denied.contains(table.name)
         var next = table
         guard isDenied, own.deniedSince != nil else {
@@ -97,7 +99,8 @@ extension Catalog {
             case .getItem(let read): read.consistentRead ? [read.table] : []
             case .query(let read): read.consistentRead ? [read.table] : []
             case .scan(let read): read.consistentRead ? [read.table] : []
-            case .batchGetItem(let batch): batch.tables.filter { $0.consistentRead == true }.map(\.table)
+            case .batchGetItem(let batch):
+                batch.tables.filter { $0.consistentRead == true }.map(\.table)
             case .batchWriteItem(let batch): batch.tables.map(\.table)
             case .transactGetItems(let request): request.gets.map(\.table)
             case .transactWriteItems(let request): request.actions.map(\.table)
@@ -105,7 +108,8 @@ extension Catalog {
             case .statement, .table, .stream, .load, .answered: []
             }
         let denied = names.first { name in
-            self.position(named: name).map { self.tables[$0].isInaccessible(in: self.region) } == true
+            self.position(named: name).map { self.tables[$0].isInaccessible(in: self.region) }
+                == true
         }
         return denied.map(ServiceError.replicationDenied)
     }
@@ -113,6 +117,9 @@ extension Catalog {
 
 extension ServiceError {
     static func replicationDenied(_ table: String) -> ServiceError {
-        ServiceError(.accessDenied, "The replica of table \(table) in this region is not authorized to replicate")
+        ServiceError(
+            .accessDenied,
+            "The replica of table \(table) in this region is not authorized to replicate"
+        )
     }
 }

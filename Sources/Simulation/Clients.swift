@@ -66,6 +66,8 @@ final class Clients {
     @exclusivity(unchecked) var isSurveying = false
     /// Something no client may ever be told.
     @exclusivity(unchecked) private(set) var outrages: [String] = []
+    /// A fault takes some region its permission.
+    var mayBeDenied = false
     /// How each region's endpoint fails; nil where it is well.
     @exclusivity(unchecked) var endpoints: [EndpointTrouble?]
     /// Takes those requests that go through a cache.
@@ -351,6 +353,7 @@ final class Clients {
         case .throttling: return .refused("ThrottlingException")
         case .transactionCancelled: return .cancelled(error.reasons)
         case .transactionConflict: return .refused("TransactionConflictException")
+        case .accessDenied where self.mayBeDenied: return .refused("AccessDeniedException")
         case .resourceNotFound:
             self.outrage("an active table is refused: \(error.message)")
             return .refused("ResourceNotFoundException")

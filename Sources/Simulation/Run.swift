@@ -89,6 +89,7 @@ final class Run: WorldObserver {
         self.leaves = scenario.plan.regions.map { _ in 0 }
         self.isChanging = scenario.plan.regions.map { _ in false }
         self.world.observer = self
+        self.clients.mayBeDenied = scenario.denies
         self.world.functions.poisonsOneOf = scenario.workload.table.stream?.poisonsOneOf
         self.world.trace.sink = options.trace
         if let filming = options.filming {
@@ -148,10 +149,7 @@ final class Run: WorldObserver {
             self.advance(by: RuleWatch.pause)
         }
         guard !self.isBroken, !self.options.endsWithFaults else { return }
-        let denies = self.scenario.faults.contains {
-            if case .deny = $0.fault { true } else { false }
-        }
-        guard !denies || !self.world.hasLostReplica else { return }
+        guard !self.scenario.denies || !self.world.hasLostReplica else { return }
         self.live()
         guard !self.isBroken else { return }
         self.agree()

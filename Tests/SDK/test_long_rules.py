@@ -1,7 +1,7 @@
 """Rules of hours and days in seconds. When exactly they take effect: experiments in virtual time."""
 
 import pytest
-from conftest import Cluster, regions_text, unique, wait_until
+from conftest import Cluster, error_of, regions_text, unique, wait_until
 from test_run import figure, place, run  # noqa: F401
 
 US, EU, AP = "us-east-1", "eu-west-1", "ap-northeast-1"
@@ -58,6 +58,43 @@ def test_a_denied_replica_catches_up_in_time_and_goes_on_alone_after_20_hours(cl
     cluster.wait_for_item(name, AP, "there", {})
     assert set(cluster.items(name, AP)) == {"held", "there"}
     wait_until(lambda: not any(cluster.backlog(name).values()))
+
+
+def test_a_denied_replica_of_a_strong_table_refuses_and_is_lost_after_7_days(cluster):
+    name = unique("accounts")
+    scale(cluster, "real")
+    cluster.create_table(name)
+    cluster.client(US).update_table(
+        TableName=name, MultiRegionConsistency="STRONG",
+        ReplicaUpdates=[{"Create": {"RegionName": region}} for region in (EU, AP)])
+    for region in (EU, AP):
+        cluster.wait_for_replica(name, US, region)
+    cluster.put(name, EU, "old")
+
+    def is_refused():
+        batch = {name: [{"PutRequest": {"Item": {"pk": {"S": "never"}}}}]}
+        errors = [error_of(call, *words, **more)[0] for call, words, more in [
+            (cluster.put, (name, EU, "never"), {}), (cluster.get, (name, EU, "old"), {}),
+            (cluster.items, (name, EU), {}),
+            (cluster.client(EU).batch_write_item, (), {"RequestItems": batch})]]
+        return set(errors) == {"AccessDeniedException"} and cluster.status(name, EU) == DENIED
+
+    fault = cluster.fault("deny-replication", EU)
+    cluster.put(name, AP, "new")
+    assert is_refused() and cluster.get(name, EU, "old", consistent=False) == {"pk": "old"}
+    assert f"{name} in {EU} is lost for good in 6d 23h" in cluster.atoll("status").stdout
+    cluster.heal(fault)
+    assert cluster.get(name, EU, "new") == {"pk": "new"}
+
+    fault = cluster.fault("deny-replication", EU)
+    scale(cluster, "×1000000")
+    wait_until(lambda: cluster.replicas(name, US) == {US: "ACTIVE", AP: "ACTIVE"})
+    cluster.heal(fault)
+    cluster.fault("restart", EU)
+    assert is_refused() and f"in {EU} is lost for good\n" in cluster.atoll("status").stdout
+    cluster.client(EU).delete_table(TableName=name)
+    cluster.put(name, US, "last")
+    assert set(cluster.items(name, AP)) == {"old", "new", "last"}
 
 
 def test_a_key_of_the_topology_goes_over_the_scale(cluster):

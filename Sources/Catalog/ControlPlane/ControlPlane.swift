@@ -168,7 +168,9 @@ public struct ControlPlane {
             throw self.inUse(table, status, request)
         }
         // Whoever is to delete it may have to lift its protection.
-        guard !table.isLost || request.isOfProtectionAlone else { throw .replicationDenied(table.name) }
+        guard !table.isLost || request.isOfProtectionAlone else {
+            throw .replicationDenied(table.name)
+        }
         var next = table
         let update = request.replicas.first
         let isOfMembers = update.map { $0 != .update(region: $0.region) } == true

@@ -116,7 +116,7 @@ extension Node {
                         at: self.turn.clocks.exact,
                         self.settings.time
                     ),
- isInaccessible: table.isInaccessible(in: self.settings.region),
+                    isInaccessible: table.isInaccessible(in: self.settings.region),
                     partitions: self.catalog.partitions(of: table.id).map { partition in
                         self.status(of: partition.id)
                     }

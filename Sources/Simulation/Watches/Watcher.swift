@@ -108,6 +108,10 @@ final class Watcher {
     }
 }
 
+extension Scenario {
+    var denies: Bool { self.faults.contains { if case .deny = $0.fault { true } else { false } } }
+}
+
 extension World {
     /// Whether a replica that was denied has left the clients' table: then regions never agree.
     var hasLostReplica: Bool {
