@@ -289,6 +289,7 @@ let package = Package(
         tests("ExpressionsTests", ["Expressions", "DataModel", "Primitives"]),
         tests("PartiQLTests", ["PartiQL", "Expressions", "DataModel", "Primitives"]),
         tests("ConsensusTests", ["Consensus", "Primitives"], fixtures: ["Scripts"]),
+        tests("QuorumTests", ["Quorum", "Consensus", "Primitives"]),
         tests("ReplicationTests", ["Replication", "Primitives"]),
         tests(
             "TablesTests",

@@ -10,7 +10,7 @@ extension GroupReplica {
 
     /// Whether writes and strong reads must pass the shared log.
     ///
-    /// The partition's record counts as well as the catalog, of which a leader may have an old copy.
+    /// The partition's record counts too: a leader may have an old copy of the catalog.
     @inline(__always)
     public var isStrong: Bool {
         let stage = self.partition?.sharedLog.stage

@@ -237,11 +237,8 @@ extension Node {
     private mutating func deliver(_ part: Coordinator.Work, of id: UInt64) -> Bool {
         if self.sharing(part.work, part.partition.id) != nil {
             self.requests.coordinators.update(id) { $0.sent(part.part) }
-            self.perform(
-                part.work,
-                on: part.partition.id,
-                for: .part(coordinator: id, part: part.part)
-            )
+            let origin = WorkOrigin.part(coordinator: id, part: part.part)
+            self.perform(part.work, on: part.partition.id, for: origin)
             return false
         }
         switch part.work {

@@ -111,7 +111,7 @@ extension UpdateTableRequest {
         self.indexUpdates = try indexes.updates(attributes)
     }
 
-    /// Source: findings 257, 258 and 260 of ack-api-quirks, run against the service in October 2026.
+    /// Source: findings 257 to 260 of ack-api-quirks, run against the service in October 2026.
     private mutating func readRegions(_ tree: RequestTree) throws(ServiceError) {
         self.consistency = tree.string("MultiRegionConsistency").map {
             $0 == "STRONG" ? .strong : .eventual
