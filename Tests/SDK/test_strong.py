@@ -251,24 +251,25 @@ def test_what_a_strong_table_refuses(cluster):
 
 
 def test_the_witness_is_no_table_and_its_name_is_free(cluster):
-    far = cluster.client(FAR)
-    cluster.put("two", HOME, "whose", owner="strong")
-    assert "two" not in far.list_tables()["TableNames"]
-    arn = cluster.describe("two", HOME)["TableArn"].replace(HOME, FAR)
-    for call, request in [(far.describe_table, {"TableName": "two"}),
-                          (far.delete_table, {"TableName": "two"}),
-                          (far.get_item, {"TableName": "two", "Key": key("whose")}),
-                          (far.put_item, {"TableName": "two", "Item": key("whose")}),
+    name, far = create(cluster, unique("witnessed")), cluster.client(FAR)
+    make_strong(cluster, name, witness=True)
+    cluster.put(name, HOME, "whose", owner="strong")
+    assert name not in far.list_tables()["TableNames"]
+    arn = cluster.describe(name, HOME)["TableArn"].replace(HOME, FAR)
+    for call, request in [(far.describe_table, {"TableName": name}),
+                          (far.delete_table, {"TableName": name}),
+                          (far.get_item, {"TableName": name, "Key": key("whose")}),
+                          (far.put_item, {"TableName": name, "Item": key("whose")}),
                           (far.list_tags_of_resource, {"ResourceArn": arn})]:
         assert error_of(call, **request)[0] == "ResourceNotFoundException"
-    cluster.create_table("two", FAR)
-    cluster.put("two", FAR, "whose", owner="namesake")
-    cluster.put("two", NEAR, "other")
-    assert cluster.items("two", FAR) == {"whose": {"pk": "whose", "owner": "namesake"}}
-    assert cluster.get("two", NEAR, "whose")["owner"] == "strong"
-    assert standings(cluster, "two")[FAR]["role"] == "witness"
-    far.delete_table(TableName="two")
-    wait_until(lambda: "two" not in far.list_tables()["TableNames"], 20, "the namesake's end")
+    cluster.create_table(name, FAR)
+    cluster.put(name, FAR, "whose", owner="namesake")
+    cluster.put(name, NEAR, "other")
+    assert cluster.items(name, FAR) == {"whose": {"pk": "whose", "owner": "namesake"}}
+    assert cluster.get(name, NEAR, "whose")["owner"] == "strong"
+    assert standings(cluster, name)[FAR]["role"] == "witness"
+    far.delete_table(TableName=name)
+    wait_until(lambda: name not in far.list_tables()["TableNames"], 20, "the namesake's end")
 
 
 # Items

@@ -190,9 +190,9 @@ extension ChangeCensus {
             !account.isPresent
                 || account.tables.values.contains { table in
                     (table.serving + table.retired).map(\.id).contains { id in
-                        // Of a table that no other region has, or has any more, nodes tell nothing.
+                        // Nodes tell nothing of a table that is strong, or in no other region.
                         guard let known = account.partitions[id] else {
-                            return table.regions.count > 1
+                            return table.regions.count > 1 && table.voters.isEmpty
                         }
                         return known.lead == nil
                     }
