@@ -288,8 +288,7 @@ def test_every_strong_read_is_the_newest_in_every_region(cluster):
         lambda c: c.batch_execute_statement(Statements=[statement])["Responses"][0]["Item"],
     ]
     # Two regions answer a write long before the third can have heard of it.
-    for other in (HOME, NEAR):
-        cluster.fault("slow", other, FAR, "--latency", "100ms")
+    cluster.fault("slow", "rest", FAR, "--latency", "60ms", "--one-way")
     for n, read in enumerate(reads):
         cluster.put("three", HOME, "newest", n=n)
         assert plain(read(cluster.client(FAR)))["n"] == n

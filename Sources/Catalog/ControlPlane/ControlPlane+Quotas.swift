@@ -65,7 +65,7 @@ extension ControlPlane {
         }
         let (present, requested) = (table.map(sum) ?? 0, sum(next))
         guard requested > present else { return }
-        let reserved = self.catalog.tables.reduce(0) { $0 + sum($1) }
+        let reserved = self.catalog.visibleTables.reduce(0) { $0 + sum($1) }
         guard reserved + requested - present > limit else { return }
         let name = way + "CapacityUnits"
         let own = "Current \(name) provisioned for the table and indexes: \(present). "

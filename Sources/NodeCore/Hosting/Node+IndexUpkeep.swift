@@ -135,7 +135,7 @@ extension Node {
     /// The lag of the indexes of tables with partitions led here.
     public func indexLag(lastSeconds seconds: Int, now: Instant) -> [IndexLag] {
         var found: [IndexLag] = []
-        for table in self.catalog.tables where !table.options.globals.isEmpty {
+        for table in self.catalog.visibleTables where !table.options.globals.isEmpty {
             let sources =
                 self.catalog.partitions(of: table.id).map(\.id)
                 + self.catalog.lineage.retired.filter { $0.home == table.id && $0.owesIndexes }.map(
