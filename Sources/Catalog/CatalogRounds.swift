@@ -317,9 +317,10 @@ public struct CatalogRounds {
             next.global = nil
             return true
         }
-        let report = self.reports[next.id]?.first { $0.progress == .occupied }
-        guard report?.joined.time == global.id.createdAt.nanoseconds, !global.isLast(self.region)
-        else { return false }
+        let isOccupied = self.reports[next.id]?.contains {
+            $0.progress == .occupied && $0.joined.time == global.id.createdAt.nanoseconds
+        }
+        guard isOccupied == true, !global.isLast(self.region) else { return false }
         for replica in global.replicas where replica.region != self.region {
             next.global?.mark(replica.region, .deleting)
         }

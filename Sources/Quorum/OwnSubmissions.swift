@@ -23,7 +23,7 @@ struct OwnSubmissions {
     private var count: UInt64 = 0
     private var unsent: [Open] = []
     /// In the order of their numbers.
-    private var sent: [Open] = []
+    private var sent: ArraySlice<Open> = []
     private(set) var ticketCount = 0
     private var bytes = 0
 
@@ -47,7 +47,7 @@ struct OwnSubmissions {
             return self.unsent[self.unsent.count - 1].tickets += tickets
         }
         if content == .fence, bug == .readJoinsSentFence, self.sent.last?.content == .fence {
-            return self.sent[self.sent.count - 1].tickets += tickets
+            return self.sent[self.sent.endIndex - 1].tickets += tickets
         }
         let deadline = now + QuorumLimits.patience
         self.unsent.append(Open(content: content, tickets: tickets, deadline: deadline))
@@ -91,12 +91,13 @@ struct OwnSubmissions {
             let place = self.sent.firstIndex(where: { $0.count >= number.count }),
             self.sent[place].count == number.count
         else { return [] }
-        return self.close(self.sent.remove(at: place))
+        let isFirst = place == self.sent.startIndex
+        return self.close(isFirst ? self.sent.removeFirst() : self.sent.remove(at: place))
     }
 
     /// Gives up what has waited until an instant.
     mutating func expire(at now: Instant) -> [(ticket: UInt64, Rejection)] {
-        let (unsent, sent) = (self.unsent, self.sent)
+        let (unsent, sent) = (self.unsent, Array(self.sent))
         var expired: [(ticket: UInt64, Rejection)] = []
         for (all, rejection) in [(unsent, Rejection.unavailable), (sent, .unknown)] {
             for open in all where open.deadline <= now {
@@ -104,7 +105,7 @@ struct OwnSubmissions {
             }
         }
         self.unsent = unsent.filter { $0.deadline > now }
-        self.sent = sent.filter { $0.deadline > now }
+        self.sent = sent.filter { $0.deadline > now }[...]
         return expired
     }
 

@@ -30,6 +30,10 @@ public enum QuorumLimits {
     public static let waitingBytesMax = 32 << 20
     /// Bytes of the writes of a batch that one entry takes.
     public static let batchBytes = 4 << 20
+    /// Bytes of an entry's requests; with what is stored beside it, it is one entry of a partition.
+    public static let entryBytesMax = 6 << 20
+    /// With so many bytes committed and not applied a region takes no more entries.
+    static let unappliedBytesMax = 16 << 20
     /// Appends on their way to a region: one for each turn of a long round trip.
     static let appendsInFlightMax = 1_024
 }

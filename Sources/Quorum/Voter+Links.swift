@@ -25,6 +25,10 @@ extension Voter {
         }
         switch message.body {
         case .beat(let beat): self.follow(beat, place, now, &effects)
+        // It catches up faster than it applies; the leader sends them again.
+        case .raft(.append(let append))
+        where self.committedBytes > QuorumLimits.unappliedBytesMax && !append.entries.isEmpty:
+            break
         case .raft(let raft):
             // Who hears a leader helps nobody else to power.
             let isLed = self.leader.map { self.hears($0, now: now) } == true

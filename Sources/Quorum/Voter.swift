@@ -29,6 +29,7 @@ public struct Voter {
     var submissions: OwnSubmissions
     var admission = Admission()
     private var committed: ArraySlice<Entry> = []
+    private(set) var committedBytes = 0
     public private(set) var latest: UInt64
     /// Every region has the log up to here.
     public internal(set) var floor = LogIndex.zero
@@ -212,7 +213,9 @@ public struct Voter {
                 effects.append(.append(entries))
             case .send(let peer, let message):
                 self.send(.raft(message), to: RegionID(voter: peer), now, &effects)
-            case .apply(let entries): self.committed += entries
+            case .apply(let entries):
+                self.committed += entries
+                self.committedBytes += entries.reduce(0) { $0 + $1.size }
             case .becameLeader:
                 self.admission = Admission()
                 for link in self.links where link.isLost { self.raft.peerDown(link.region.voter) }
@@ -235,7 +238,7 @@ public struct Voter {
     ///
     /// - Returns: the tickets that waited for it.
     public mutating func applied(_ entry: Committed) -> [UInt64] {
-        self.committed.removeFirst()
+        self.committedBytes -= self.committed.removeFirst().size
         if self.committed.isEmpty { self.committed = [] }
         self.raft.applied(through: entry.position.index)
         return self.submissions.applied(entry.submission, in: entry.position.term)

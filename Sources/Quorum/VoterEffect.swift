@@ -1,7 +1,7 @@
 public import Consensus
 public import Primitives
 
-/// What a voter's host must do, in order: nothing is sent before all that precedes it is on record.
+/// What a voter's host must do: nothing is sent before all up to the next flush is on record.
 public enum VoterEffect: Equatable, Sendable {
     case vote(Term, for: RegionID?)
     /// These take the place of whatever the log has from the first of them on.

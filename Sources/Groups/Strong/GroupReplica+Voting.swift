@@ -24,7 +24,7 @@ extension GroupReplica {
     }
 
     /// Whether the end of a turn has something to do about a shared log.
-    public var sharesLog: Bool { self.raft.isLeader && self.hasSharedLog }
+    public var sharesLog: Bool { self.raft.isLeader && (self.hasSharedLog || self.seat != nil) }
 
     /// It was to share a log, and had items, or was being split: the table cannot be strong.
     public var isOccupied: Bool {
@@ -95,6 +95,7 @@ extension GroupReplica {
         }
         seat.voter.flush(turn.voterTime, seat.log, into: &effects)
         seat.take(effects, &turn)
+        seat.flushed(turn.settings.bug)
         self.recordProgress(seat, now: turn.now)
         self.write(seat, &turn)
         self.release(seat, &turn)
@@ -107,6 +108,7 @@ extension GroupReplica {
 
     /// Opens or closes the shared log as the catalog says, and seats the voter of one that is open.
     private func followQuorum(_ turn: inout Turn) {
+        guard !self.isSealed else { return self.vacateSeat(&turn) }
         guard let shown = self.partition?.settled.index, self.partition?.isLeading == true,
             // The voter reads the store, which must show what former leaders recorded.
             shown >= max(self.raft.readyAt?.value ?? .max, self.seatChangedAt.value),
@@ -159,7 +161,7 @@ extension GroupReplica {
         let through = min(applied, seat.voter.floor.value, base + GroupLimits.sharedTrimEntries)
         let isLong = through == base + GroupLimits.sharedTrimEntries
         guard applied > seat.passed.applied || through > base, seat.unwritten.isEmpty,
-            isLong || now.since(seat.passed.at) >= GroupTiming.sharedRecord
+            now.since(seat.passed.at) >= (isLong ? NodeTiming.tick : GroupTiming.sharedRecord)
         else { return }
         if let base = seat.voter.trim(through: LogIndex(through), seat.log) {
             seat.passed.base = .init(index: base.index.value, term: base.term.value)

@@ -10,7 +10,7 @@ import Tables
 final class VoterSeat {
     private struct Held {
         /// So many commands must be applied before it leaves.
-        var commands: UInt64
+        var commands = UInt64.max
         var message: QuorumMessage
         var region: RegionID
         var node: NodeID?
@@ -58,12 +58,16 @@ final class VoterSeat {
             case .rejected(let ticket, let rejection):
                 turn.ask(.rejected(Ticket(ticket), rejection))
             case .send(let message, let region, let node):
-                var commands = self.commandCount
-                if turn.settings.bug == .voteLeavesUnrecorded { commands = 0 }
-                self.held.append(
-                    Held(commands: commands, message: message, region: region, node: node)
-                )
+                self.held.append(Held(message: message, region: region, node: node))
             }
+        }
+    }
+
+    /// The voter is flushed: all that its messages rest on is among the commands by now.
+    func flushed(_ bug: Bug?) {
+        for place in self.held.indices.reversed() {
+            guard self.held[place].commands == .max else { break }
+            self.held[place].commands = bug == .voteLeavesUnrecorded ? 0 : self.commandCount
         }
     }
 

@@ -84,7 +84,8 @@ struct BatchGetCoordinator {
             self.throttle = throttle
             return true
         case .page, .written, .transaction, .shards, .failed, .collectionTooLarge, .unknown:
-            return true
+            // A strong table may refuse at once, while the other parts are still being given out.
+            return false
         }
     }
 

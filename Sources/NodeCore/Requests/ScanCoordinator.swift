@@ -36,7 +36,7 @@ struct ScanCoordinator {
     let plan: Plan
     let view: ReadView
     /// Until then it looks for leaders.
-    let deadline: Instant
+    private(set) var deadline: Instant
     /// Storage key of the last item read.
     private var after: [UInt8]?
     /// The keys that are still to be read, about; nil when the last partition is read to its end.
@@ -87,6 +87,12 @@ struct ScanCoordinator {
 
     mutating func next(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
         guard self.progress != .waiting, self.failure == nil, !self.isComplete else { return [] }
+        // Each partition of a strong table takes a round trip to another region.
+        if self.progress == .open, self.plan.isConsistent,
+            catalog.table(self.view.home)?.isStrong == true
+        {
+            self.deadline = now + NodeLimits.requestPatience
+        }
         if self.progress == .stalled, self.deadline <= now {
             self.failure = .internalServer
             return []

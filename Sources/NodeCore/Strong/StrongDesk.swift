@@ -75,6 +75,12 @@ struct StrongDesk {
             }
             let indexes = catalog.tables[position].options.globals.map(\.definition)
             let body = EntryBody(writes: writes, indexes: indexes).encoded
+            guard body.count <= QuorumLimits.entryBytesMax else {
+                return request.refusal(
+                    .validation("Request size exceeded the maximum allowed size"),
+                    .failed
+                )
+            }
             content = .writes(keys: keys.map(\.bytes), body: body)
         }
         group.submit(content, Ticket(self.waiting.insert(request)), &turn)
