@@ -218,7 +218,7 @@ public final class Gateway {
     }
 
     func handle(_ client: ClientConnection, for region: Region) {
-        region.requests += 1
+        if !client.isRouteCheck { region.requests += 1 }
         let faults = region.faults
         if faults.refuses {
             client.tcp.abort()

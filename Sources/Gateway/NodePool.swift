@@ -108,7 +108,7 @@ final class NodePool {
             case .failure:
                 // Nothing was sent, so another node may be asked.
                 self.become(.down)
-                self.region.retries += 1
+                if !client.isRouteCheck { self.region.retries += 1 }
                 self.region.dispatch(client)
             }
         }
@@ -147,7 +147,7 @@ final class NodePool {
         self.idle.removeAll { $0 === connection }
         self.hasReceived(connection)
         if let client {
-            self.region.failures += 1
+            if !client.isRouteCheck { self.region.failures += 1 }
             client.lost(self.name)
             // Its process may be gone; the next check says so within a loop turn.
             self.check?.now()

@@ -27,6 +27,8 @@ final class Region {
 
     var traffic: Traffic
     /// Since the start: requests begun, answered with an error by the gateway, and sent again.
+    ///
+    /// Health checks of the global endpoint are none.
     var requests: UInt64 = 0
     var failures: UInt64 = 0
     var retries: UInt64 = 0
@@ -83,7 +85,7 @@ final class Region {
         }
         // A gateway that has just started does not know yet.
         guard self.best != nil || self.nodes.contains(where: { $0.health == .unknown }) else {
-            self.failures += 1
+            if !client.isRouteCheck { self.failures += 1 }
             client.answer(.unavailable("No node of \(self.name) answers."))
             return
         }
@@ -98,7 +100,7 @@ final class Region {
         guard nodes.allSatisfy({ $0.askedCount == 0 }) else { return self.queue(client) }
         // No connection will become free for those that wait either.
         for client in [client] + self.takeWaiting() {
-            self.failures += 1
+            if !client.isRouteCheck { self.failures += 1 }
             client.answer(
                 .unavailable("The gateway can open no socket: use fewer, or raise 'ulimit -n'.")
             )
@@ -107,7 +109,7 @@ final class Region {
 
     private func queue(_ client: ClientConnection) {
         guard self.waiting.count - self.waitingHead < self.limits.waitingRequestsMax else {
-            self.failures += 1
+            if !client.isRouteCheck { self.failures += 1 }
             client.answer(.unavailable("\(self.name) has too many requests under way."))
             return
         }

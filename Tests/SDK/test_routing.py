@@ -3,7 +3,6 @@ import contextlib
 import http.client
 import json
 import pathlib
-import shutil
 import socket
 import struct
 import subprocess
@@ -78,7 +77,6 @@ def test_an_answer_leads_to_its_region(cluster):
     assert served_by(cluster, region="anywhere") == US
 
 
-@pytest.mark.skipif(not shutil.which("dig"), reason="dig is not installed")
 def test_dig_reads_the_answers(cluster):
     def dig(*words):
         command = ["dig", "@127.0.0.1", "-p", str(cluster.state["dnsPort"]), *words]
@@ -137,6 +135,20 @@ def test_switches_by_command_and_by_boto3(cluster):
         cluster.atoll("route", "on", region)
 
 
+def test_checks_are_no_requests_of_clients(cluster):
+    def counts():
+        with urllib.request.urlopen(f"{cluster.endpoint}/_atoll/status") as answer:
+            region = json.load(answer)["regions"][1]
+        return [region[name] for name in ("requests", "failures", "retries")]
+
+    before = counts()
+    fault = cluster.fault("kill", f"{EU}-a")
+    wait_until(lambda: not route(cluster)["regions"][1]["healthy"], 30, "checks that fail")
+    after = counts()
+    cluster.heal(fault)
+    assert after == before
+
+
 def test_an_empty_record_spares_open_connections_and_is_remembered(cluster):
     def connect():
         return contextlib.closing(http.client.HTTPConnection("127.0.0.1", cluster.state["globalPort"]))
@@ -174,3 +186,40 @@ def test_the_option_latency_held_answers_and_switches_that_last(cluster_factory)
     cluster.stop()
     cluster.start()
     assert served_by(cluster) == EU
+
+
+def test_regions_that_join_or_leave_get_no_clients(cluster_factory):
+    def begin_change_to(*regions):
+        body = {"kind": "file", "path": str(cluster.topology), "text": regions_text(*regions, **settings)}
+        url = f"http://127.0.0.1:{cluster.state['controlPort']}/v1/change"
+        headers = {"x-atoll-control": "1", "content-type": "application/json"}
+        urllib.request.urlopen(urllib.request.Request(url, json.dumps(body).encode(), headers)).close()
+
+    def answer():
+        return look_up(cluster, source=address)
+
+    third, address = "us-west-2", "127.0.53.3"
+    settings = {"network": "{latency: 5ms}", "global_endpoint": "{policy: latency}"}
+    cluster = cluster_factory(text=regions_text(US, EU, **settings))
+    cluster.create_table("orders", regions=[EU])
+    cluster.atoll("route", "off", EU)
+    # Pauses hold for a newcomer too, so nobody can fill it.
+    for region in ADDRESSES:
+        cluster.fault("pause-replication", region)
+    begin_change_to(US, EU, third)
+    assert answer() == ADDRESSES[US]
+    assert "off while joining" in cluster.atoll("route").stdout
+    assert "must stay on" in cluster.atoll("route", "off", US, check=False).stderr
+    cluster.atoll("route", "off", US, "--force")
+    assert answer() in ADDRESSES.values()
+    cluster.atoll("route", "on", US)
+    cluster.heal()
+    cluster.atoll("wait")
+    assert answer() == address
+
+    # It cannot hand this over, and so does not get to its end.
+    cluster.fault("pause-replication", third)
+    cluster.put("orders", third, "last")
+    begin_change_to(US, EU)
+    assert answer() == ADDRESSES[US]
+    assert f"switched off: {EU}; leaving: {third}" in cluster.atoll("status", check=False).stdout

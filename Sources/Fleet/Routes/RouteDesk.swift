@@ -8,7 +8,7 @@ import Topology
     enum Refusal: Error {
         case noEndpoint
         case control(RoutingControls.Refusal)
-        /// The switches are set, and a gateway that starts is told of them.
+        /// The switches are set, and the gateway is told of them when it answers again.
         case gatewaySilent
     }
 
@@ -22,6 +22,8 @@ import Topology
     private let shelf: ServiceShelf
     private(set) var controls: RoutingControls
     private var checks = false
+    /// The orders that the gateway has confirmed; nil while nobody knows which it has.
+    private var told: JSONValue?
     /// Orders must reach the gateway in their order.
     private let turn = Turnstile()
 
@@ -36,14 +38,50 @@ import Topology
     var regions: [String] { self.fleet.topology.routing == nil ? [] : self.fleet.regionNames }
 
     /// The body of the gateway's `POST /_atoll/route`.
-    var orders: JSONValue { ["off": self.off, "checks": .bool(self.checks)] }
+    var orders: JSONValue {
+        let withheld = self.withheld.keys.sorted()
+        // With all off the router would choose among all, also those that are withheld.
+        let isLastResort =
+            self.fit.count < self.regions.count && !self.fit.contains(where: self.controls.isOn)
+        let off = withheld + (isLastResort ? [] : self.controls.off)
+        return ["off": .array(off.map { .string($0) }), "checks": .bool(self.checks)]
+    }
 
-    private var off: JSONValue { .array(self.controls.off.map { .string($0) }) }
+    /// Whether the gateway may go by other orders.
+    var isBehind: Bool { self.checks && !self.regions.isEmpty && self.told != self.orders }
+
+    /// The regions that are off whatever their control says, and why; none if that would be all.
+    ///
+    /// One that is gone stays among them, as the gateway has it until its reload.
+    private var withheld: [String: String] {
+        var reasons: [String: String] = [:]
+        // Of two regions of one name the later one counts.
+        for region in self.fleet.charter.regions {
+            reasons[region.name] =
+                switch region.standing {
+                case .new: "joining"
+                case .settled: region.awaitedTables.isEmpty ? nil : "joining"
+                case .leaving, .gone: "leaving"
+                }
+        }
+        return self.regions.contains { reasons[$0] == nil } ? reasons : [:]
+    }
+
+    /// The regions that clients may be sent to.
+    private var fit: [String] {
+        let withheld = self.withheld
+        return self.regions.filter { withheld[$0] == nil }
+    }
 
     /// Lets health checks begin, once the regions serve.
     func begin() async {
         self.checks = true
-        if !self.regions.isEmpty { _ = await self.tellGateway() }
+        await self.catchUp()
+    }
+
+    /// Sends the orders unless the gateway has them.
+    func catchUp() async {
+        if self.isBehind { _ = await self.tellGateway() }
     }
 
     /// Sets all or none; returns how the endpoint stands then.
@@ -52,17 +90,23 @@ import Topology
     {
         guard !self.regions.isEmpty else { throw .noEndpoint }
         let before = self.controls
+        var controls = before
         do throws(RoutingControls.Refusal) {
-            try self.controls.set(states, among: self.regions, overridesRule: overridesRule)
+            try controls.set(states, among: self.regions, overridesRule: overridesRule)
         } catch {
             throw .control(error)
         }
-        self.shelf.save(["off": self.off], as: Self.file)
+        guard overridesRule || self.fit.contains(where: controls.isOn) else {
+            throw .control(.noneWouldBeOn)
+        }
+        self.controls = controls
+        self.shelf.save(["off": .array(controls.off.map { .string($0) })], as: Self.file)
         for region in self.regions where before.isOn(region) != self.controls.isOn(region) {
             self.fleet.note(
                 "routing to \(region) is switched \(before.isOn(region) ? "off" : "on")"
             )
         }
+        _ = await self.fleet.gateway.serves(withinMilliseconds: 2_000)
         guard let status = await self.tellGateway() else { throw .gatewaySilent }
         return status
     }
@@ -75,8 +119,11 @@ import Topology
     private func tellGateway() async -> JSONValue? {
         await self.turn.enter()
         defer { self.turn.leave() }
-        _ = await self.fleet.gateway.serves(withinMilliseconds: 2_000)
-        return await self.ask("POST", self.orders)
+        let orders = self.orders
+        self.told = nil
+        let status = await self.ask("POST", orders)
+        if status != nil { self.told = orders }
+        return status
     }
 
     private func ask(_ method: String, _ body: JSONValue?) async -> JSONValue? {
@@ -84,8 +131,15 @@ import Topology
         let result = await self.fleet.http.send(
             .init(method, "/_atoll/route", port: port, body: body, timeoutMilliseconds: 2_000)
         )
-        guard case .success(let answer) = result, answer.status == 200 else { return nil }
-        return answer.json
+        guard case .success(let answer) = result, answer.status == 200, var json = answer.json
+        else { return nil }
+        let withheld = self.withheld
+        let regions = json.list("regions").map { region in
+            let reason = withheld[region["region"]?.string ?? ""]
+            return region.adding(["withheld": reason.map { .string($0) } ?? .null])
+        }
+        json["regions"] = .array(regions)
+        return json
     }
 
     // MARK: The control API
@@ -116,11 +170,15 @@ import Topology
         case .control(.noneWouldBeOn):
             .error(
                 409,
-                "at least one region must stay on",
+                "at least one region must stay on that is neither joining nor leaving",
                 hint: "Switch another one on first: atoll route on REGION; or add --force."
             )
         case .gatewaySilent:
-            .error(503, "the gateway does not answer", hint: "See atoll status, and try again.")
+            .error(
+                503,
+                "the gateway does not answer",
+                hint: "Switches are kept, and hold once it does. See: atoll status"
+            )
         }
     }
 }

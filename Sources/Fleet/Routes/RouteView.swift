@@ -36,14 +36,19 @@ struct RouteView {
         let answered = Set(self.json.list("answers").flatMap { $0.texts("regions") }).sorted()
         let target =
             answered.isEmpty ? self.style.red("no address") : NameList.text(answered, max: 4)
-        let troubles = [("healthy", "unhealthy"), ("on", "switched off")].map { key, word in
-            let names = regions.filter { $0[key]?.bool == false }.compactMap {
+        let troubles = ["unhealthy", "switched off", "joining", "leaving"].map { word in
+            let names = regions.filter { Self.troubles(of: $0).contains(word) }.compactMap {
                 $0["region"]?.string
             }
             return names.isEmpty
                 ? "" : "; " + self.style.yellow("\(word): \(NameList.text(names, max: 4))")
         }
         return "global endpoint \(self.url) leads to \(target)\(troubles.joined())\n"
+    }
+
+    private static func troubles(of region: JSONValue) -> [String] {
+        (region["healthy"]?.bool == false ? ["unhealthy"] : [])
+            + (region["on"]?.bool == false ? [region["withheld"]?.string ?? "switched off"] : [])
     }
 
     private var url: String { "http://127.0.0.1:\(self.json.count("proxyPort"))" }
@@ -61,12 +66,13 @@ struct RouteView {
             let held = answer["heldForMs"]?.uint64.map {
                 "\(answer["held"]?.string ?? "nothing") for \(Figures.duration(.milliseconds($0)))"
             }
+            let off = "off" + (region["withheld"]?.string.map { " while \($0)" } ?? "")
             table.row([
                 .plain(region["region"]?.string ?? "?"),
                 region["emptyRecord"]?.bool == true
                     ? .bad("none") : .plain(region["address"]?.string ?? "?"),
                 self.health(region), .number(self.age(region["since"])),
-                region["on"]?.bool == true ? .plain("on") : .warning("off"),
+                region["on"]?.bool == true ? .plain("on") : .warning(off),
                 told.isEmpty ? .bad("nothing") : .plain(told), .plain(held ?? "–"),
             ])
         }

@@ -75,9 +75,18 @@ public struct ClusterPorts: Equatable, Sendable {
     /// The next offset at which nobody holds any port; nil when there is none.
     public static func freeOffset(_ topology: Topology, from first: Int) -> Int? {
         stride(from: first, through: 40_000, by: 500).first { offset in
-            ClusterPorts(topology, offset: offset)?.all(topology).allSatisfy {
-                !isHeld(port: $0.port)
-            } ?? false
+            guard let ports = ClusterPorts(topology, offset: offset) else { return false }
+            return ports.all(topology).allSatisfy { !isHeld(port: $0.port) }
+                && (ports.dns == 0 || !Self.isHeldForUDP(ports.dns))
+        }
+    }
+
+    /// The second column of the kernel's tables is `address:port`, in hexadecimal.
+    private static func isHeldForUDP(_ port: UInt16) -> Bool {
+        let tables = ["/proc/net/udp", "/proc/net/udp6"].flatMap { (try? Files.read($0)) ?? [] }
+        return String(decoding: tables, as: UTF8.self).split(separator: "\n").contains { line in
+            let local = line.split(separator: " ").dropFirst().first ?? ""
+            return UInt16(local.split(separator: ":").last ?? "", radix: 16) == port
         }
     }
 

@@ -21,7 +21,9 @@ import HTTP
     /// The processes that would take a new node for the former one whose ports it gets.
     var mistaken: [NodeProcess] { self.behind.filter { $0.revision < self.portsFreedAt } }
 
-    var isGatewayBehind: Bool { self.gatewayRevision < self.fleet.revision }
+    var isGatewayBehind: Bool {
+        self.gatewayRevision < self.fleet.revision || self.fleet.routes.isBehind
+    }
 
     func tell(_ nodes: [NodeProcess]) async {
         let revision = self.fleet.revision
@@ -33,9 +35,11 @@ import HTTP
 
     func tellGateway() async {
         let revision = self.fleet.revision
-        guard self.isGatewayBehind, await self.order([self.fleet.ports.gateway]) == [true] else {
-            return
-        }
+        // The orders first: a region that they do not name is routed to as soon as it is known.
+        await self.fleet.routes.catchUp()
+        guard !self.fleet.routes.isBehind, self.gatewayRevision < revision,
+            await self.order([self.fleet.ports.gateway]) == [true]
+        else { return }
         self.gatewayRevision = max(self.gatewayRevision, revision)
     }
 
