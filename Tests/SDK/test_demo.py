@@ -4,6 +4,7 @@ After a change of what demonstrations print, `REWRITE=1` puts what this run prin
 and the page; read the difference.
 """
 import fcntl
+import json
 import os
 import pathlib
 import pty
@@ -153,6 +154,26 @@ def test_it_prints_what_the_fixture_says(tmp_path, name):
     assert shape(printed) == shape(fixture.read_text())
     assert "\x1b" not in printed
     assert max(map(len, printed.splitlines())) <= 80
+
+
+def test_strong_or_fast_ends_with_both_kinds_side_by_side(tmp_path):
+    process = start("strong-or-fast", tmp_path, "--auto", "--pace", "0", text=True,
+                    stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    try:
+        printed, _ = process.communicate(timeout=180)
+    finally:
+        process.kill()
+    assert process.returncode == 0, printed
+    assert re.search(r"linearizable across regions +no: \d+ items? +yes\n", printed), printed
+    assert re.search(r"strong reads that missed a write +[1-9]\d* of \d+ +0 of [1-9]", printed), printed
+    assert re.search(r"acknowledged writes lost +[1-9]\d* +0\n", printed), printed
+    # Its report is all that is left.
+    assert [path.name for path in tmp_path.iterdir()] == [".atoll"] and not processes_of(tmp_path)
+    page = tmp_path / re.search(r"\S+report\.html", printed).group()
+    eventual, strong = json.loads(page.with_suffix(".json").read_text())["kinds"]
+    example = eventual["consistency"]["example"]
+    assert example["writer"] != example["reader"] and strong["consistency"]["example"] is None
+    assert "eu-west-1" in {window["region"] for window in strong["windows"]}
 
 
 def test_the_page_shows_one_as_printed():

@@ -83,6 +83,27 @@ def test_those_that_come_with_atoll_hold_in_virtual_time(place, path):
     assert "# Source:" in text and "Learn:" in text
 
 
+WITNESSED = """
+regions: [us-east-1, us-east-2, eu-west-1]
+consistency: strong
+witness: us-east-2
+load: {us-east-1: 40/s, eu-west-1: 40/s, items: shared, keys: 5, reading: strong}
+expect: [anomalies = 0, old reads = 0]
+"""
+
+
+def test_what_holds_on_a_strong_table_breaks_on_an_eventual_one(place):
+    status, report = run(place, WITNESSED, "--simulate", "--consistency", "both")
+    eventual, strong = report["kinds"]
+    assert (status, eventual["verdict"], strong["verdict"]) == (1, "broken", "held")
+    assert figure(eventual, "refused writes") == 0 < figure(strong, "refused writes")
+    # Without strong reads the history cannot tell.
+    status, report = run(place, WITNESSED.replace(", reading: strong", ""), "--simulate")
+    assert (status, report["verdict"]) == (2, "undecided")
+    status, text = run(place, WITNESSED.replace("witness: us-east-2", "witness: eu-west-1"))
+    assert status == 2 and "a witness serves nobody" in text
+
+
 def test_an_alarm_is_raised_by_what_arrives_late_and_undecided_without_data(place):
     text = (ROOT / "scripts" / "experiments" / "silent-alarm.yaml").read_text()
     slow = text.replace("pause-replication us-east-1 eu-west-1", "slow us-east-1 eu-west-1 --latency 1s")
