@@ -12,7 +12,7 @@ struct LoadReply {
 
     /// Another region was writing the item: the service is well, and says so.
     var isConflict: Bool {
-        self.status == 400 && self.body.firstRange(of: Array("ReplicatedWriteConflict".utf8)) != nil
+        self.status != 200 && self.body.firstRange(of: Array("ReplicatedWriteConflict".utf8)) != nil
     }
 
     /// The name of the write whose item was read, empty where it has none; nil for no item.
