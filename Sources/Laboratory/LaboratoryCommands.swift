@@ -98,6 +98,7 @@ public enum LaboratoryCommands {
             --throttles: capacity runs out in every seed, not only in some
             --backups: tables are archived and restored in every seed, not only in some
             --caches: clients ask through DAX caches, whose nodes break too
+            --strong: the table is strongly consistent over three regions
             --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
             --keep-going: do not stop at a seed that is wrong
             --check WHAT: all (default), history (no invariants), none
@@ -137,6 +138,7 @@ public enum LaboratoryCommands {
             --throttles: capacity runs out in every seed, not only in some
             --backups: tables are archived and restored in every seed, not only in some
             --caches: clients ask through DAX caches, whose nodes break too
+            --strong: the table is strongly consistent over three regions
             --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
             --check WHAT: all (default), history: go on when an invariant is broken
             --bug NAME: with one of the zoo's bugs in the core

@@ -91,6 +91,19 @@ struct SimOptions: Sendable {
         return text
     }
 
+    private mutating func readStrong(_ command: ParsedCommand) throws(UsageError) {
+        guard command.has("--strong") else { return }
+        let regions = self.given.plan?.regions.count ?? StrongPlan.regionCount
+        guard regions == StrongPlan.regionCount, command.value("--situation") == nil else {
+            throw UsageError(
+                "--strong needs three regions, and goes with no --situation",
+                hint: "For example: atoll sim --strong --shape 3x1"
+            )
+        }
+        self.given.isStrong = true
+        self.words.append("--strong")
+    }
+
     /// What some seeds have and others have not.
     private mutating func readSwarm(_ command: ParsedCommand) throws(UsageError) {
         self.given.isWild = command.has("--wild")
@@ -109,6 +122,7 @@ struct SimOptions: Sendable {
         }
         self.given.caches = command.has("--caches")
         if self.given.caches { self.words.append("--caches") }
+        try self.readStrong(command)
         if let text = self.repeated("--situation", command) {
             guard let situation = Situation(rawValue: text) else {
                 let names = Situation.allCases.map(\.rawValue).joined(separator: ", ")

@@ -37,6 +37,7 @@ enum SimZoo {
         if given.throttles != asked.throttles { words.append("--throttles") }
         if given.archives != asked.archives { words.append("--backups") }
         if given.caches != asked.caches { words.append("--caches") }
+        if given.isStrong != asked.isStrong { words.append("--strong") }
         if given.situation != asked.situation, let situation = given.situation {
             words.append("--situation \(situation.rawValue)")
         }

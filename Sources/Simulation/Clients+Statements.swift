@@ -71,6 +71,9 @@ extension Clients {
             guard let text = self.history?.names.text("InternalServerError") else { return }
             let now = self.world.now.nanoseconds
             self.history?.append(.info(Doubt(id: part.id, error: text, time: now)))
+        case .replicatedWriteConflict where self.isStrong: self.refuse(part, Self.conflict)
+        case .resourceNotFound where self.leaving.contains(pending.drawn.region):
+            self.refuse(part, "ResourceNotFoundException")
         case let kind?:
             self.outrage("a sound statement is refused: \(kind): \(slot.error?.message ?? "")")
             self.refuse(part, "\(kind)")

@@ -192,12 +192,12 @@ extension Clients {
     // MARK: When nothing is under way any more
 
     /// Has every region read the same in several ways.
-    func survey(_ wait: (() -> Bool) -> Bool) {
+    func survey(_ regions: [Int], _ wait: (() -> Bool) -> Bool) {
         self.history?.append(.settled(self.world.now.nanoseconds))
         self.isSurveying = true
         defer { self.isSurveying = false }
         for walk in self.source.wide.questions(12) {
-            for region in self.world.plan.regions.indices {
+            for region in regions {
                 let way = self.source.wide.variation(of: walk)
                 let drawn = DrawnOperation(
                     kind: .wide(.walk(way)),

@@ -36,9 +36,13 @@ final class Clients {
         var succeeded: UInt64 = 0
         var refused: UInt64 = 0
         var throttled: UInt64 = 0
+        /// Writes to a strong table that met another region's.
+        var conflicts: UInt64 = 0
         var unknown: UInt64 = 0
         var dropped: UInt64 = 0
     }
+
+    static let conflict = "ReplicatedWriteConflictException"
 
     let world: World
     let plan: WorkloadPlan
@@ -70,6 +74,10 @@ final class Clients {
     var mayBeDenied = false
     /// How each region's endpoint fails; nil where it is well.
     @exclusivity(unchecked) var endpoints: [EndpointTrouble?]
+    /// The table is a strong one.
+    @exclusivity(unchecked) var isStrong = false
+    /// Regions that may have left it.
+    @exclusivity(unchecked) var leaving: [Int] = []
     /// Takes those requests that go through a cache.
     var detour: ((Pending) -> Bool)?
     /// Nil where clients ask regions themselves.
@@ -144,7 +152,11 @@ final class Clients {
     }
 
     /// A read out of turn, for whoever wants to know whether a region serves.
-    func read(in region: Int) { self.offer(self.plan.read(in: region)) }
+    func read(in region: Int) {
+        var drawn = self.plan.read(in: region)
+        if self.isStrong { drawn.kind = .strongGet }
+        self.offer(drawn)
+    }
 
     private func offer(_ drawn: DrawnOperation) {
         guard let free = self.clients[drawn.region].firstIndex(where: { !$0.isBusy }) else {
@@ -354,8 +366,13 @@ final class Clients {
         case .transactionCancelled: return .cancelled(error.reasons)
         case .transactionConflict: return .refused("TransactionConflictException")
         case .accessDenied where self.mayBeDenied: return .refused("AccessDeniedException")
+        case .replicatedWriteConflict where self.isStrong:
+            self.counts.conflicts += 1
+            return .refused(Self.conflict)
         case .resourceNotFound:
-            self.outrage("an active table is refused: \(error.message)")
+            if !self.leaving.contains(pending.drawn.region) {
+                self.outrage("an active table is refused: \(error.message)")
+            }
             return .refused("ResourceNotFoundException")
         case .validation, .duplicateItem, .resourceInUse, .backupTableNotFound,
             .globalTableNotFound,
@@ -405,7 +422,7 @@ final class Clients {
             number,
             text: "\(number) \(outcome)"
         )
-        self.count(outcome, in: pending.drawn.region)
+        self.count(outcome, of: pending.drawn)
         if case .wide(let wide) = pending.drawn.kind {
             return self.finish(pending, wide, outcome)
         }
@@ -426,11 +443,14 @@ final class Clients {
         self.release(pending, mayRetry: mayRetry)
     }
 
-    private func count(_ outcome: Outcome, in region: Int) {
+    private func count(_ outcome: Outcome, of drawn: DrawnOperation) {
         switch outcome {
         case .success:
             self.counts.succeeded += 1
-            self.servedAt[region] = self.world.now
+            // Any region of a strong table answers other reads by itself.
+            if !self.isStrong || drawn.kind == .strongGet || drawn.kind == .put {
+                self.servedAt[drawn.region] = self.world.now
+            }
         case .conditionFailed, .cancelled: break
         case .refused: self.counts.refused += 1
         case .unknown: self.counts.unknown += 1

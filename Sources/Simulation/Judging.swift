@@ -11,7 +11,8 @@ enum Judging {
     /// table of one region keeps no tombstones, so with such clocks an item that is made again may
     /// be older than its deletion was; also while all other regions have left the table.
     static func checks(for scenario: Scenario) -> [Check] {
-        guard !scenario.plan.isHybrid else { return Check.allCases }
+        // The stamps of a strong table follow its log, whatever the clocks show.
+        guard !scenario.plan.isHybrid, scenario.strong == nil else { return Check.allCases }
         let laws: [Check] = [
             .convergence, .rightWinner, .monotoneReplicas, .noResurrection, .decisions, .ties,
             .replicasAgree, .oneStamp, .conflicts, .pages,

@@ -138,7 +138,7 @@ public enum Simulator {
         report.dropped = run.clients.counts.dropped
         report.throttled = run.clients.counts.throttled
         report.faults = run.injector.begun
-        report.conflicts = run.world.conflictCount
+        report.conflicts = run.world.conflictCount + run.clients.counts.conflicts
         report.transfers = run.bank?.transferCount ?? 0
         (report.splits, report.merges) = run.world.successionCounts
         report.audits = run.bank?.audits ?? 0

@@ -42,6 +42,7 @@ final class Run: WorldObserver {
     private(set) var archivist: Archivist?
     private(set) var caches: CacheStage?
     private(set) var watcher: Watcher?
+    private(set) var strong: StrongOperator?
 
     enum Phase: String { case setup, safety, liveness, agreement, done }
 
@@ -110,6 +111,7 @@ final class Run: WorldObserver {
             }
         }
         self.watcher = scenario.watch.map { Watcher($0, self.world, self.clients, seed: seeds.run) }
+        self.strong = scenario.strong.map { StrongOperator($0, self.clients, seed: seeds.run) }
         self.injector.operate = { [unowned self] order in self.operate(order) }
     }
 
@@ -144,6 +146,7 @@ final class Run: WorldObserver {
         self.reshaper?.start()
         self.archivist?.start()
         self.watcher?.start()
+        self.strong?.start(for: self.scenario.duration)
         self.advance(by: self.scenario.duration)
         while let watcher, watcher.result == nil, !self.isBroken {
             self.advance(by: RuleWatch.pause)
@@ -157,7 +160,7 @@ final class Run: WorldObserver {
     }
 
     /// Lets time pass until the end of the span, or until something is wrong.
-    private func advance(by span: Nanoseconds) {
+    func advance(by span: Nanoseconds) {
         let end = self.world.now + span
         while self.world.now < end, !self.isBroken { self.world.run(until: end) }
     }
@@ -176,60 +179,7 @@ final class Run: WorldObserver {
         return true
     }
 
-    // MARK: Setup
-
-    private func setUp() {
-        let regions = self.world.plan.regions.indices
-        let table = RequestForms.table
-        self.makeTable()
-        guard !self.isBroken else { return }
-        for region in regions.dropFirst() {
-            var request = UpdateTableRequest(table: table)
-            request.replicas = [.create(region: self.world.plan.regions[region].name)]
-            self.insist(.table(.update(request)), 0)
-            let isThere = self.wait(.seconds(60)) {
-                self.world.isActive(table, 0) && self.world.isActive(table, region)
-            }
-            guard isThere else {
-                return self.fail(.liveness, "region \(region) does not join the table")
-            }
-        }
-        for region in regions where self.scenario.workload.table.calls(from: region) {
-            self.makeTrigger(region)
-        }
-        self.openBank()
-        if self.scenario.churn?.keepsReceipts == true {
-            for region in regions { self.insist(Receipts.setup, region) }
-        }
-        let serves = self.wait(.seconds(30)) { regions.allSatisfy { self.world.serves(table, $0) } }
-        if !serves { self.fail(.liveness, "not every partition has a leader after the setup") }
-    }
-
-    private func openBank() {
-        guard let bank = self.bank, let region = self.scenario.bank?.region else { return }
-        for operation in bank.setup { self.insist(operation, region) }
-        let isMade = self.wait(.seconds(30)) {
-            Bank.tables.allSatisfy {
-                self.world.isActive($0, region) && self.world.serves($0, region)
-            }
-        }
-        guard isMade else { return self.fail(.liveness, "the bank's tables are not made") }
-        for operation in bank.deposits { self.insist(operation, region) }
-    }
-
-    /// Repeats an operation of the setup until it succeeds.
-    func insist(_ operation: Service.Operation, _ region: Int) {
-        let machine = self.world.machines(in: region)[0]
-        for _ in 0..<200 {
-            var outcome: Answer?
-            self.clients.administer(operation, at: machine) { outcome = $0 }
-            _ = self.wait(.seconds(10), every: .milliseconds(2)) { outcome != nil }
-            if case .success? = outcome { return }
-            if case .failure(let error)? = outcome, error.kind == .resourceInUse { return }
-            self.advance(by: .milliseconds(50))
-        }
-        self.fail(.liveness, "the setup is refused again and again")
-    }
+    // MARK: Operators
 
     private func operate(_ order: Injector.Order) {
         switch order {
@@ -311,14 +261,16 @@ final class Run: WorldObserver {
         self.remark(true, "faults are frozen; healed: \(names)")
         let began = self.world.now
         let workload = self.scenario.workload
-        let active = core.filter(
+        let holders = core.filter(self.scenario.lastHolders.contains)
+        let active = holders.filter(
             workload.regions.map { workload.asked(by: $0, after: .max) }.contains
         )
         let serves = self.wait(self.scenario.patience, every: .milliseconds(100)) {
             let unserved = active.filter { self.clients.servedAt[$0] <= began }
             // At a low rate the clients of a region may not have a turn for all that time.
             if self.world.now.since(began) > .seconds(10) { unserved.forEach(self.clients.read) }
-            return unserved.isEmpty && core.allSatisfy { self.world.serves(RequestForms.table, $0) }
+            return unserved.isEmpty
+                && holders.allSatisfy { self.world.serves(RequestForms.table, $0) }
         }
         guard serves else {
             return self.fail(
@@ -351,7 +303,7 @@ final class Run: WorldObserver {
                     + "\(self.scenario.patience.seconds) after the faults were healed there"
             )
         }
-        self.checkIndexes(in: core)
+        self.checkIndexes(in: holders)
     }
 
     /// Half of the time all regions, otherwise a drawn part of them; always one with clients.
@@ -362,6 +314,10 @@ final class Run: WorldObserver {
         let active = self.scenario.workload.regions
         if !core.contains(where: active.contains) {
             core.append(active[Int(self.random.below(UInt64(active.count)))])
+        }
+        // One region of a strong table cannot serve, and it takes all of them to dissolve it.
+        if let strong = self.scenario.strong, core.count < 2 || strong.dissolvesAt != nil {
+            return all
         }
         return core.sorted()
     }
@@ -379,7 +335,7 @@ final class Run: WorldObserver {
         self.phase = .agreement
         self.injector.heal(core: nil)
         self.remark(true, "everything is healed")
-        let all = Array(self.world.plan.regions.indices)
+        let all = self.scenario.lastHolders
         self.settleCaches()
         guard !self.isBroken, self.waitForAgreement(all) else { return }
         for machine in self.world.machines { self.checkStored(machine) }
@@ -402,9 +358,9 @@ final class Run: WorldObserver {
                 self.changeMembership(region)
             }
             return !self.isChanging.contains(true)
-                && all.allSatisfy {
-                    self.world.serves(RequestForms.table, $0) && self.world.isWhole($0)
-                }
+                && all.allSatisfy { self.world.serves(RequestForms.table, $0) }
+                && self.world.plan.regions.indices.allSatisfy(self.world.isWhole)
+                && self.strong?.fault == nil
                 && self.world.backlog(among: all) == 0
                 && self.world.agrees(on: RequestForms.table, in: all)
                 && self.world.machines.allSatisfy { !$0.isSyncing }
@@ -420,6 +376,7 @@ final class Run: WorldObserver {
         self.world.ringFault(
             tablesStay: self.churn == nil && self.archivist == nil
                 && self.scenario.workload.table.indexes.isEmpty
+                && self.scenario.strong?.dissolvesAt == nil
                 && !self.scenario.faults.contains { $0.fault.kind == .rejoin }
         )
     }
@@ -427,10 +384,11 @@ final class Run: WorldObserver {
     private func disagreement(_ regions: [Int]) -> String {
         let table = RequestForms.table
         var parts: [String] = []
-        for region in regions {
+        for region in self.world.plan.regions.indices {
             let name = self.world.plan.regions[region].name
-            if !self.world.serves(table, region) { parts.append("\(name) does not serve") }
             if !self.world.isWhole(region) { parts.append("\(name) lacks copies") }
+            guard regions.contains(region) else { continue }
+            if !self.world.serves(table, region) { parts.append("\(name) does not serve") }
             if self.isChanging[region] {
                 parts.append(
                     "\(name) \(self.leaves[region] == 0 ? "joins" : "leaves") the table still"
@@ -443,13 +401,13 @@ final class Run: WorldObserver {
         let backlog = self.world.backlog(among: regions)
         if backlog > 0 { parts.append("\(backlog) changes are not acknowledged") }
         if let fault = self.tableFault(in: regions) ?? self.churn?.fault { parts.append(fault) }
-        if let fault = self.ringFault { parts.append(fault) }
+        if let fault = self.ringFault ?? self.strong?.fault { parts.append(fault) }
         if !self.world.agreesOnTransactions(in: regions) {
             parts.append("replicas know of different transactions")
         }
         if let text = self.world.unfinishedSuccession(in: regions) { parts.append(text) }
         if parts.isEmpty { parts.append("regions hold different items") }
-        parts += self.world.differences(max: 3)
+        parts += self.world.differences(in: regions, max: 3)
         return "no agreement within \(self.scenario.patience.seconds) after everything was "
             + "healed: " + parts.joined(separator: "; ")
     }
@@ -472,6 +430,7 @@ final class Run: WorldObserver {
             if b == CacheStage.milestone { return self.caches!.errands.due(a) }
             if b == Watcher.milestone { return self.watcher!.errands.due(a) }
             if b == RouteStage.milestone { return self.clients.routes!.errands.due(a) }
+            if b == StrongOperator.milestone { return self.strong!.errands.due(a) }
             if b == Self.indexMilestone { return self.changeIndexes() }
             if b == Churn.milestone { return self.churn!.operate(a) }
             if b == Bank.milestone { return self.bank!.serve(a) }

@@ -18,8 +18,9 @@ extension Scenario {
         }
     }
 
-    /// The scenario with one region less; nil when its clients are all there, or may go there.
+    /// The scenario with one region less; nil when its clients or its table need that region.
     func without(region: Int) -> Scenario? {
+        guard self.strong == nil else { return nil }
         var smaller = self
         let nodes = self.plan.regionOfNode
         smaller.plan.regions.remove(at: region)

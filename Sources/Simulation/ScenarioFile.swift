@@ -28,6 +28,7 @@ extension Scenario {
         if let capacity = self.capacity { top["capacity"] = .string(capacity.text) }
         if let backups = self.backups { top["backups"] = backups.json }
         if let caches = self.caches { top["caches"] = caches.json }
+        if let strong = self.strong { top["strong"] = strong.json }
         if let watch = self.watch { top["watch"] = watch.json }
         if let routes = self.routes { top["routes"] = routes.json }
         if let bank = self.bank { top["bank"] = bank.json }
@@ -74,6 +75,9 @@ extension Scenario {
         }
         if let routes = json["routes"] {
             self.routes = try RoutePlan(json: routes, regions: cluster.regions.count)
+        }
+        if let strong = json["strong"] {
+            self.strong = try StrongPlan(json: strong, regions: cluster.regions.count)
         }
         if let bank = json["bank"] {
             self.bank = try BankPlan(json: bank, regions: cluster.regions.count)

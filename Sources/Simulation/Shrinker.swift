@@ -225,6 +225,7 @@ public struct Shrinker<Runner: TrialRunner> {
             { $0.caches = nil },
             { $0.caches?.aroundPercent = 0 },
             { $0.caches?.wayMax = 0 },
+            { $0.strong?.dissolvesAt = nil },
             { $0.bank = nil },
             { $0.bank?.tellers = 2 },
             { $0.workload.table.hasSortKey = $0.workload.table.hasLocals },

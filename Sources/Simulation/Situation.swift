@@ -36,7 +36,7 @@ extension Swarm {
     /// In one wild seed of three.
     mutating func situation(_ given: Given) -> Situation? {
         let isFree = given.faults == .swarm && given.tables == .swarm && given.plan == nil
-        let isDrawn = self.random.chance(1, outOf: 3) && given.isWild && isFree
+        let isDrawn = self.random.chance(1, outOf: 3) && given.isWild && isFree && !given.isStrong
         return given.situation ?? (isDrawn ? self.one(of: Situation.allCases) : nil)
     }
 

@@ -26,6 +26,8 @@ public struct Swarm: Sendable {
         public var archives: Bool?
         /// Clients ask through caches; also where faults of those are asked for by name.
         public var caches = false
+        /// The table is a strong one; a plan that is given has three regions.
+        public var isStrong = false
         /// Nil: one in some wild seeds, and none in others.
         public var situation: Situation?
 
@@ -85,7 +87,8 @@ public struct Swarm: Sendable {
         let situation = bends.situation(given)
         let plan =
             given.plan ?? situation.map { plans.plan(for: $0) }
-            ?? (given.isWild ? plans.wildPlan() : plans.plan())
+            ?? (given.isStrong
+                ? plans.strongPlan() : given.isWild ? plans.wildPlan() : plans.plan())
         var scenario = Scenario(
             seed: seed,
             plan: plan,
@@ -126,6 +129,7 @@ public struct Swarm: Sendable {
         if situation == nil || given.archives == true {
             scenario.backups = Self.backups(scenario, given)
         }
+        Self.makeStrong(&scenario, given)
         Self.addCaches(&scenario, given)
         scenario.fitTimesAway()
         return scenario

@@ -9,7 +9,7 @@ extension World {
 
     /// A line for each of the first keys of which not every replica that holds its partition has
     /// the same version.
-    func differences(max limit: Int) -> [String] {
+    func differences(in regions: [Int], max limit: Int) -> [String] {
         var held: [Held] = []
         for machine in self.machines {
             held += self.versions(on: machine).map { (machine.index, $0.key, $0.record) }
@@ -23,8 +23,8 @@ extension World {
             var end = start
             while end < held.count, held[end].key == held[start].key { end += 1 }
             let copies = held[start..<end]
-            let copiesMax = self.plan.regions.reduce(0) {
-                $0 + min($1.nodes, self.plan.replicationFactor)
+            let copiesMax = regions.reduce(0) {
+                $0 + min(self.plan.regions[$1].nodes, self.plan.replicationFactor)
             }
             let stamp = held[start].record.stamp
             if copies.count < copiesMax || copies.contains(where: { $0.record.stamp != stamp }) {

@@ -32,7 +32,8 @@ struct ReplayCommand {
     /// Words that only a simulation understands.
     private static let words = [
         "--seed", "--for", "--rate", "--reads", "--shape", "--faults", "--tables", "--requests",
-        "--wild", "--splits", "--throttles", "--backups", "--caches", "--situation", "--bug",
+        "--wild", "--splits", "--throttles", "--backups", "--caches", "--strong", "--situation",
+        "--bug",
         "--check",
     ]
 

@@ -1,11 +1,40 @@
+import HTTP
 public import Primitives
 
 /// A table that is strongly consistent over three regions, of which the first makes it.
 public struct StrongPlan: Equatable, Sendable {
+    public static let regionCount = 3
+
     /// The region that votes and holds no items; no client asks there.
     public var witness: Int?
     /// When an operator takes the other regions out of the table, after clients began.
     public var dissolvesAt: Nanoseconds?
 
     public init(witness: Int? = nil) { self.witness = witness }
+
+    /// The regions that hold the items until then.
+    var holders: [Int] { (0..<Self.regionCount).filter { $0 != self.witness } }
+
+    var json: JSONValue {
+        [
+            "witness": self.witness.map { .integer($0) } ?? .null,
+            "dissolvesAt": self.dissolvesAt.map { .integer($0) } ?? .null,
+        ]
+    }
+
+    init(json: JSONValue, regions: Int) throws(ScenarioError) {
+        self.witness = json["witness"]?.int
+        self.dissolvesAt = json["dissolvesAt"]?.uint64
+        guard regions == Self.regionCount, [nil, 1, 2].contains(self.witness) else {
+            throw ScenarioError("a strong table needs three regions; its \"witness\" is 1 or 2")
+        }
+    }
+}
+
+extension Scenario {
+    /// The regions that hold the table's items when clients begin.
+    var firstHolders: [Int] { self.strong?.holders ?? Array(self.plan.regions.indices) }
+
+    /// Those that do in the end.
+    var lastHolders: [Int] { self.strong?.dissolvesAt == nil ? self.firstHolders : [0] }
 }
