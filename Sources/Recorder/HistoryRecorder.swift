@@ -426,6 +426,7 @@ public final class HistoryRecorder: TrafficRecorder {
                     in: region,
                     from: birth.origin.flatMap { self.ranks[$0] },
                     isLoaded: birth.isLoaded,
+                    isStrong: birth.isStrong,
                     time: self.loop.now
                 )
             )

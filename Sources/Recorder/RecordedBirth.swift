@@ -11,6 +11,7 @@ struct RecordedBirth: Equatable {
     var origin: String?
     /// It begins with items.
     var isLoaded = false
+    var isStrong = false
 
     private static let loads = [
         ServiceOperation.restoreTableFromBackup, .restoreTableToPointInTime, .importTable,
@@ -35,7 +36,12 @@ struct RecordedBirth: Equatable {
         case .table(.update(let request)):
             request.replicas.compactMap { update in
                 guard case .create(let other) = update else { return nil }
-                return RecordedBirth(table: request.table, region: other, origin: region)
+                return RecordedBirth(
+                    table: request.table,
+                    region: other,
+                    origin: region,
+                    isStrong: request.isStrong
+                )
             }
         default: []
         }

@@ -65,6 +65,7 @@ extension Swarm.Given {
         if given.throttles == nil { given.throttles = needs.throttles }
         if given.archives == nil { given.archives = needs.archives }
         if needs.caches { given.caches = true }
+        if needs.isStrong { given.isStrong = true }
         if given.rate == nil { given.rate = needs.rate }
         if given.situation == nil { given.situation = needs.situation }
         // Waits have to double until they are longer than the patience of the check.
@@ -128,6 +129,10 @@ extension Swarm.Given {
             .cacheHitRenews, .cacheAnswersStrongReads:
             Self.cached.calm
         case .cacheMissesGap: .cached
+        case .strongReadStaysLocal, .readJoinsSentFence: Self.strong([]).calm
+        case .voteLeavesUnrecorded, .resubmittedTooSoon: .strong([.partition, .regionCut])
+        case .sharedEntryAppliedTwice: .strong([.crash])
+        case .stampFromLeadersClock: .strong([.regionClock])
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
@@ -135,8 +140,7 @@ extension Swarm.Given {
             .staleMapAccepted,
             .voteNotPersisted, .shorterLogElected, .logCutPastMatch, .batchHalfApplied,
             .segmentDroppedUnflushed, .factsLeftBehind, .movedEntriesLost, .acknowledgedBeforeSync,
-            .newSegmentUnsynced, .strongReadStaysLocal, .readJoinsSentFence, .voteLeavesUnrecorded,
-            .sharedEntryAppliedTwice, .resubmittedTooSoon, .stampFromLeadersClock:
+            .newSegmentUnsynced:
             Self(tables: .swarm)
         }
     }
@@ -154,6 +158,12 @@ extension Swarm.Given {
     private static var cached: Self {
         var given = Self(tables: .plain, requests: .single, faults: [.cache], rate: 100)
         given.caches = true
+        return given
+    }
+
+    private static func strong(_ faults: [FaultKind]) -> Self {
+        var given = Self(tables: .plain, requests: .single, faults: faults, rate: 100)
+        given.isStrong = true
         return given
     }
 

@@ -22,7 +22,7 @@ final class StrongOperator {
     /// What the first region is asked, when it has the table and no items.
     var founding: Service.Operation {
         var request = self.request(ReplicaUpdate.create)
-        request.isStrong = true
+        request.consistency = .strong
         return .table(.update(request))
     }
 
