@@ -102,9 +102,8 @@ def states(cluster, table):
     return {region: each["state"] for region, each in standings(cluster, table).items()}
 
 
-def wait_until_level(cluster, *tables):
-    for table in tables:
-        wait_until(lambda: set(states(cluster, table).values()) == {"level"}, 30, f"{table} being level")
+def wait_for_states(cluster, table, *expected):
+    wait_until(lambda: states(cluster, table) == dict(zip(REGIONS, expected)), 30, f"{table}: {expected}")
 
 
 @pytest.fixture(scope="module")
@@ -405,51 +404,43 @@ def test_bills_metrics_and_plans_know_a_strong_table(cluster):
 
 # Regions that are lost
 
-def test_two_regions_go_on_and_the_third_serves_old_reads_until_it_is_back(cluster):
+def test_a_cut_between_two_regions_is_gone_round_by_way_of_the_third(cluster):
+    cluster.fault("partition", HOME, NEAR)
     for table in ("two", "three"):
-        cluster.put(table, HOME, "lost", n=1)
-    wait_until(lambda: cluster.get("three", HOME, "lost", consistent=False), 20, "the item")
-    wait_until(lambda: standings(cluster, "three")[HOME]["leads"] == 2, 30, f"{HOME} leading")
-    cuts = [cluster.fault("partition", HOME, other) for other in (NEAR, FAR)]
-    for table in ("two", "three"):
-        write(cluster, table, NEAR, "lost", n=2)
-    assert first_strong_read(cluster, "three", FAR, "lost")["n"] == 2
-    assert is_refused(cluster, "three", HOME)
-    assert (cluster.get("three", HOME, "lost", consistent=False) or {"n": 1})["n"] == 1
-    wait_until(lambda: states(cluster, "three") == {HOME: "no quorum", NEAR: "level", FAR: "level"},
-               20, "the status telling of it")
-    assert "no quorum" in cluster.atoll("status", check=False).stdout
-    assert cluster.json("status")["phase"] == "degraded"
-
-    # One cut is left, and is gone round by way of the third region.
-    cluster.heal(cuts[1])
-    for table in ("two", "three"):
-        assert first_strong_read(cluster, table, HOME, "lost")["n"] == 2
-        write(cluster, table, HOME, "lost", n=3)
-        assert first_strong_read(cluster, table, NEAR, "lost")["n"] == 3
-    cluster.heal()
-    cluster.converged("three")
+        for n, (writer, reader) in enumerate([(HOME, NEAR), (NEAR, HOME)]):
+            write(cluster, table, writer, f"round-{n}", n=n)
+            assert first_strong_read(cluster, table, reader, f"round-{n}")["n"] == n
 
 
-def test_a_pause_of_fis_isolates_the_replica_of_one_table(cluster):
-    wait_until_level(cluster, "two", "three")
-    experiment = Experiment(cluster, pause_of("three", region=FAR), FAR)
+def test_a_replica_that_fis_isolates_serves_old_reads_while_two_go_on_and_catches_up(cluster):
+    cluster.put("three", HOME, "lost", n=1)
+    experiment = Experiment(cluster, pause_of("three", region=HOME), HOME)
     experiment.until("running")
-    write(cluster, "three", HOME, "paused", n=1)
-    assert is_refused(cluster, "three", FAR)
-    assert cluster.get("three", FAR, "paused", consistent=False) is None
-    assert states(cluster, "two")[FAR] == "level"
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        refused = pool.submit(is_refused, cluster, "three", HOME)
+        write(cluster, "three", NEAR, "lost", n=2)
+        assert first_strong_read(cluster, "three", FAR, "lost")["n"] == 2
+    assert refused.result()
+    assert cluster.get("three", HOME, "lost", consistent=False)["n"] == 1
+    wait_for_states(cluster, "three", "no quorum", "level", "level")
+    assert standings(cluster, "three")[HOME]["leads"] == 0
+    assert standings(cluster, "three")[HOME]["entriesBehind"] > 0
+    told = cluster.atoll("status", check=False).stdout
+    assert "no quorum" in told and "degraded" in told
+    cluster.put("two", HOME, "unpaused")
     experiment.stop()
-    assert first_strong_read(cluster, "three", FAR, "paused")["n"] == 1
+    assert first_strong_read(cluster, "three", HOME, "lost")["n"] == 2
+    cluster.converged("three")
 
 
 def test_what_was_answered_outlives_a_region_and_a_restart_of_all(cluster):
     write(cluster, "two", HOME, "durable", n=1)
     cluster.fault("region-down", HOME)
-    # It may have been with the witness alone.
+    # The second vote is the witness's.
     assert first_strong_read(cluster, "two", NEAR, "durable")["n"] == 1
     write(cluster, "two", NEAR, "durable", n=2)
-    assert states(cluster, "two") == {HOME: "unknown", NEAR: "level", FAR: "level"}
+    wait_for_states(cluster, "two", "unknown", "level", "level")
     cluster.stop()
     cluster.start()
     assert first_strong_read(cluster, "two", HOME, "durable")["n"] == 2
+    assert "\nformat 15\n" in (cluster.data(f"{FAR}-a") / "identity").read_text()

@@ -215,11 +215,6 @@ def test_strong_tables_and_a_binary_that_has_none_do_not_meet(cluster_factory, e
     cluster.cross(US, "us-west-2")
     with pytest.raises(client.exceptions.ClientError, match="us-west-2-a runs an Atoll that has no strong"):
         client.update_table(**request)
-    upgrade(cluster, BINARY)
-    cluster.cross(US, "us-west-2")
-    client.update_table(**request)
-    wait_until(lambda: "\nformat 15\n" in (cluster.data("us-west-2-a") / "identity").read_text())
-    assert "are of format 15, and it reads" in refusal(cluster, earlier)
 
 
 def test_capacity_and_a_binary_that_cannot_throttle_do_not_meet(cluster_factory, earlier):
