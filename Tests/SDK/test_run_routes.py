@@ -50,9 +50,9 @@ def test_a_switch_moves_a_load_on_both_hosts(place):
         global-endpoint: {ttl: 0s}
         load: {us-east-1: 50/s}
         steps:
-          - {at: 300ms, fault: endpoint us-east-1 --shape errors --for 2500ms}
+          - {at: 300ms, fault: endpoint us-east-1 --shape errors --for 3s}
           - {after: 0s, do: route on us-east-1}
-          - {at: 1s, do: route off us-east-1}
+          - {at: 1500ms, do: route off us-east-1}
         expect: [failover decision > 0, failover > 0]
     """, "--both")
     assert status == 0 and parts(both["real"]) and parts(both["simulation"])

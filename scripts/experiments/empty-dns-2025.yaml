@@ -19,4 +19,6 @@ expect:
   - failover redirection > 500ms
   - failover < 7s
   - lag max > 5s
+  # Who has moved writes over items whose latest versions are still held up.
+  - lost > 0
   - converged < 5s after heal
