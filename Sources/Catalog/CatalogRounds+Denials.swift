@@ -91,7 +91,7 @@ extension TableRecord {
 }
 
 extension Catalog {
-    /// Why an operation is refused here, if it writes or strongly reads a table that is inaccessible.
+    /// The refusal of an operation that writes or strongly reads a table that is inaccessible here.
     public func denial(of operation: Operation) -> ServiceError? {
         let names: [String] =
             switch operation {
