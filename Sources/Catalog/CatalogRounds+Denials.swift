@@ -31,10 +31,10 @@ extension CatalogRounds {
     /// Begins or ends the denial of a table here, or lets it take effect for good.
     func permission(of table: TableRecord, _ global: GlobalState) -> CatalogCommand? {
         // A process that has just started must not take silence for a permission.
-        guard let denied, let own = global[self.region], own.status == .active, !own.isLost else {
-            return nil
-        }
+        guard let denied, let own = global[self.region], !own.isLost else { return nil }
         let isDenied = table.isGlobal && denied.contains(table.name)
+        // A denial ends for one that leaves too: it would else go without passing on its changes.
+        guard own.status == .active || !isDenied else { return nil }
         var next = table
         guard isDenied, own.deniedSince != nil else {
             next.global?.deny(self.region, since: isDenied ? self.exact : nil)

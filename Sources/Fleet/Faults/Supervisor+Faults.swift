@@ -42,7 +42,8 @@ extension Supervisor {
         let id = self.faultCount
         // Whoever is about to fall silent is heard once more.
         await self.changes.look()
-        let duration = self.topology.tables.time.span(written: .milliseconds(milliseconds))
+        let time = arguments.flag("isUnscaled") ? .real : self.topology.tables.time
+        let duration = time.span(written: .milliseconds(milliseconds))
         let active = ActiveFault(id: id, fault, request: json, duration: duration)
         let askedAt = self.loop.now
         self.injected = active

@@ -6,6 +6,8 @@ import Tables
 extension GroupReplica {
     /// Goes through a slice of the partition, for tombstones with stamps before a time.
     public func sweepTombstones(before: UInt64, every period: Nanoseconds, _ turn: inout Turn) {
+        // The period may have become shorter.
+        self.tombstones.nextAt = min(self.tombstones.nextAt, turn.now + period)
         guard (self.partition?.tombstoneCount ?? 0) > 0, self.serves,
             self.tombstones.nextAt <= turn.now, !self.readers.isBeingLeft, self.takesWrites,
             !self.kin.awaitsRegions,

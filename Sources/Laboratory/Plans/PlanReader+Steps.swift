@@ -17,9 +17,14 @@ extension PlanReader {
             return []
         }
         var chains: [[ExperimentPlan.Step]] = []
+        var written: [Nanoseconds] = []
+        let time = topology.tables.time
         for (place, item) in items.enumerated() {
             guard var step = self.step(item, topology) else { continue }
+            step.pause = step.pause.map(time.span(written:))
             guard let pause = step.pause else {
+                written.append(step.at)
+                step.at = time.span(written: step.at)
                 chains.append([step])
                 continue
             }
@@ -27,6 +32,13 @@ extension PlanReader {
             guard let before = chains.last?.last else { continue }
             step.at = before.at + before.duration + pause
             chains[chains.count - 1].append(step)
+        }
+        let scaled = written.sorted().map(time.span(written:))
+        if scaled != scaled.sorted() {
+            self.report(
+                node.line,
+                "at \(time.text) steps would change places: only times from one hour on are scaled"
+            )
         }
         let steps = chains.enumerated()
             .sorted { ($0.element[0].at, $0.offset) < ($1.element[0].at, $1.offset) }
@@ -92,12 +104,10 @@ extension PlanReader {
             return nil
         }
         guard let fields = self.fields(node, of: "a step", known: Self.stepKeys) else { return nil }
-        let time = topology.tables.time
-        let longest = time.onService(PlanLimits.timeMax)
-        let at = self.duration(fields["at"], of: "at", max: longest).map(time.span(written:))
-        let pause = self.duration(fields["after"], of: "after", max: longest).map(
-            time.span(written:)
-        )
+        // As they are written: the scale is applied when the order of all is known.
+        let longest = topology.tables.time.onService(PlanLimits.timeMax)
+        let at = self.duration(fields["at"], of: "at", max: longest)
+        let pause = self.duration(fields["after"], of: "after", max: longest)
         if fields["at"] == nil, fields["after"] == nil {
             self.report(node.line, "a step lacks its time; write at: 10s, or after: 0s")
         } else if at != nil, pause != nil {

@@ -103,12 +103,11 @@ struct RealRun {
     /// At another scale the times of the file would mean something else.
     @FleetLoop private func checkTime(of cluster: RunCluster) async throws(ClusterError) {
         let time = self.plan.time
-        guard time != .real,
-            try await cluster.ask("GET", "/v1/status")["time"]?.uint64 != time.factor
-        else { return }
+        let factor = try await cluster.ask("GET", "/v1/status")["time"]?.uint64 ?? 1
+        guard factor != time.factor else { return }
         throw ClusterError(
-            "this experiment runs at \(time.text), and \(cluster.state.name) does not",
-            hint: "Start it so: atoll up --time x\(time.factor); or give its scale to --time here."
+            "this experiment's time is ×\(time.factor), that of \(cluster.state.name) ×\(factor)",
+            hint: "Add --time x\(factor) here, or start it so: atoll up --time x\(time.factor)"
         )
     }
 

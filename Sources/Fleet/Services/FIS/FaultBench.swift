@@ -74,6 +74,8 @@ import Topology
     ) async throws(FaultError) -> ActiveFault {
         var json = Self.request(disruption)
         json["forMs"] = .integer(max(1, span / 1_000_000))
+        // FIS keeps its own time.
+        json["isUnscaled"] = true
         let name = try await self.fleet.inject(json, isWanted: isWanted)["id"]?.string
         guard let fault = self.fleet.faults.first(where: { $0.name == name }) else {
             throw FaultError("it was over at once")
