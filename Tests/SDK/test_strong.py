@@ -4,6 +4,7 @@ The texts of refusals are those that AWS gives; what is assumed is marked in doc
 """
 import collections
 import concurrent.futures
+import json
 
 import pytest
 from botocore.exceptions import ClientError
@@ -444,3 +445,16 @@ def test_what_was_answered_outlives_a_region_and_a_restart_of_all(cluster):
     cluster.start()
     assert first_strong_read(cluster, "two", HOME, "durable")["n"] == 2
     assert "\nformat 15\n" in (cluster.data(f"{FAR}-a") / "identity").read_text()
+
+
+def test_a_described_strong_table_is_made_strong(cluster, tmp_path):
+    name = create(cluster, unique("described"))
+    make_strong(cluster, name, witness=True)
+    described = cluster.client(HOME).describe_table(TableName=name)["Table"]
+    described["TableName"] = copy = unique("copy")
+    file = tmp_path / "table.json"
+    file.write_text(json.dumps({"Table": described}, default=str))
+    cluster.atoll("tables", "create", file)
+    made = cluster.client(NEAR).describe_table(TableName=copy)["Table"]
+    assert made["MultiRegionConsistency"] == "STRONG"
+    assert [each["RegionName"] for each in made["GlobalTableWitnesses"]] == [FAR]

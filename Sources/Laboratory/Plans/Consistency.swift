@@ -50,8 +50,9 @@ extension ExperimentPlan {
 
     /// A table as this experiment has it.
     func shaped(_ table: TableDescription) -> TableDescription {
-        guard self.isStrong else { return table }
         var table = table
+        if self.consistency != nil { (table.isStrong, table.witness) = (false, nil) }
+        guard self.isStrong else { return table }
         table.regions = self.topology.regions.map(\.name).filter { $0 != self.witness }
         table.protected.removeAll { $0 == self.witness }
         (table.isStrong, table.witness) = (true, self.witness)

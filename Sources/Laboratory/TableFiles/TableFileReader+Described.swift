@@ -18,7 +18,8 @@ extension TableFileReader {
         guard let name = table["TableName"]?.text, table["KeySchema"] != nil else {
             return self.report(answer.line, Self.riddle(answer))
         }
-        self.noteConsistency(of: table, name)
+        let place = self.tables.count
+        defer { self.readConsistency(table, ofTableAt: place) }
         var request = self.members(
             table,
             as: MemberForm.table,

@@ -61,7 +61,8 @@ extension TableFileReader {
             of: id,
             ignoring: Self.passedOver.union(["Replicas", "PrimaryKey", "Tags"])
         )
-        self.noteConsistency(of: properties, id)
+        let place = self.tables.count
+        defer { self.readConsistency(properties, ofTableAt: place) }
         if let name = self.settings.parameters[id] { request["TableName"] = .string(name) }
         if request["TableName"] == nil, properties["TableName"] == nil {
             request["TableName"] = .string(id)

@@ -74,10 +74,20 @@ struct TableFileReader: FileReader {
 
     mutating func note(_ text: String) { self.notes.append(text) }
 
-    /// Says what a table does on AWS, and here only in an experiment that asks for it.
-    mutating func noteConsistency(of table: YAMLNode, _ name: String) {
-        guard table["MultiRegionConsistency"]?.text == "STRONG" else { return }
-        self.note("\(name) is strongly consistent among regions on AWS, and is not here")
+    /// Makes a table strong that its file calls so, if the cluster has its three regions.
+    mutating func readConsistency(_ members: YAMLNode, ofTableAt place: Int) {
+        guard members["MultiRegionConsistency"]?.text == "STRONG", place < self.tables.count
+        else { return }
+        let entry = members["GlobalTableWitnesses"]?.elements.first
+        let witness = (entry?["RegionName"] ?? entry?["Region"])?.text
+        let regions = self.tables[place].regions + (witness.map { [$0] } ?? [])
+        guard regions.count == 3, Set(regions).intersection(self.settings.regions).count == 3 else {
+            return self.note(
+                "\(self.tables[place].name) is strongly consistent among regions on AWS, and is "
+                    + "not here: that takes its three regions"
+            )
+        }
+        (self.tables[place].isStrong, self.tables[place].witness) = (true, witness)
     }
 
     /// Members of which nothing is to be told, or which are told otherwise.
