@@ -51,7 +51,7 @@ final class Ambush {
     /// One of so many messages of its kind is struck at: the rarer they are, the more of them.
     private static func odds(_ message: NodeCore.Message) -> UInt64? {
         switch message {
-        case .quorum, .join, .welcome, .partitionReady, .partitionLost, .partitionEnded,
+        case .join, .welcome, .partitionReady, .partitionLost, .partitionEnded,
             .raft(_, _, _, .timeoutNow):
             3
         case .snapshotChunk, .snapshotReceived, .globalTable, .globalTableAnswer, .catalogFenced: 8
@@ -60,7 +60,7 @@ final class Ambush {
         case .moveReport(_, _, let isDone): isDone ? 6 : 24
         case .raft(_, _, _, .requestVote), .raft(_, _, _, .voteResponse): 24
         case .work(_, _, .transaction), .workDone(_, .transaction): 40
-        case .work, .workDone, .replicate, .replicated, .capacity: 200
+        case .work, .workDone, .replicate, .replicated, .capacity, .quorum: 200
         case .raft, .greeting, .greetingAcknowledged, .operation, .operationAnswer, .ask,
             .catalogFence, .partitionReport, .heat, .probe, .probeAnswer, .probeLoad, .clockReading,
             .trace:

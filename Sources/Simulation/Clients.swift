@@ -86,6 +86,8 @@ final class Clients {
     @exclusivity(unchecked) private var delayed: Set<UInt64> = []
     /// When each region last served a request, for liveness.
     @exclusivity(unchecked) private(set) var servedAt: [Instant]
+    /// When each last served either by the log of a strong table.
+    @exclusivity(unchecked) private var sharedAt: [(write: Instant, read: Instant)]
     /// The second at which what a write leaves expires, by the write's number.
     @exclusivity(unchecked) private(set) var expiries: [UInt64: Int] = [:]
 
@@ -105,6 +107,7 @@ final class Clients {
         }
         self.seen = (0..<regions).map { _ in [WriteName?](repeating: nil, count: plan.keys) }
         self.servedAt = [Instant](repeating: .zero, count: regions)
+        self.sharedAt = (0..<regions).map { _ in (.zero, .zero) }
         self.endpoints = [EndpointTrouble?](repeating: nil, count: regions)
         var history = history
         let forms = self.forms
@@ -151,11 +154,13 @@ final class Clients {
         self.planArrival()
     }
 
-    /// A read out of turn, for whoever wants to know whether a region serves.
+    /// A read out of turn, and of a strong table a write, to learn whether a region serves.
     func read(in region: Int) {
         var drawn = self.plan.read(in: region)
-        if self.isStrong { drawn.kind = .strongGet }
-        self.offer(drawn)
+        for kind in self.isStrong ? [.strongGet, .put] : [drawn.kind] {
+            drawn.kind = kind
+            self.offer(drawn)
+        }
     }
 
     private func offer(_ drawn: DrawnOperation) {
@@ -447,14 +452,23 @@ final class Clients {
         switch outcome {
         case .success:
             self.counts.succeeded += 1
-            // Any region of a strong table answers other reads by itself.
-            if !self.isStrong || drawn.kind == .strongGet || drawn.kind == .put {
-                self.servedAt[drawn.region] = self.world.now
-            }
+            self.served(drawn)
         case .conditionFailed, .cancelled: break
         case .refused: self.counts.refused += 1
         case .unknown: self.counts.unknown += 1
         }
+    }
+
+    /// A region of a strong table serves if it writes and reads strongly; the rest it does alone.
+    private func served(_ drawn: DrawnOperation) {
+        let (region, now) = (drawn.region, self.world.now)
+        guard self.isStrong else { return self.servedAt[region] = now }
+        switch drawn.kind {
+        case .put, .update, .conditionalPut: self.sharedAt[region].write = now
+        case .strongGet: self.sharedAt[region].read = now
+        case .delete, .eventualGet, .wide: return
+        }
+        self.servedAt[region] = min(self.sharedAt[region].write, self.sharedAt[region].read)
     }
 
     /// The client is free, or tries again as an SDK does: after a pause that doubles.

@@ -460,6 +460,9 @@ final class Run: WorldObserver {
             return self.fail(.invariant, text)
         }
         if let text = self.churn?.turned(machine) { return self.fail(.tables, text) }
+        if let text = self.strong?.quorum.turned(machine, self.world) {
+            return self.fail(.invariant, text)
+        }
         self.turnsLooked += 1
         guard let process = machine.process, !machine.disk.isRotten else { return }
         let isSample = self.turnsLooked % 512 == 0

@@ -132,7 +132,7 @@ extension Swarm.Given {
         case .strongReadStaysLocal, .readJoinsSentFence: Self.strong([]).calm
         case .voteLeavesUnrecorded, .resubmittedTooSoon: .strong([.partition, .regionCut])
         case .sharedEntryAppliedTwice: .strong([.crash])
-        case .stampFromLeadersClock: .strong([.regionClock])
+        case .stampFromLeadersClock: .strong([.regionClock], .wide)
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
@@ -161,8 +161,9 @@ extension Swarm.Given {
         return given
     }
 
-    private static func strong(_ faults: [FaultKind]) -> Self {
-        var given = Self(tables: .plain, requests: .single, faults: faults, rate: 100)
+    private static func strong(_ faults: [FaultKind], _ requests: Swarm.Requests = .single) -> Self
+    {
+        var given = Self(tables: .plain, requests: requests, faults: faults, rate: 100)
         given.isStrong = true
         return given
     }

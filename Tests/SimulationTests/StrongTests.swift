@@ -21,6 +21,22 @@ struct StrongTests {
         #expect(plans.contains { $0.dissolvesAt != nil })
     }
 
+    @Test(
+        "mistakes are found, each by the check that is meant for it",
+        arguments: [
+            (.strongReadStaysLocal, "checker: across-regions"),
+            (.readJoinsSentFence, "checker: across-regions"),
+            (.voteLeavesUnrecorded, "not on record in two regions"),
+            (.sharedEntryAppliedTwice, "follows one of"),
+            (.resubmittedTooSoon, "checker: across-regions"),
+            (.stampFromLeadersClock, "checker: across-regions"),
+        ] as [(Primitives.Bug, String)]
+    )
+    func zoo(bug: Primitives.Bug, catcher: String) {
+        let finding = SeedRuns.find(bug, seeds: 1...100, SeedRuns.given(10))
+        #expect(finding.catcher.contains(catcher), "\(bug.name): \(finding.catcher)")
+    }
+
     @Test("a seed has one only when it is asked for, and it survives its file")
     func file() throws {
         for seed in 1...10 as ClosedRange<UInt64> {

@@ -2,6 +2,7 @@ public import Catalog
 import Groups
 public import Placement
 public import Primitives
+import Quorum
 import Service
 import Tables
 
@@ -34,6 +35,17 @@ extension Node {
                 isLeader: group.takesWrites,
                 digest: total
             )
+        }
+    }
+
+    /// Of each replica with a shared log: the last entry on record, and what its voter takes for
+    /// committed.
+    public func sharedLogs(now: Instant) -> [(keys: KeyRange, last: UInt64, commit: UInt64)] {
+        self.groups.slots.compactMap { group in
+            guard let log = group?.partition?.sharedLog, log.stage != .closed,
+                let keys = group?.partition?.range
+            else { return nil }
+            return (keys, log.last.index, group?.voterStatus(now: now)?.commit ?? 0)
         }
     }
 

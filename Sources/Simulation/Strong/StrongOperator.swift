@@ -8,6 +8,7 @@ final class StrongOperator {
     static let milestone: UInt32 = 32
 
     let errands: Errands
+    var quorum = QuorumWatch()
     private let plan: StrongPlan
     private let clients: Clients
     private var world: World { self.errands.world }

@@ -39,6 +39,8 @@ extension Swarm {
         load.table.timeToLive = nil
         load.table.indexes.removeAll(where: \.kind.isLocal)
         load.wide.transactPercent = 0
+        // A page of a scan waits for one partition's log after the other.
+        if load.wide.isOn { load.timeout = max(load.timeout, .seconds(3)) }
         guard let end = plan.dissolvesAt else { return }
         // Late, so that requests meet the end in every region.
         load.failovers = plan.holders.dropFirst().map {
