@@ -130,7 +130,7 @@ extension Swarm.Given {
             Self.cached.calm
         case .cacheMissesGap: .cached
         case .strongReadStaysLocal, .readJoinsSentFence: Self.strong([]).calm
-        case .voteLeavesUnrecorded, .resubmittedTooSoon: .strong([.partition, .regionCut])
+        case .voteLeavesUnrecorded, .resubmittedTooSoon: .strong([.slow, .regionCut])
         case .sharedEntryAppliedTwice: .strong([.crash])
         case .stampFromLeadersClock: .strong([.regionClock], .wide)
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
@@ -163,7 +163,7 @@ extension Swarm.Given {
 
     private static func strong(_ faults: [FaultKind], _ requests: Swarm.Requests = .single) -> Self
     {
-        var given = Self(tables: .plain, requests: requests, faults: faults, rate: 100)
+        var given = Self(tables: .plain, requests: requests, faults: faults, rate: 40)
         given.isStrong = true
         return given
     }
