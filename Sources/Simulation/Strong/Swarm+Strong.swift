@@ -26,6 +26,9 @@ extension Swarm {
         if given.reshapes != true { scenario.reshaping = nil }
         scenario.strong = plan
         swarm.fit(&scenario.workload, to: plan)
+        // Outside the leader's region a request takes two round trips.
+        let way = scenario.plan.links.joined().map { $0.latency + $0.jitter }.max() ?? 0
+        scenario.workload.timeout = max(scenario.workload.timeout, 5 * way)
         scenario.faults.removeAll { $0.fault.kind == .rejoin }
         if given.faults == .swarm, swarm.random.chance(3, outOf: 4) {
             scenario.faults += swarm.faults([.region, .regionCut, .regionCut], scenario)
