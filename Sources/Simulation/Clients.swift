@@ -157,7 +157,9 @@ final class Clients {
     /// A read out of turn, and of a strong table a write, to learn whether a region serves.
     func read(in region: Int) {
         var drawn = self.plan.read(in: region)
-        for kind in self.isStrong ? [.strongGet, .put] : [drawn.kind] {
+        // Strong reads of its own would be all the evidence in a history that has no others.
+        if self.isStrong { drawn.kind = self.plan.mix.strongGet > 0 ? .strongGet : .eventualGet }
+        for kind in self.isStrong ? [drawn.kind, .put] : [drawn.kind] {
             drawn.kind = kind
             self.offer(drawn)
         }
@@ -466,6 +468,7 @@ final class Clients {
         switch drawn.kind {
         case .put, .update, .conditionalPut: self.sharedAt[region].write = now
         case .strongGet: self.sharedAt[region].read = now
+        case .eventualGet where self.plan.mix.strongGet == 0: self.sharedAt[region].read = now
         case .delete, .eventualGet, .wide: return
         }
         self.servedAt[region] = min(self.sharedAt[region].write, self.sharedAt[region].read)
