@@ -145,8 +145,9 @@ def test_every_kind_of_fault_is_drawn_in_words_that_atoll_knows():
         regions=REGIONS, nodes_of=lambda region: [
             types.SimpleNamespace(name=f"{region}-{zone}") for zone in "abc"])
     chance = faults.Chance(1, cluster)
-    kinds = faults.known_kinds(BINARY)
-    assert kinds == list(faults.RECIPES)
+    known = faults.known_kinds(BINARY)
+    kinds = [kind for kind in known if kind not in faults.LEFT_OUT]
+    assert kinds == list(faults.RECIPES) and set(faults.LEFT_OUT) < set(known)
     for kind in kinds:
         told = subprocess.run(
             [BINARY, "fault", kind, "--help"], capture_output=True, text=True, check=True).stdout

@@ -94,6 +94,10 @@ RECIPES = {
     "region-down": lambda chance: outage(chance, "dead", "cut"),
 }
 
+# Not drawn: a denied replica is not ACTIVE, which work on tables waits for; and no client here asks
+# a name server.
+LEFT_OUT = ("deny-replication", "empty-dns")
+
 # Those that keep processes from answering, and those that end them.
 STOPPING = ("kill", "freeze", "region-down")
 ENDING = ("kill", "restart", "region-down")
