@@ -34,6 +34,14 @@ extension Node {
             hasItems = self.description(of: table).itemCount > 0
         }
         do throws(ServiceError) {
+            if self.strong.isUsed, case .update(let request) = operation {
+                try self.strong.checkQuorum(
+                    for: request,
+                    self.catalog,
+                    self.groups,
+                    now: self.turn.now
+                )
+            }
             switch try self.controlPlane.decide(operation, free: free, hasItems: hasItems) {
             case .answer(let response): self.succeed(origin, response)
             case .describe(let table):

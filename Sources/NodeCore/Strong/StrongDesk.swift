@@ -2,6 +2,7 @@ import Catalog
 import Consensus
 import DataModel
 import Groups
+import Placement
 import Primitives
 import Quorum
 import Replication
@@ -148,6 +149,23 @@ struct StrongDesk {
             return true
         }
         return conclusions
+    }
+
+    /// Refuses to delete the other regions of a strong table where a voter hears none of them.
+    ///
+    /// They may go on without this one, and must not be given up by it.
+    func checkQuorum(
+        for request: UpdateTableRequest,
+        _ catalog: Catalog,
+        _ groups: GroupTable,
+        now: Instant
+    ) throws(ServiceError) {
+        let deletes = request.replicas.contains { $0 == .delete(region: $0.region) }
+        guard deletes, let table = catalog.table(named: request.table) else { return }
+        for partition in catalog.partitions(of: table.id)
+        where groups[partition.id]?.voterStatus(now: now)?.heard.isEmpty == true {
+            throw .noQuorum
+        }
     }
 
     /// Voters look at their timers.
