@@ -424,6 +424,9 @@ def test_a_replica_that_fis_isolates_serves_old_reads_while_two_go_on_and_catche
     assert refused.result()
     assert cluster.get("three", HOME, "lost", consistent=False)["n"] == 1
     wait_for_states(cluster, "three", "no quorum", "level", "level")
+    # It cannot give up the two that go on.
+    dissolve = cluster.client(HOME, retries=0).update_table
+    assert status_of(dissolve, TableName="three", **members("Delete", witness=False)) == 500
     assert standings(cluster, "three")[HOME]["leads"] == 0
     assert standings(cluster, "three")[HOME]["entriesBehind"] > 0
     told = cluster.atoll("status", check=False).stdout
