@@ -11,6 +11,7 @@ public struct Formats: Equatable, Sendable {
     /// - 12: the catalog keeps what the rules for changes of capacity go by.
     /// - 13: nodes share the capacity of tables, and refuse work for want of it.
     /// - 14: tables are archived and loaded. Only a cluster in which one is writes it.
+    /// - 15: tables are strong, and replicas denied. Only a cluster in which one is writes it.
     public static let own = Formats(oldest: 10, written: 12, newest: 15)
     /// The first in which nodes tell each other what their clocks show.
     public static let clocks: UInt16 = 11
