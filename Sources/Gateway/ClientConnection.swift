@@ -380,9 +380,13 @@ final class ClientConnection {
 
     /// One of the global endpoint, which goes on to a node.
     var isRouteCheck: Bool {
-        self.isHealthCheck
-            && self.parser.bytes[self.request?.query ?? 0..<0]
-                .elementsEqual(GlobalEndpoint.checkQuery.utf8)
+        guard let query = self.request?.query, !query.isEmpty,
+            self.parser.bytes[query].elementsEqual(GlobalEndpoint.checkQuery.utf8)
+        else { return false }
+        // Nothing that writes may pass the history by.
+        return self.isHealthCheck
+            || self.parser.bytes[self.request?.operation ?? 0..<0]
+                .elementsEqual(GlobalEndpoint.checkOperation.utf8)
     }
 
     // MARK: Patience

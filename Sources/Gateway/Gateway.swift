@@ -256,7 +256,7 @@ public final class Gateway {
 
     /// The error that a rule has for this request.
     private func ruled(_ client: ClientConnection, in region: Region) -> ErrorAnswer? {
-        if client.isRouteCheck {
+        if client.isHealthCheck, client.isRouteCheck {
             return region.faults.rules.first { $0.strikes("", on: { [] }) }?.answer
         }
         guard client.isWaiting, let (bytes, target, body) = client.operation else { return nil }

@@ -8,8 +8,9 @@ import Routing
 /// The ports of the proxy and of the regions' addresses are the gateway's, so that their requests
 /// meet the same faults and are recorded and counted like any other.
 final class GlobalEndpoint {
-    /// What makes `GET /` a health check, which a node must answer.
+    /// What makes `GET /`, or the operation below, a health check, which a node must answer.
     static let checkQuery = "health-check"
+    static let checkOperation = "DynamoDB_20120810.Scan"
 
     private let loop: EventLoop
     private var router: Router
@@ -92,14 +93,12 @@ final class GlobalEndpoint {
 
     private func check(_ region: String) {
         guard let address = self.address(of: region) else { return }
-        let host = RouteName.regional(region).text
-        let request = HTTPRequestBuilder(method: "GET", target: "/?" + Self.checkQuery, host: host)
         var parser = ResponseParser()
         var status: Int?
         self.loop.ask(
             port: self.port,
             at: address,
-            request.bytes(),
+            self.question(to: RouteName.regional(region).text),
             patience: self.router.settings.timeout,
             read: { bytes in
                 parser.append(bytes)
@@ -108,5 +107,21 @@ final class GlobalEndpoint {
             },
             done: { _ in self.router.checked(region, passed: status == 200, now: self.now) }
         )
+    }
+
+    private func question(to host: String) -> [UInt8] {
+        let target = "/?" + Self.checkQuery
+        guard let table = self.router.settings.table else {
+            return HTTPRequestBuilder(method: "GET", target: target, host: host).bytes()
+        }
+        var request = HTTPRequestBuilder.amazonJSON(Self.checkOperation, host: host)
+        request.target = target
+        // As cheap as a GetItem, and needs no key. Without a segment an empty table would be
+        // walked to its end, with a trip to another region for each partition of a strong one.
+        let scan: JSONValue = [
+            "TableName": .string(table), "ConsistentRead": true, "Select": "COUNT", "Limit": 1,
+            "Segment": 0, "TotalSegments": 1_000_000,
+        ]
+        return request.bytes(body: scan.serialized())
     }
 }

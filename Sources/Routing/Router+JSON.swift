@@ -10,6 +10,7 @@ extension Router {
             "intervalMs": Self.milliseconds(settings.interval),
             "timeoutMs": Self.milliseconds(settings.timeout),
             "threshold": .integer(settings.threshold),
+            "table": settings.table.map { .string($0) } ?? .null,
             "ttlMs": Self.milliseconds(settings.timeToLive),
             "negativeTtlMs": Self.milliseconds(settings.negativeTimeToLive),
             "now": .integer(now.nanoseconds), "regions": .array(self.members.map(Self.state)),

@@ -20,6 +20,8 @@ public struct RoutingSettings: Equatable, Sendable {
     public var timeout: Nanoseconds = .seconds(2)
     /// So many checks in a row change what a region is called, either way.
     public var threshold = 3
+    /// A check is a strongly consistent read of it; without one any node's answer will do.
+    public var table: String?
     /// How long a resolver keeps an answer; whole seconds, as DNS has them.
     public var timeToLive: Nanoseconds = .seconds(60)
     /// How long it keeps an empty one.

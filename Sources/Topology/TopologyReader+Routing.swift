@@ -38,7 +38,8 @@ extension Topology {
 
 extension RoutingSettings {
     static let keys = [
-        "policy", "interval", "timeout", "threshold", "ttl", "negative-ttl", "order", "weights",
+        "policy", "interval", "timeout", "threshold", "table", "ttl", "negative-ttl", "order",
+        "weights",
     ]
 
     /// `failover, interval 30s, timeout 2s, threshold 3, ttl 60s`, and what is unusual.
@@ -52,6 +53,7 @@ extension RoutingSettings {
         if self.negativeTimeToLive != self.timeToLive {
             parts.append("negative-ttl \(time(self.negativeTimeToLive))")
         }
+        if let table = self.table { parts.append("table \(table)") }
         if !self.order.isEmpty { parts.append("order " + self.order.joined(separator: " ")) }
         let weights = self.weights.map { "\($0)=\($1)" }.sorted()
         if !weights.isEmpty { parts.append("weights " + weights.joined(separator: " ")) }
@@ -117,6 +119,17 @@ extension FileReader {
         let counts = TopologyLimits.checkThresholds
         let threshold = self.integer(fields["threshold"], of: "threshold", in: counts)
         if let threshold { settings.threshold = threshold }
+        let allowed = "the name of a table: 3 to 255 letters, digits, '_', '-' and '.'"
+        guard let table = self.text(fields["table"], of: "table", allowed: allowed) else { return }
+        let isName = table.allSatisfy {
+            $0.isASCII && ($0.isLetter || $0.isNumber || "_-.".contains($0))
+        }
+        if isName, (3...255).contains(table.count) {
+            settings.table = table
+        } else {
+            let found = Self.quoted(table)
+            self.report(fields["table"]?.line, "table is \(found); allowed is \(allowed)")
+        }
     }
 
     private mutating func timeToLive(_ fields: FileFields, _ key: String) -> Nanoseconds? {

@@ -7,7 +7,7 @@ from conftest import BINARY, ROOT, regions_text
 from test_run import environment, figure, place, run  # noqa: F401
 
 PARTS = [f"failover {part}" for part in ("detection", "decision", "redirection", "recovery")]
-ROUTING = "{interval: 200ms, threshold: 2, ttl: 1s}"
+ROUTING = "{interval: 200ms, threshold: 2, ttl: 1s, table: shop}"
 
 # It knows of one endpoint, and of no region that it could go to.
 PLAIN = """
@@ -65,6 +65,8 @@ def test_without_a_failover_it_is_undecided(place):
     assert [figure(report, name) is None for name in PARTS] == [False, True, True, True]
     status, error = run(place, text.replace("global-endpoint:", "# "), "--seeds", "1")
     assert status == 2 and "write global-endpoint: on" in error
+    status, error = run(place, text.replace("global-endpoint: {", "global-endpoint: {table: shop, "), "--seeds", "1")
+    assert status == 2 and "read a table are not simulated" in error
 
 
 def test_a_kept_scenario_has_the_global_endpoint(place):

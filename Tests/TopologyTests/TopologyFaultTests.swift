@@ -103,6 +103,11 @@ struct TopologyFaultTests {
             head + "durability: [",
             "3:1: not YAML: did not find expected node content"
         ),
+        FaultCase(
+            head + "global-endpoint: {table: a/b}",
+            "2: table is 'a/b'; allowed is the name of a table: 3 to 255 letters, digits, '_', "
+                + "'-' and '.'"
+        ),
         FaultCase(head + "network: 5", "2: network is '5'; it must be a mapping (key: value)"),
         FaultCase(
             head + "\"bad\\nkey\\u009b\": 1",

@@ -17,7 +17,10 @@ struct RouteView {
         let events = self.json.list("events").suffix(Self.eventsShown).map { event in
             self.style.dim("\(self.age(event["at"])) ago: ") + Self.sentence(event) + "\n"
         }
-        return self.doors
+        let read = self.json["table"]?.string.map {
+            "a check is a strongly consistent Scan of \($0), and counts in its metrics and bill\n"
+        }
+        return self.doors + (read ?? "")
             + "checks every \(time("intervalMs")), \(self.json.count("threshold")) in a row "
             + "decide; answers are kept for \(time("ttlMs"))\n\n" + self.table
             + (events.isEmpty ? "" : "\n" + events.joined())

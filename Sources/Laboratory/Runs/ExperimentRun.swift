@@ -5,6 +5,7 @@ import HTTP
 import History
 import Measures
 import Primitives
+import Routing
 import Topology
 
 /// One run of an experiment on a real cluster: starts what is needed, breaks and heals by the
@@ -83,6 +84,11 @@ import Topology
             for signal in signals { signal.cancel() }
         }
         try await self.prepare()
+        // They have failed for as long as their table was missing.
+        if self.plan.isRouted, let table = self.plan.topology.routing?.table {
+            self.progress.say("health checks of \(table)")
+            try await self.cluster.awaitChecks()
+        }
         await self.cluster.beginTraffic()
         try self.startTraffic()
         await self.waitForFirstRequest()

@@ -242,6 +242,17 @@ import Topology
         return answer.body
     }
 
+    /// Waits until health checks have decided on each region by the tables that there are now.
+    func awaitChecks() async throws(ClusterError) {
+        var route = try await self.ask("GET", "/v1/route", patience: 10_000)
+        let interval = route["intervalMs"]?.uint64 ?? 0
+        for _ in 0..<(route["threshold"]?.uint64 ?? 0) + 1 {
+            await self.loop.sleep(milliseconds: interval + (route["timeoutMs"]?.uint64 ?? 0))
+            route = try await self.ask("GET", "/v1/route", patience: 10_000)
+            if route.list("regions").allSatisfy({ $0["streak"]?.uint64 == 0 }) { return }
+        }
+    }
+
     /// What its global endpoint has done lately.
     func routes() async throws(ClusterError) -> [RouteChange] {
         try await self.ask("GET", "/v1/route", patience: 10_000).list("events").compactMap {

@@ -11,6 +11,9 @@ extension RoutePlan {
     /// The global endpoint of an experiment in virtual time; nil without one.
     init?(_ plan: ExperimentPlan, _ load: LoadPlan) throws(FaultError) {
         guard let settings = plan.topology.routing else { return nil }
+        guard settings.table == nil else {
+            throw .notSimulated("health checks that read a table are not simulated")
+        }
         self.init(settings)
         self.reconnectPercent = UInt64(load.reconnects)
         for step in plan.steps {
