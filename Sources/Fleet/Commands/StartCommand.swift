@@ -32,6 +32,12 @@ public struct StartCommand: Sendable {
         return other.words
     }
 
+    /// The options that say how the cluster runs, and that no file remembers; with their values.
+    var settings: [String] {
+        ["--replication", "--time", "--global-endpoint", "--listen", "--traces", "--trace-share"]
+            .flatMap { name in self.command.value(name).map { [name, $0] } ?? [] }
+    }
+
     private var words: [String] {
         let options = self.command.options.flatMap { option -> [String] in
             let spec = self.command.spec.options.first { $0.name == option.name }

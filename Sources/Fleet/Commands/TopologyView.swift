@@ -17,6 +17,7 @@ extension Topology {
             text += "\(Quantity.text(nanoseconds: self.replication.longest)) before they are sent "
             text += "to other regions\n"
         }
+        if self.tables.time.factor != 1 { text += "  long rules run at \(self.tables.time.text)\n" }
         if let routing = self.routing {
             text += "  global endpoint http://127.0.0.1:\(self.globalPort), name server on port "
             text += "\(self.dnsPort)\n    \(routing.text)\n"
@@ -161,9 +162,25 @@ extension Topology {
             "backupLimit": .integer(self.tables.backupLimit),
             "exportPeriodNs": .integer(self.tables.exportPeriod),
             "s3Port": self.tables.s3Port.map { .integer($0) } ?? .null,
+            "globalEndpoint": self.routing.map(self.json) ?? .null,
             "regions": .array(self.regions.map(self.json)),
             "links": .array(links),
             "dax": .array(self.daxPlans.map(\.json)),
+        ]
+    }
+
+    private func json(_ routing: RoutingSettings) -> JSONValue {
+        let weights = self.regions.map { region -> JSONValue in
+            ["region": .string(region.name), "weight": .integer(routing.weight(of: region.name))]
+        }
+        return [
+            "proxyPort": .integer(self.globalPort), "dnsPort": .integer(self.dnsPort),
+            "policy": .string(routing.policy.rawValue), "intervalNs": .integer(routing.interval),
+            "timeoutNs": .integer(routing.timeout), "threshold": .integer(routing.threshold),
+            "table": routing.table.map { .string($0) } ?? .null,
+            "ttlNs": .integer(routing.timeToLive),
+            "negativeTtlNs": .integer(routing.negativeTimeToLive),
+            "order": .array(routing.order.map { .string($0) }), "weights": .array(weights),
         ]
     }
 

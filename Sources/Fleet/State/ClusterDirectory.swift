@@ -171,6 +171,8 @@ public struct ClusterState: Equatable, Sendable {
     /// Of the global endpoint's proxy and name server, if there is one.
     public var globalPort: UInt16?
     public var dnsPort: UInt16?
+    /// The words of its `atoll up` without which it would go on as another cluster.
+    public var options: [String] = []
 }
 
 /// A cluster that a command cannot use, with what to do about it.

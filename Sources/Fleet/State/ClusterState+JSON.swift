@@ -20,6 +20,7 @@ extension ClusterState {
         ]
         json["globalPort"] = self.globalPort.map { .integer($0) }
         json["dnsPort"] = self.dnsPort.map { .integer($0) }
+        if !self.options.isEmpty { json["options"] = .array(self.options.map { .string($0) }) }
         if !self.dax.isEmpty { json["dax"] = .array(self.dax.map(\.json)) }
         return json
     }
@@ -51,7 +52,8 @@ extension ClusterState {
             inode: json["inode"]?.string,
             dax: json.list("dax").compactMap(Cache.init(json:)),
             globalPort: json["globalPort"]?.int.map { UInt16(truncatingIfNeeded: $0) },
-            dnsPort: json["dnsPort"]?.int.map { UInt16(truncatingIfNeeded: $0) }
+            dnsPort: json["dnsPort"]?.int.map { UInt16(truncatingIfNeeded: $0) },
+            options: json.texts("options")
         )
     }
 
@@ -84,11 +86,12 @@ extension ClusterState {
     /// The command that starts the cluster again.
     public var start: String {
         let isDefault = self.topology.hasSuffix("/topologies/\(UpCommand.defaultTopology).yaml")
+        let options = self.options.map { " " + StartCommand.quoted($0) }.joined()
         if isDefault, self.name == UpCommand.defaultTopology, self.portOffset == 0 {
-            return "atoll up"
+            return "atoll up" + options
         }
         return "atoll up \(StartCommand.quoted(self.topology)) --cluster \(self.name)"
-            + (self.portOffset == 0 ? "" : " --port-offset \(self.portOffset)")
+            + (self.portOffset == 0 ? "" : " --port-offset \(self.portOffset)") + options
     }
 
     /// True while the supervisor that wrote this runs.

@@ -301,7 +301,8 @@ public struct SupervisorOptions: Sendable {
             inode: Files.inode(self.directory.path),
             dax: self.dax.clusters.map(\.state),
             globalPort: self.topology.routing == nil ? nil : self.ports.global,
-            dnsPort: self.topology.routing == nil ? nil : self.ports.dns
+            dnsPort: self.topology.routing == nil ? nil : self.ports.dns,
+            options: self.options.start.settings
         )
     }
 }
