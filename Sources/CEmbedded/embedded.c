@@ -112,6 +112,9 @@ END
 BEGIN("page/stage.js")
 #embed "../Views/Page/stage.js"
 END
+BEGIN("page/standings.js")
+#embed "../Views/Page/standings.js"
+END
 BEGIN("page/state.js")
 #embed "../Views/Page/state.js"
 END

@@ -34,6 +34,9 @@ extension Moment {
         }
         self.triggers = (json["triggers"]?.array ?? []).compactMap { Trigger($0, regions: regions) }
         self.caches = (json["caches"]?.array ?? []).compactMap { Cache($0, regions: regions) }
+        self.route = json["route"].flatMap { Route($0, regions: regions) }
+        self.strong = (json["strong"]?.array ?? []).map { Strong($0, regions: regions) }
+        self.strongUnshown = json["strongUnshown"]?.int ?? 0
         self.conflicts = json["conflicts"]?.uint64
     }
 

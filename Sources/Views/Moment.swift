@@ -60,6 +60,10 @@ public struct Moment: Sendable {
     public var ways: [Way] = []
     public var triggers: [Trigger] = []
     public var caches: [Cache] = []
+    public var route: Route?
+    public internal(set) var strong: [Strong] = []
+    /// How many more strong tables there are.
+    public internal(set) var strongUnshown = 0
     /// Writes that were lost to another region's, since the beginning.
     public var conflicts: UInt64?
 
@@ -84,6 +88,9 @@ public struct Moment: Sendable {
         ]
         if !self.triggers.isEmpty { json["triggers"] = .array(self.triggers.map(\.json)) }
         if !self.caches.isEmpty { json["caches"] = .array(self.caches.map(\.json)) }
+        if let route = self.route { json["route"] = route.json }
+        if !self.strong.isEmpty { json["strong"] = .array(self.strong.map(\.json)) }
+        if self.strongUnshown > 0 { json["strongUnshown"] = .integer(self.strongUnshown) }
         return json
     }
 

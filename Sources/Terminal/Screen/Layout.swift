@@ -22,6 +22,8 @@ struct Layout: Equatable, Sendable {
     var regions: Area
     /// Empty without DAX.
     var caches: Area
+    /// Empty without a global endpoint or a strong table.
+    var standings: Area
     var ways: Area
     /// Of one way's lag, large; empty where there is no room.
     var chart: Area
@@ -39,7 +41,8 @@ struct Layout: Equatable, Sendable {
         let left = 0..<(isWide ? columns * 3 / 5 : columns)
         let cacheCount = screen.film.last?.caches.count ?? 0
         let regionLines = 1 + screen.film.regions.count
-        let regionsWanted = regionLines + (cacheCount > 0 ? 1 + cacheCount : 0)
+        let cacheLines = cacheCount > 0 ? 1 + cacheCount : 0
+        let regionsWanted = regionLines + cacheLines + (screen.film.last?.standingLines ?? 0)
         let waysWanted = 1 + screen.film.ways.count
         let restMin = isWide ? 0 : Self.restMin
         // Blank lines go first where there is little room.
@@ -51,7 +54,9 @@ struct Layout: Equatable, Sendable {
         )
         let cachesStart = min(rows.lowerBound + regionLines, regionsEnd)
         self.regions = Area(rows: rows.lowerBound..<cachesStart, columns: left)
-        self.caches = Area(rows: cachesStart..<regionsEnd, columns: left)
+        let cachesEnd = min(cachesStart + cacheLines, regionsEnd)
+        self.caches = Area(rows: cachesStart..<cachesEnd, columns: left)
+        self.standings = Area(rows: cachesEnd..<regionsEnd, columns: left)
         let waysStart = regionsEnd + gap
         let room = rows.upperBound - waysStart
         let waysCount = min(

@@ -22,7 +22,8 @@ struct StateSentence {
     var text: String {
         let troubles =
             self.troubles
-            + [self.cut, self.clocks, self.functions, self.caches, self.waiting].compactMap { $0 }
+            + [self.cut, self.quorums, self.clocks, self.functions, self.caches, self.waiting]
+            .compactMap { $0 }
         let isCalm = troubles.isEmpty && self.states.count > 1
         return ([self.up] + troubles + (isCalm ? [self.pace] : [])).joined(separator: ", ") + "."
     }
@@ -31,7 +32,7 @@ struct StateSentence {
         if self.states.contains(where: { !$0.isServed }) { return Look(tone: .bad, isBold: true) }
         let isWell =
             self.states.allSatisfy { $0 == .up } && !self.isLate && self.clocks == nil
-            && self.functions == nil && self.caches == nil
+            && self.functions == nil && self.caches == nil && self.quorums == nil
         return Look(tone: isWell ? .good : .warning, isBold: true)
     }
 
@@ -54,6 +55,16 @@ struct StateSentence {
     private var clocks: String? {
         let faults = self.film.inForce.filter { $0.kind == "clock" }
         return faults.count > 1 ? "\(faults.count) clocks wrong" : faults.first?.title
+    }
+
+    /// `no quorum for orders in us-east-1`.
+    private var quorums: String? {
+        let tables = self.moment.strong.filter { $0.voters.contains(where: \.lacksQuorum) }
+        let regions = Set(tables.flatMap(\.voters).filter(\.lacksQuorum).map(\.region))
+        guard let table = tables.first, let region = regions.first else { return nil }
+        let what = tables.count > 1 ? "strong tables" : table.table
+        let place = regions.count > 1 ? "\(regions.count) regions" : self.film.regions[region].name
+        return "no quorum for \(what) in \(place)"
     }
 
     /// Functions that fail, and hold up what comes behind.

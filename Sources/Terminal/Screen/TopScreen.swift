@@ -52,7 +52,7 @@ public struct TopScreen: Sendable {
         let caches = film.last?.caches.count ?? 0
         let rows =
             (caches > 0 ? 4 + caches : 3) + lists.reduce(0) { $0 + $1 + 2 }
-            + min(film.events.count, 10) + 2
+            + (film.last?.standingLines ?? 0) + min(film.events.count, 10) + 2
         var screen = TopScreen(
             film: film,
             size: ScreenSize(columns: columns, rows: max(rows, Self.sizeMin.rows)),
@@ -78,6 +78,7 @@ public struct TopScreen: Sendable {
         let layout = Layout(self, rows: self.bodyRows)
         self.drawRegions(in: layout.regions, &frame)
         self.drawCaches(in: layout.caches, &frame)
+        self.drawStandings(in: layout.standings, &frame)
         self.drawWays(in: layout.ways, &frame)
         self.drawChart(in: layout.chart, &frame)
         let rest = self.drawFaults(in: layout.rest, &frame)

@@ -13,6 +13,7 @@ import { makeMap } from "atoll/map.js";
 import { makeMenu } from "atoll/menu.js";
 import { makePlayer } from "atoll/player.js";
 import { makeSimulation } from "atoll/simulation.js";
+import { makeStandings } from "atoll/standings.js";
 import { makeStrip } from "atoll/strip.js";
 
 const part = (id) => document.getElementById(id);
@@ -44,7 +45,7 @@ const events = makeEvents(part("events"), actions);
 const components = [
   makeHeader(actions, events.find), makeExperiment(part("experiment")), makeMap(part("map"), actions), beginning,
   makePlayer(part("player"), actions), makeChart(part("chart"), actions), makeSimulation(part("simulation"), actions),
-  makeStaleItems(part("stale")), makeStrip(part("strip"), actions), events, menu,
+  makeStandings(part("standings")), makeStaleItems(part("stale")), makeStrip(part("strip"), actions), events, menu,
 ];
 
 /** All that changes within a frame is drawn at once, and nothing while the tab is hidden. */

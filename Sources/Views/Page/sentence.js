@@ -2,6 +2,7 @@
 
 import { cacheTrouble } from "atoll/caches.js";
 import { countText, isKnown, lagText } from "atoll/film.js";
+import { quorumTrouble } from "atoll/standings.js";
 import { clock, cutLines, faultsOfLine, isUnlinked, oldestOf, regionState, unreplicated } from "atoll/state.js";
 import { troubleOf } from "atoll/triggers.js";
 
@@ -20,7 +21,7 @@ export function sentence(film, at) {
   const isLate = lines.length > 0 || oldestOf(moment) > late;
   const trouble = [
     ...troubled.slice(0, 2), troubled.length > 2 && `${troubled.length - 2} more in trouble`,
-    lines.length > 0 && cutText(film, at, lines),
+    lines.length > 0 && cutText(film, at, lines), quorumTrouble(film, moment),
     clocks.length > 0 && (clocks.length > 1 ? `${clocks.length} clocks wrong` : clocks[0].title),
     troubleOf(moment), cacheTrouble(film, moment),
     isLate && waitText(unreplicated(film, moment)),
