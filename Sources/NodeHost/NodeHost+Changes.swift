@@ -24,6 +24,7 @@ extension NodeHost {
             "leading": .integer(report.leading), "arrivals": .array(arrivals),
             "catalogVersion": .integer(report.catalogVersion),
             "tables": .array(report.tables.map(self.json)),
+            "strongTables": .array(report.strongTables.map(self.json)),
             "replicas": .array(report.replicas.map(self.json)),
             "successions": .array(
                 report.successions.map { ended in
@@ -59,7 +60,7 @@ extension NodeHost {
             "partitions": .array(table.partitions.map { .integer($0.id.number) }),
             "cuts": .array(table.partitions.dropFirst().map { Self.place($0.range.start) }),
             "retired": .array(retired),
-            "regions": .array(regions),
+            "regions": .array(regions), "lost": .bool(table.isLost),
             "voters": self.names(table.strong == nil ? [] : table.replicas.map(\.region)),
         ]
     }

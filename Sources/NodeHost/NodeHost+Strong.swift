@@ -13,6 +13,7 @@ extension NodeHost {
         }
         let logs = report.logs.map { log -> JSONValue in
             guard let log else { return .null }
+            guard case .shared(let log) = log else { return ["over": true] }
             return [
                 "leader": name(log.leader), "term": .integer(log.term),
                 "commit": .integer(log.commit), "applied": .integer(log.applied),
@@ -21,7 +22,8 @@ extension NodeHost {
         }
         return [
             "name": .string(report.name), "voters": self.names(report.voters),
-            "witness": name(report.witness), "gone": self.names(report.gone), "logs": .array(logs),
+            "witness": name(report.witness), "gone": self.names(report.gone),
+            "leaving": self.names(report.leaving), "logs": .array(logs),
         ]
     }
 

@@ -92,14 +92,16 @@ def test_a_denied_replica_of_a_strong_table_refuses_and_is_lost_after_7_days(clu
     cluster.heal(fault)
     cluster.fault("restart", EU)
     assert is_refused() and f"in {EU} is lost for good\n" in cluster.atoll("status").stdout
+    assert "a strong table's replica, lost for good" in cluster.atoll("diff", name).stdout
     cluster.client(EU).delete_table(TableName=name)
     cluster.put(name, US, "last")
     assert set(cluster.items(name, AP)) == {"old", "new", "last"}
 
 
 def test_a_key_of_the_topology_goes_over_the_scale(cluster):
-    (cluster.directory / "fast.yaml").write_text(TEXT + "time: x1000\n")
+    (cluster.directory / "fast.yaml").write_text(TEXT + "time: x1000\nglobal-endpoint: {table: orders}\n")
     shown = cluster.json("topology", "show", "fast.yaml")
+    assert (shown["time"], shown["globalEndpoint"]["table"]) == ("×1000", "orders")
     assert (shown["shardAgeNs"], shown["streamRetentionNs"]) == (3600e9, 86.4e9)
     refused = cluster.atoll("up", "fast.yaml", "--time", "x0.5", check=False)
     assert refused.returncode and "--time x1000" in refused.stderr

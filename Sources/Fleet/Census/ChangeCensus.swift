@@ -80,6 +80,17 @@ public struct ChangeCensus: Sendable {
         }
     }
 
+    /// How strong tables stand, by those who answer.
+    var strongStandings: [StrongTable] {
+        let voices = self.regions.indices.compactMap { node -> StrongTable.Voice? in
+            guard let region = self.regions[node], let voice = self.presentVoice(of: node)
+            else { return nil }
+            let version = voice.catalogVersion
+            return .init(region: region, catalogVersion: version, tables: voice.strongTables)
+        }
+        return StrongTable.all(by: voices)
+    }
+
     /// What a node said when all were asked last; nil when it did not answer.
     func presentVoice(of node: Int) -> NodeVoice? {
         self.present[node] ? self.voices[node] : nil

@@ -22,6 +22,8 @@ struct NodeVoice: Sendable {
         var regions: [String: Bool] = [:]
         /// Of a strong table the regions that share its logs, the witness included.
         var voters: [String] = []
+        /// It was a replica of a strong table, and was denied for too long.
+        var isLost = false
 
         /// Those that serve any of these keys.
         func serving(_ span: KeySpan) -> ArraySlice<Partition> {
@@ -87,6 +89,8 @@ struct NodeVoice: Sendable {
     let arrivals: [String: Arrivals]
     var catalogVersion: UInt64
     var tables: [String: Table] = [:]
+    /// As ``StrongTable`` takes them.
+    let strongTables: [JSONValue]
     /// The triggers that the region has, as ``TriggerCensus`` takes them; and those read here.
     var triggers: [JSONValue]
     let triggerReaders: [JSONValue]
@@ -100,6 +104,7 @@ struct NodeVoice: Sendable {
         self.leading = json["leading"]?.uint64
         self.arrivals = Self.arrivals(json)
         self.catalogVersion = json["catalogVersion"]?.uint64 ?? 0
+        self.strongTables = json.list("strongTables")
         self.triggers = json["triggers"]?.list("triggers") ?? []
         self.triggerReaders = json["triggers"]?.list("readers") ?? []
         self.successions = json.list("successions")
@@ -123,6 +128,7 @@ struct NodeVoice: Sendable {
                 table.regions[name] = region["joining"]?.bool ?? false
             }
             table.voters = entry.texts("voters")
+            table.isLost = entry["lost"] == true
             self.tables[name] = table
         }
         for entry in json.list("replicas") {

@@ -59,6 +59,7 @@ struct ComparedTable {
             "regions": .array(zip(self.comparison.regions, self.digests).map(self.json)),
             "notCompared": .array(self.notCompared(now: now)),
             "separateFrom": .array(self.table.separate.map { .string($0) }),
+            "lostReplica": .bool(self.table.isLostReplica),
             "differencesFound": .integer(differences.count),
             "differences": .array(differences.prefix(Self.differencesMax).map(\.json)),
         ]

@@ -56,6 +56,8 @@ public struct ComparisonView {
             let count = table["differencesFound"]?.int ?? 0
             return .bad(count == 1 ? "different: 1 key" : "different: \(count) keys")
         case "equal" where regions.count > 1: return .good("equal")
+        case "equal" where table["lostReplica"] == true:
+            return .warning("a strong table's replica, lost for good")
         case "equal":
             let others = table.texts("separateFrom")
             guard !others.isEmpty else { return .good("one region only") }

@@ -25,6 +25,8 @@ public struct LinkedTable: Equatable, Sendable {
     public var others: [String] = []
     /// Other regions that have a table of this name.
     public var separate: [String] = []
+    /// It was a replica of a strong table, and was denied for too long.
+    public var isLostReplica = false
 
     /// The regions that can be compared.
     public var present: [String] { self.members.filter { $0.standing == .present }.map(\.region) }
@@ -87,6 +89,6 @@ extension ChangeCensus {
             let partitions = account.tables[name]?.serving.map(\.span) ?? []
             return .init(region: account.name, standing: standing, partitions: partitions)
         }
-        return LinkedTable(name: name, members: members)
+        return LinkedTable(name: name, members: members, isLostReplica: table.isLost)
     }
 }

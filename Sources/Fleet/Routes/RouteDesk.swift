@@ -112,8 +112,8 @@ import Topology
     }
 
     /// Nil without a global endpoint, or without an answer.
-    func status() async -> JSONValue? {
-        self.regions.isEmpty ? nil : await self.ask("GET", nil)
+    func status(withinMilliseconds patience: UInt64 = 2_000) async -> JSONValue? {
+        self.regions.isEmpty ? nil : await self.ask("GET", nil, patience)
     }
 
     private func tellGateway() async -> JSONValue? {
@@ -121,15 +121,15 @@ import Topology
         defer { self.turn.leave() }
         let orders = self.orders
         self.told = nil
-        let status = await self.ask("POST", orders)
+        let status = await self.ask("POST", orders, 2_000)
         if status != nil { self.told = orders }
         return status
     }
 
-    private func ask(_ method: String, _ body: JSONValue?) async -> JSONValue? {
+    private func ask(_ method: String, _ body: JSONValue?, _ patience: UInt64) async -> JSONValue? {
         let port = self.fleet.ports.gateway
         let result = await self.fleet.http.send(
-            .init(method, "/_atoll/route", port: port, body: body, timeoutMilliseconds: 2_000)
+            .init(method, "/_atoll/route", port: port, body: body, timeoutMilliseconds: patience)
         )
         guard case .success(let answer) = result, answer.status == 200, var json = answer.json
         else { return nil }

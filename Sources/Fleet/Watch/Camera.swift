@@ -20,6 +20,8 @@ import Views
     private(set) var sample: SampleItem
     private let gatewayPort: UInt16
     private let standing: (Film, Cast) -> MomentMaker.Standing
+    /// Nil without a global endpoint.
+    private let route: @FleetLoop () async -> RouteFigures?
     private var clock: FilmClock
     private var keptAt: UInt64 = 0
     /// Something was broken or mended: people want to see it at once.
@@ -40,6 +42,7 @@ import Views
         gatewayPort: UInt16,
         startedAt: UInt64,
         on loop: EventLoop,
+        route: @escaping @FleetLoop () async -> RouteFigures?,
         standing: @escaping (Film, Cast) -> MomentMaker.Standing
     ) {
         self.film = film
@@ -55,6 +58,7 @@ import Views
         self.loop = loop
         self.http = HTTPClient(loop)
         self.standing = standing
+        self.route = route
     }
 
     /// A time on the loop's clock as one of the film.
@@ -113,8 +117,9 @@ import Views
     /// Asks everybody, and gives how long the slowest took.
     private func look() async -> UInt64 {
         async let status = self.gatewayStatus()
+        async let routeStatus = self.route()
         let answering = await self.changes.look()
-        let gateway = await status
+        let (gateway, route) = await (status, routeStatus)
         let now = self.loop.now
         self.clock.look(now: now)
         var moment = self.maker.moment(
@@ -128,6 +133,7 @@ import Views
         let triggers = self.triggers.look(self.changes.census, now: now)
         moment.triggers = triggers.figures
         moment.caches = self.caches.figures(self.film.regions.map(\.name))
+        moment.route = route?.figures(self.film.regions.map(\.name))
         self.show(moment, now: now)
         for event in triggers.events { self.add(event, ago: 0) }
         self.conflicts.look(self.changes.census.conflictsCounted) { self.add($0, ago: $1) }

@@ -71,6 +71,7 @@ struct MomentMaker {
             return Moment.Node(state: state.text, leads: voices[index]?.leading)
         }
         moment.ways = self.wayFigures(census, voices, standing.links, now: now)
+        moment.show(census.strongStandings.map { $0.figures(self.regions) })
         return moment
     }
 

@@ -1,6 +1,7 @@
 import EventLoop
 import HTTP
 import Primitives
+import Routing
 import Topology
 import Views
 
@@ -21,7 +22,11 @@ extension Supervisor {
             gatewayPort: self.ports.gateway,
             startedAt: self.startedAt,
             on: self.loop
-        ) { [unowned self] film, cast in
+        ) { [unowned self] in
+            guard let policy = self.topology.routing?.policy else { return nil }
+            let status = await self.routes.status(withinMilliseconds: 1_000)
+            return RouteFigures(policy: policy, status: status)
+        } standing: { [unowned self] film, cast in
             MomentMaker.Standing(
                 states: cast.nodes.map { self.nodes[$0] }.map { node in
                     var state = NodeState(phase: node.condition.rawValue, report: nil)

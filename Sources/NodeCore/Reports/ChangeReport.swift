@@ -22,6 +22,8 @@ public struct ChangeReport: Sendable {
         /// The regions that it is linked with, this one included; empty for a table of its own.
         public var replicas: [GlobalState.Replica]
         public var strong: StrongRegions?
+        /// It was a replica of a strong table, and was denied for too long.
+        public var isLost: Bool
     }
 
     /// A replica of a partition of a table that several regions have, or that has lost a write.
@@ -83,6 +85,7 @@ public struct ChangeReport: Sendable {
     /// Of two reports from one region, the one with the greater version has the later tables.
     public var catalogVersion: UInt64
     public var tables: [Table]
+    public var strongTables: [StrongReport]
     public var replicas: [Replica]
     /// The last splits and merges that have ended.
     public var successions: [Ended]
@@ -107,8 +110,12 @@ extension Node {
                     partitions: self.catalog.partitions(of: table.id),
                     retired: self.catalog.lineage.retired.filter { $0.home == table.id },
                     replicas: table.global?.replicas ?? [],
-                    strong: table.global?.strong
+                    strong: table.global?.strong,
+                    isLost: table.isLost
                 )
+            },
+            strongTables: self.catalog.tables.compactMap {
+                StrongReport($0, self.catalog, self.groups, self.turn.peers, now: now)
             },
             replicas: self.groups.slots.compactMap { group in
                 // While a snapshot comes in, or an heir is filled, nothing of the replica counts.

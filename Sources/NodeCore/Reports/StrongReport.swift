@@ -3,16 +3,25 @@ import Groups
 import Placement
 public import Primitives
 public import Quorum
+import Service
 
 /// A strong table of which this region has a replica, or is the witness.
 public struct StrongReport: Sendable {
+    public enum Log: Sendable {
+        case shared(VoterStatus)
+        /// It has ended, and the partition serves without the other regions.
+        case over
+    }
+
     public var name: String
     public var voters: [RegionID]
     public var witness: RegionID?
     /// Voters that do not have the table any more.
     public var gone: [RegionID]
+    /// Voters that are being deleted.
+    public var leaving: [RegionID]
     /// By partition; nil where the region's voter does not run here.
-    public var logs: [VoterStatus?]
+    public var logs: [Log?]
 
     init?(
         _ table: TableRecord,
@@ -26,9 +35,12 @@ public struct StrongReport: Sendable {
         self.voters = strong.voters
         self.witness = strong.witness
         self.gone = strong.voters.filter { global[$0] == nil }
+        self.leaving = strong.voters.filter { global[$0]?.status == .deleting }
+        let isDissolved = self.gone.count + self.leaving.count == strong.voters.count - 1
         self.logs = catalog.partitions(of: table.id).map { partition in
             guard let group = groups[partition.id], group.leads(peers, now: now) else { return nil }
-            return group.voterStatus(now: now)
+            if !group.isStrong, isDissolved { return .over }
+            return group.voterStatus(now: now).map(Log.shared)
         }
     }
 }
