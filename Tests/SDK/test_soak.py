@@ -1,4 +1,5 @@
 """`scripts/soak`: a minute of load and faults, and that it tells when something is wrong."""
+import contextlib
 import json
 import os
 import re
@@ -6,6 +7,7 @@ import signal
 import subprocess
 import sys
 import types
+from unittest import mock
 
 import pytest
 from conftest import BINARY, ROOT, end_with_parent, is_running, port_offset, wait_until
@@ -16,7 +18,9 @@ import clients  # noqa: E402
 import faults  # noqa: E402
 import run  # noqa: E402
 import samples  # noqa: E402
+import strong  # noqa: E402
 import trends  # noqa: E402
+from client import ServiceError  # noqa: E402
 
 REGIONS = ["us-east-1", "eu-west-1", "ap-northeast-1"]
 
@@ -73,6 +77,7 @@ def test_a_minute_finds_nothing(tmp_path):
     judged = {check["check"]: check["judged"] for check in report["history"]["checks"]}
     assert judged["nothing-lost"] > 250 and judged["linearizability"] > 0
     assert report["latencies"] and judged["transactions"] > 0
+    assert judged["across-regions"] > 0 and judged["same-order"] > 0
     assert len(report["samples"]) == 11  # Processes.
     last = samples.Sample(*report["samples"]["us-east-1-a"][-1][-1])
     assert 0 < last.stored < last.disk  # Segments are made with all their space.
@@ -129,6 +134,22 @@ def test_readers_know_what_must_be_there(change, violations):
     assert len(load.violations) == 20 * violations
 
 
+@pytest.mark.parametrize("first, second, violations", [
+    (1, 2, 0), (1, 1, 1), (1, 3, 1),
+    (ServiceError(400, ""), 1, 0), (ServiceError(400, ""), 2, 1),
+    (ServiceError(500, ""), 1, 0), (ServiceError(500, ""), 2, 0), (TimeoutError(), 2, 0),
+])
+def test_adders_know_how_far_they_can_have_counted(first, second, violations):
+    load = types.SimpleNamespace(seed=1, port=1, global_port=1, violations=[], tally=strong.Tally())
+    for region, outcome in zip(REGIONS, (first, second)):
+        adder = strong.Adder(load, region, 0, 1)
+        adder.call = mock.Mock(side_effect=[
+            {"Attributes": {"n": {"N": str(outcome)}}} if isinstance(outcome, int) else outcome])
+        with contextlib.suppress(ServiceError, OSError):
+            adder.act()
+    assert len(load.violations) == violations
+
+
 def test_processes_that_end_by_themselves_are_noticed(tmp_path):
     log = tmp_path / "up.log"
     log.write_text(
@@ -145,9 +166,8 @@ def test_every_kind_of_fault_is_drawn_in_words_that_atoll_knows():
         regions=REGIONS, nodes_of=lambda region: [
             types.SimpleNamespace(name=f"{region}-{zone}") for zone in "abc"])
     chance = faults.Chance(1, cluster)
-    known = faults.known_kinds(BINARY)
-    kinds = [kind for kind in known if kind not in faults.LEFT_OUT]
-    assert kinds == list(faults.RECIPES) and set(faults.LEFT_OUT) < set(known)
+    kinds = faults.known_kinds(BINARY)
+    assert kinds == list(faults.RECIPES)
     for kind in kinds:
         told = subprocess.run(
             [BINARY, "fault", kind, "--help"], capture_output=True, text=True, check=True).stdout

@@ -115,6 +115,7 @@ class Client(threading.Thread):
 class Rival(Client):
     """Every kind of operation on keys that all regions write."""
 
+    TABLE = SHARED
     KINDS = {
         "put": 20, "update": 20, "delete": 5, "create": 5, "replace": 15, "batch": 5, "strong": 20,
         "eventual": 10}
@@ -131,51 +132,67 @@ class Rival(Client):
         return {"pk": {"S": key}, "w": self.new_name()}
 
     def put(self, key):
-        self.call("PutItem", TableName=SHARED, Item=self.item(key), ReturnValues="ALL_OLD")
+        self.call("PutItem", TableName=self.TABLE, Item=self.item(key), ReturnValues="ALL_OLD")
 
     def create(self, key):
         self.call(
-            "PutItem", TableName=SHARED, Item=self.item(key),
+            "PutItem", TableName=self.TABLE, Item=self.item(key),
             ConditionExpression="attribute_not_exists(pk)")
 
     def replace(self, key):
         """A condition on the version that this client saw last: some hold, some fail."""
         self.call(
-            "PutItem", TableName=SHARED, Item=self.item(key), ConditionExpression="w = :seen",
+            "PutItem", TableName=self.TABLE, Item=self.item(key), ConditionExpression="w = :seen",
             ExpressionAttributeValues={":seen": self.seen.get(key, {"S": "none"})})
 
     def update(self, key):
         self.call(
-            "UpdateItem", TableName=SHARED, Key={"pk": {"S": key}}, UpdateExpression="SET w = :w",
-            ExpressionAttributeValues={":w": self.new_name()})
+            "UpdateItem", TableName=self.TABLE, Key={"pk": {"S": key}},
+            UpdateExpression="SET w = :w", ExpressionAttributeValues={":w": self.new_name()})
 
     def delete(self, key):
-        self.call("DeleteItem", TableName=SHARED, Key={"pk": {"S": key}})
+        self.call("DeleteItem", TableName=self.TABLE, Key={"pk": {"S": key}})
 
     def batch(self, _):
         keys = self.chance.sample(range(SHARED_KEYS), 4)
         puts = [{"PutRequest": {"Item": self.item(f"shared-{key}")}} for key in keys]
-        self.call("BatchWriteItem", RequestItems={SHARED: puts})
+        self.call("BatchWriteItem", RequestItems={self.TABLE: puts})
 
     def eventual(self, key, is_consistent=False):
         answer = self.call(
-            "GetItem", TableName=SHARED, Key={"pk": {"S": key}}, ConsistentRead=is_consistent)
+            "GetItem", TableName=self.TABLE, Key={"pk": {"S": key}}, ConsistentRead=is_consistent)
         self.seen[key] = answer.get("Item", {}).get("w", {"S": "none"})
 
     def strong(self, key):
         self.eventual(key, is_consistent=True)
 
 
+class Roamer(Rival):
+    """Asks through the global endpoint's proxy, which takes it elsewhere when its region is ill."""
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.connection = Connection(self.traffic.global_port, timeout=12)
+
+    def call(self, operation, **body):
+        # Only a new connection meets an empty answer of the name server.
+        if self.chance.random() < 0.2:
+            self.connection.close()
+        return super().call(operation, **body)
+
+
 class Mover(Client):
     """Replaces larger items that no other region writes."""
+
+    TABLE = SHARED
 
     def act(self):
         key = f"{self.region}-{self.chance.randrange(OWN_KEYS)}"
         if self.chance.random() < 0.1:
-            self.call("DeleteItem", TableName=SHARED, Key={"pk": {"S": key}})
+            self.call("DeleteItem", TableName=self.TABLE, Key={"pk": {"S": key}})
         else:
             item = item_of_size(OWN_BYTES, pk=key) | {"w": self.new_name()}
-            self.call("PutItem", TableName=SHARED, Item=item)
+            self.call("PutItem", TableName=self.TABLE, Item=item)
 
 
 class Reader(Client):

@@ -9,6 +9,7 @@ import re
 import subprocess
 import time
 
+from clients import SHARED
 from cluster import BenchError
 
 
@@ -73,6 +74,10 @@ def pause_replication(chance):
     return chance.sample(chance.regions, chance.choice([1, 2])) + chance.one_way()
 
 
+def deny_replication(chance):
+    return [chance.region()] + (["--table", SHARED] if chance.random() < 0.2 else [])
+
+
 def outage(chance, *shapes):
     shape = chance.choice(shapes + ("refuse", "silent", "errors", "slow"))
     more = {
@@ -90,14 +95,14 @@ RECIPES = {
     "slow": slow,
     "clock": clock,
     "pause-replication": pause_replication,
+    "deny-replication": deny_replication,
     "endpoint": outage,
+    "empty-dns": lambda chance: [chance.region()],
     "region-down": lambda chance: outage(chance, "dead", "cut"),
 }
 
-# Not drawn: a denied replica is not ACTIVE, which work on tables waits for; and no client here asks
-# a name server.
-LEFT_OUT = ("deny-replication", "empty-dns")
-
+# Those that need a second region.
+BETWEEN_REGIONS = ("pause-replication", "deny-replication")
 # Those that keep processes from answering, and those that end them.
 STOPPING = ("kill", "freeze", "region-down")
 ENDING = ("kill", "restart", "region-down")
@@ -123,7 +128,7 @@ class Nemesis:
         self.goes_on = goes_on
         self.kinds = [
             kind for kind in known_kinds(cluster.binary)
-            if kind in RECIPES and (kind != "pause-replication" or len(cluster.regions) > 1)]
+            if kind in RECIPES and (kind not in BETWEEN_REGIONS or len(cluster.regions) > 1)]
         # Faults in force, by their ids: the kind, and when it is to be healed.
         self.active = {}
         self.counts = dict.fromkeys(self.kinds, 0)

@@ -10,9 +10,10 @@ import time
 
 import accounts
 import clients
+import strong
 import trends
 from client import ServiceError
-from cluster import HOME, BenchError, Cluster
+from cluster import HOME, BenchError, Cluster, in_parallel
 from diary import Diary, an_hour, process_table
 from faults import Nemesis
 from samples import Sampler
@@ -34,6 +35,8 @@ EXPERIMENT_REGIONS = {"us-east-1", "eu-west-1"}
 # Streams are kept for a day, and would only grow for as long as a run lasts. With these, shards
 # close and are dropped all the time, and a disk that grows is a finding.
 STREAM_SETTINGS = {"shard-age": "45s", "stream-retention": "300s"}
+# Quick enough to move clients while a fault lasts, and to bring them back to their own regions.
+GLOBAL_ENDPOINT = "{policy: latency, interval: 1s, threshold: 2, ttl: 1s}"
 # Samples of each process, however long the run is.
 SAMPLES = 600
 # The load of a long run is thinned, so that its history is no larger than this.
@@ -57,7 +60,9 @@ class SoakCluster(Cluster):
             if not re.search(f"^{key}:", text, re.MULTILINE)]
         (self.directory / path.name).write_text(text + "\n" + "".join(missing))
         self.recording = self.directory / "recording"
-        self.options = ["--record", str(self.recording)]
+        # With a scale of time a replica that is denied for seconds could be gone for good.
+        self.options = [
+            "--record", str(self.recording), "--global-endpoint", GLOBAL_ENDPOINT, "--time", "real"]
 
     def kill_gateway(self):
         """There is no fault for this, since it is over at once: another gateway is started."""
@@ -111,10 +116,12 @@ class Run:
             self.results["directory"] = str(cluster.directory) if cluster.is_kept else None
 
     def prepare(self, cluster):
-        """Makes the tables in every region."""
-        cluster.create_table(clients.SHARED, regions=cluster.regions)
-        cluster.create_table(clients.STANDING, sort=True, regions=cluster.regions)
-        cluster.create_defined_table(accounts.definition(), regions=cluster.regions)
+        """Makes the tables, side by side: each mostly waits for other regions."""
+        in_parallel(lambda make: make(), [
+            lambda: cluster.create_table(clients.SHARED, regions=cluster.regions),
+            lambda: cluster.create_table(clients.STANDING, sort=True, regions=cluster.regions),
+            lambda: cluster.create_defined_table(accounts.definition(), regions=cluster.regions),
+            lambda: strong.create(cluster)])
         accounts.open_accounts(cluster)
         clients.stand(cluster)
         cluster.wait_drained(clients.STANDING)
@@ -123,7 +130,7 @@ class Run:
 
     def break_and_heal(self, cluster):
         seconds = self.settings.seconds
-        slowness = max(1, seconds * HISTORY_BYTES_A_SECOND / HISTORY_BYTES_MAX)
+        slowness = max(self.settings.thin, seconds * HISTORY_BYTES_A_SECOND / HISTORY_BYTES_MAX)
         start = time.monotonic()
         with (
             Sampler(cluster, max(2, seconds / SAMPLES)) as self.sampler,

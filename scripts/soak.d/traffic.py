@@ -4,9 +4,10 @@ import contextlib
 import threading
 import time
 
+import strong
 from accounts import Banker, Follower
 from client import Connection
-from clients import Mover, Reader, Rival
+from clients import Mover, Reader, Rival, Roamer
 from followers import Functions, Watcher
 from makers import Maker
 
@@ -16,21 +17,27 @@ class Traffic:
 
     # Kind of client, how many in each region, seconds between two things that it does.
     CLIENTS = (
-        (Rival, 2, 0.12), (Mover, 1, 0.25), (Reader, 1, 0.6), (Maker, 1, 0.4), (Banker, 1, 0.3),
-        (Follower, 1, 1))
+        (Rival, 2, 0.12), (Roamer, 1, 0.4), (Mover, 1, 0.25), (Reader, 1, 0.6), (Maker, 1, 0.4),
+        (Banker, 1, 0.3), (Follower, 1, 1))
+    STRONG_CLIENTS = (
+        (strong.StrongRival, 1, 0.15), (strong.StrongMover, 1, 0.4), (strong.Adder, 1, 0.4))
 
     def __init__(self, cluster, seed, slowness=1):
         self.port = cluster.gateway_port
+        self.global_port = cluster.state["globalPort"]
         self.nodes = cluster.nodes
         self.regions = cluster.regions
         self.seed = seed
         self.ended = threading.Event()
         # What no fault excuses.
         self.violations = []
+        self.tally = strong.Tally()
         self.clients = [
             kind(self, region, number, pause * slowness)
-            for region in self.regions
-            for kind, count, pause in self.CLIENTS
+            for kinds, regions in (
+                (self.CLIENTS, self.regions), (self.STRONG_CLIENTS, strong.regions_of(cluster)))
+            for region in regions
+            for kind, count, pause in kinds
             for number in range(count)]
         self.functions = Functions(self, cluster.regions)
         self.watcher = Watcher(self, cluster.state["controlPort"])
