@@ -10,6 +10,7 @@ import pytest
 from botocore.exceptions import ClientError
 from conftest import Cluster, error_of, plain, regions_text, typed, unique, wait_until
 from test_fis import Experiment, pause_of
+from test_scaling import key as target, scaling, track, units
 
 REGIONS = ["us-east-1", "us-east-2", "us-west-2"]
 HOME, NEAR, FAR = REGIONS
@@ -160,6 +161,28 @@ def test_it_is_made_described_and_dissolved(cluster, witness):
     cluster.add_replica(name, HOME, FAR)
     assert cluster.items(name, FAR) == {"kept": {"pk": "kept", "n": 1}, "later": {"pk": "later"}}
     assert "MultiRegionConsistency" not in cluster.describe(name, FAR)
+
+
+def test_a_provisioned_table_is_scaled_in_its_replicas_and_not_in_its_witness(cluster):
+    name = create(
+        cluster, unique("scaled"), BillingMode="PROVISIONED", ProvisionedThroughput=units(10, 10))
+    assert error_of(make_strong, cluster=cluster, name=name)[1] == \
+        "Table write capacity should either be Pay-Per-Request or AutoScaled."
+    track(scaling(cluster, HOME), name)
+    make_strong(cluster, name, witness=True)
+
+    def policies(region):
+        return scaling(cluster, region).describe_scaling_policies(**target(name))["ScalingPolicies"]
+
+    def writes(region):
+        return cluster.describe(name, region)["ProvisionedThroughput"]["WriteCapacityUnits"]
+
+    wait_until(lambda: policies(NEAR), 30, "a copy of the policy")
+    scaling(cluster, NEAR).register_scalable_target(**target(name), MinCapacity=20)
+    wait_until(lambda: writes(HOME) == writes(NEAR) == 20, 30, "more units in both replicas")
+    write(cluster, name, NEAR, "scaled")
+    assert first_strong_read(cluster, name, HOME, "scaled") == {"pk": "scaled"}
+    assert policies(FAR) == []
 
 
 def test_what_cannot_be_made_strong(cluster):
