@@ -84,8 +84,7 @@ struct BatchGetCoordinator {
             self.throttle = throttle
             return true
         case .page, .written, .transaction, .shards, .failed, .collectionTooLarge, .unknown:
-            // A strong table may refuse at once, while the other parts are still being given out.
-            return false
+            return true
         }
     }
 

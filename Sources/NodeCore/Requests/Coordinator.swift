@@ -216,16 +216,19 @@ extension Node {
 
     /// Has the parts of an operation done by whoever leads their partitions, until it can be
     /// answered, or others have to be waited for.
+    ///
+    /// A part that is done here ends at once, and comes back to this place. Then it only asks for
+    /// another round: the parts that still wait in this one would else be given out twice.
     mutating func advance(_ id: UInt64) {
-        var isMoving = true
-        while isMoving {
+        guard self.requests.advancing.updateValue(true, forKey: id) == nil else { return }
+        defer { self.requests.advancing[id] = nil }
+        while self.requests.advancing.updateValue(false, forKey: id) == true {
             var parts: [Coordinator.Work] = []
             self.requests.coordinators.update(id) {
                 parts = $0.next(self.catalog, now: self.turn.now)
             }
-            isMoving = false
             for part in parts {
-                if self.deliver(part, of: id) { isMoving = true }
+                self.deliver(part, of: id)
                 // What was done here may have been all.
                 guard self.requests.coordinators.contains(id) else { return }
             }
@@ -233,89 +236,34 @@ extension Node {
         }
     }
 
-    /// - Returns: whether the part was read here, so that more may follow.
-    private mutating func deliver(_ part: Coordinator.Work, of id: UInt64) -> Bool {
-        if self.sharing(part.work, part.partition.id) != nil {
+    /// Has a part done here or by another node; it stays as it is where nobody is found.
+    private mutating func deliver(_ part: Coordinator.Work, of id: UInt64) {
+        let partition = part.partition.id
+        if self.sharing(part.work, partition) ?? self.replica(for: part.work, partition) != nil {
             self.requests.coordinators.update(id) { $0.sent(part.part) }
             let origin = WorkOrigin.part(coordinator: id, part: part.part)
-            self.perform(part.work, on: part.partition.id, for: origin)
-            return false
+            return self.perform(part.work, on: partition, for: origin)
         }
-        switch part.work {
-        case .read(let keys, let isConsistent):
-            if let group = self.readable(part.partition.id, isConsistent) {
-                let result = self.gate.read(
-                    keys,
-                    isConsistent: isConsistent,
-                    group,
-                    self.catalog,
-                    &self.turn
-                )
-                return self.take(result, of: part.part, id)
-            }
-        case .page(let range, let isConsistent):
-            if let group = self.readable(part.partition.id, isConsistent) {
-                let result = self.gate.page(
-                    range,
-                    isConsistent: isConsistent,
-                    group,
-                    self.catalog,
-                    &self.turn
-                )
-                return self.take(result, of: part.part, id)
-            }
-        case .write(_, let writes, let isCounted):
-            if let group = self.writable(part.partition.id) {
-                self.requests.coordinators.update(id) { $0.sent(part.part) }
-                let origin = WorkOrigin.part(coordinator: id, part: part.part)
-                let reply = self.gate.write(
-                    writes,
-                    isCounted: isCounted,
-                    group,
-                    self.catalog,
-                    &self.turn
-                )
-                self.answer(origin, reply, group)
-                return false
-            }
-        case .transaction(let work):
-            if let group = self.led(part.partition.id) {
-                self.requests.coordinators.update(id) { $0.sent(part.part) }
-                let origin = WorkOrigin.part(coordinator: id, part: part.part)
-                self.answer(origin, self.perform(work, group), group)
-                return false
-            }
-        case .shards:
-            if let group = self.answering(part.partition.id) {
-                return self.take(.shards(group.shards), of: part.part, id)
-            }
-        case .index, .bequest: preconditionFailure("no client's operation")
-        }
-        guard let node = self.workNode(for: part.partition) else { return false }
+        guard let node = self.workNode(for: part.partition) else { return }
         self.requests.coordinators.update(id) { $0.sent(part.part) }
         let call = self.requests.calls.insert(
             Call(
                 kind: .part(coordinator: id, part: part.part),
                 node: node,
                 deadline: part.deadline,
-                partition: part.partition.id
+                partition: partition
             )
         )
-        self.outbox.send(.work(call: call, part.partition.id, part.work), to: node)
-        return false
-    }
-
-    private mutating func take(_ result: WorkResult, of part: Int, _ id: UInt64) -> Bool {
-        var goesOn = false
-        self.requests.coordinators.update(id) {
-            goesOn = $0.take(result, of: part, self.catalog, self.settings.bug)
-        }
-        return goesOn
+        self.outbox.send(.work(call: call, partition, part.work), to: node)
     }
 
     /// A part of an operation came to an end, here or elsewhere.
     mutating func partDone(_ id: UInt64, _ part: Int, _ result: WorkResult) {
-        if self.take(result, of: part, id) { self.advance(id) } else { self.settle(id) }
+        var goesOn = false
+        self.requests.coordinators.update(id) {
+            goesOn = $0.take(result, of: part, self.catalog, self.settings.bug)
+        }
+        if goesOn { self.advance(id) } else { self.settle(id) }
     }
 
     /// Answers the client once it is known what to say.

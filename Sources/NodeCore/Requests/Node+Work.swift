@@ -8,7 +8,7 @@ import Tables
 
 /// Parts of operations, carried out by the replica of one partition.
 extension Node {
-    /// Does what another node asks of a partition.
+    /// Does what a coordinator, here or elsewhere, asks of a partition.
     mutating func perform(_ work: PartitionWork, on partition: PartitionID, for origin: WorkOrigin)
     {
         if let group = self.sharing(work, partition),
@@ -16,59 +16,53 @@ extension Node {
         {
             return self.submit(.work(work, partition, origin), group)
         }
+        guard let group = self.replica(for: work, partition) else {
+            let leader = self.groups[partition]?.leader?.node
+            return self.workFinished(origin, .notLeader(hint: leader))
+        }
+        self.answer(origin, self.reply(to: work, group), group)
+    }
+
+    /// The replica here that may do some work now, or nil.
+    func replica(for work: PartitionWork, _ partition: PartitionID) -> GroupReplica? {
         switch work {
-        case .read(let keys, let isConsistent):
-            guard let group = self.readable(partition, isConsistent) else { break }
-            let result = self.gate.read(
-                keys,
-                isConsistent: isConsistent,
-                group,
-                self.catalog,
-                &self.turn
-            )
-            return self.workFinished(origin, result)
-        case .page(let range, let isConsistent):
-            guard let group = self.readable(partition, isConsistent) else { break }
-            let result = self.gate.page(
-                range,
-                isConsistent: isConsistent,
-                group,
-                self.catalog,
-                &self.turn
-            )
-            return self.workFinished(origin, result)
-        case .write(let table, let writes, let isCounted):
+        case .read(_, let isConsistent), .page(_, let isConsistent):
+            return self.readable(partition, isConsistent)
+        case .write(let table, _, _):
             // Of a table that leaves the region nothing more is taken in: it has told that all it
             // had is passed on.
-            guard let group = self.writable(partition), group.home == table,
-                self.catalog.serves(table, in: self.settings.region)
-            else { break }
-            let reply = self.gate.write(
-                writes,
-                isCounted: isCounted,
-                group,
-                self.catalog,
-                &self.turn
+            guard let group = self.writable(partition), group.home == table else { return nil }
+            return self.catalog.serves(table, in: self.settings.region) ? group : nil
+        case .shards: return self.answering(partition)
+        case .index: return self.writable(partition)
+        case .bequest:
+            // That it answers is taken for a sign that it can open.
+            guard let group = self.led(partition) else { return nil }
+            return group.leads(self.turn.peers, now: self.turn.now) ? group : nil
+        case .transaction: return self.led(partition)
+        }
+    }
+
+    private mutating func reply(to work: PartitionWork, _ group: GroupReplica) -> WorkReply {
+        switch work {
+        case .read(let keys, let isConsistent):
+            return WorkReply(
+                self.gate.read(keys, isConsistent: isConsistent, group, self.catalog, &self.turn)
             )
-            return self.answer(origin, reply, group)
-        case .shards:
-            guard let group = self.answering(partition) else { break }
-            return self.workFinished(origin, .shards(group.shards))
+        case .page(let range, let isConsistent):
+            return WorkReply(
+                self.gate.page(range, isConsistent: isConsistent, group, self.catalog, &self.turn)
+            )
+        case .write(_, let writes, let isCounted):
+            return self.gate.write(writes, isCounted: isCounted, group, self.catalog, &self.turn)
+        case .shards: return WorkReply(.shards(group.shards))
         case .index(let batch):
-            guard let group = self.writable(partition) else { break }
             let reply = group.take(batch, &self.turn)
             if case .written = reply.result { self.gate.tookIn(batch, group) }
-            return self.answer(origin, reply, group)
-        case .bequest(let bequest):
-            // That it answers is taken for a sign that it can open.
-            guard let group = self.led(partition), group.leads(self.turn.peers, now: self.turn.now)
-            else { break }
-            return self.answer(origin, group.take(bequest, &self.turn), group)
-        case .transaction(let work):
-            guard let group = self.led(partition) else { break }
-            return self.answer(origin, self.perform(work, group), group)
+            return reply
+        case .bequest(let bequest): return group.take(bequest, &self.turn)
+        case .transaction(let work): return self.perform(work, group)
         }
-        self.workFinished(origin, .notLeader(hint: self.groups[partition]?.leader?.node))
     }
 
     /// The leader here of a strong table's partition, for work that passes its shared log.

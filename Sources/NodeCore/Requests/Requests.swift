@@ -32,6 +32,8 @@ struct Requests {
     var calls: SlotTable<Call>
     /// Operations that span partitions.
     var coordinators = SlotTable<Coordinator>()
+    /// Those whose parts are being given out, and whether each is to be asked for more after that.
+    var advancing: [UInt64: Bool] = [:]
     /// What was asked in PartiQL.
     var statements = Statements()
     /// What is told once a log entry is applied.
