@@ -104,7 +104,7 @@ extension Catalog {
             case .batchWriteItem(let batch): batch.tables.map(\.table)
             case .transactGetItems(let request): request.gets.map(\.table)
             case .transactWriteItems(let request): request.actions.map(\.table)
-            // Statements come to the others.
+            // A statement is routed again, as the operations that it stands for.
             case .statement, .table, .stream, .load, .answered: []
             }
         let denied = names.first { name in

@@ -77,6 +77,25 @@ import Testing
         #expect(try golden.differences(samples, from: Formats.strongTables) == [])
     }
 
+    @Test func deniedAndLostReplicas() throws {
+        var writer = ByteWriter()
+        var record = CatalogSamples.records[2]
+        record.global?.replicas[0].encode(into: &writer)
+        var samples: [[UInt8]] = []
+        // Only a catalog denies. The last byte has the flags: denied, and then lost too.
+        for flags: UInt8 in [2, 6] {
+            var reader = ByteReader(writer.bytes.dropLast() + [flags, 9, 0, 0, 0, 0, 0, 0, 1])
+            record.global?.replicas[0] = try GlobalState.Replica(decoding: &reader)
+            #expect(record.global?.replicas[0].deniedSince == WallTime(nanoseconds: 1 << 56 + 9))
+            #expect(record.hasDenial && record.isLost == (flags == 6))
+            let command = CatalogCommand.changeTable(record)
+            #expect(try CatalogCommand(decoding: command.encoded) == command)
+            samples.append(command.encoded)
+        }
+        let golden = GoldenBytes("denial-commands")
+        #expect(try golden.differences(samples, from: Formats.longRules) == [])
+    }
+
     /// Every copy places partitions by itself, so where they go is part of the format.
     @Test("the same commands make the same catalog") func catalog() throws {
         var catalog = CatalogSamples.catalog(nodes: 5)
