@@ -99,6 +99,7 @@ public enum LaboratoryCommands {
             --backups: tables are archived and restored in every seed, not only in some
             --caches: clients ask through DAX caches, whose nodes break too
             --strong: the table is strongly consistent over three regions
+            --denials: regions lose their permission to replicate, and get it back in time
             --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
             --keep-going: do not stop at a seed that is wrong
             --check WHAT: all (default), history (no invariants), none
@@ -139,6 +140,7 @@ public enum LaboratoryCommands {
             --backups: tables are archived and restored in every seed, not only in some
             --caches: clients ask through DAX caches, whose nodes break too
             --strong: the table is strongly consistent over three regions
+            --denials: regions lose their permission to replicate, and get it back in time
             --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
             --check WHAT: all (default), history: go on when an invariant is broken
             --bug NAME: with one of the zoo's bugs in the core

@@ -122,6 +122,8 @@ struct SimOptions: Sendable {
         }
         self.given.caches = command.has("--caches")
         if self.given.caches { self.words.append("--caches") }
+        self.given.denies = command.has("--denials")
+        if self.given.denies { self.words.append("--denials") }
         try self.readStrong(command)
         if let text = self.repeated("--situation", command) {
             guard let situation = Situation(rawValue: text) else {

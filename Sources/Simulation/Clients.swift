@@ -372,7 +372,8 @@ final class Clients {
         case .throttling: return .refused("ThrottlingException")
         case .transactionCancelled: return .cancelled(error.reasons)
         case .transactionConflict: return .refused("TransactionConflictException")
-        case .accessDenied where self.mayBeDenied: return .refused("AccessDeniedException")
+        case .accessDenied where self.mayBeDenied && self.isStrong:
+            return .refused("AccessDeniedException")
         case .replicatedWriteConflict where self.isStrong:
             self.counts.conflicts += 1
             return .refused(Self.conflict)

@@ -28,6 +28,8 @@ public struct Swarm: Sendable {
         public var caches = false
         /// The table is a strong one; a plan that is given has three regions.
         public var isStrong = false
+        /// Regions lose their permission to replicate, and get it back in time.
+        public var denies = false
         /// Nil: one in some wild seeds, and none in others.
         public var situation: Situation?
 
@@ -131,6 +133,7 @@ public struct Swarm: Sendable {
         }
         Self.makeStrong(&scenario, given)
         Self.addCaches(&scenario, given)
+        Self.addDenials(&scenario, given)
         scenario.fitTimesAway()
         return scenario
     }

@@ -56,7 +56,7 @@ enum SeedRuns {
             --tables \(given.tables.rawValue) --requests \(given.requests.rawValue)\
             \(given.isWild ? " --wild" : "")\(given.throttles == true ? " --throttles" : "")\
             \(given.archives == true ? " --backups" : "")\(given.caches ? " --caches" : "")\
-            \(given.isStrong ? " --strong" : "")\
+            \(given.isStrong ? " --strong" : "")\(given.denies ? " --denials" : "")\
             \(given.situation.map { " --situation \($0.rawValue)" } ?? ""): \
             \(report.failures)
             """,

@@ -32,9 +32,8 @@ struct ReplayCommand {
     /// Words that only a simulation understands.
     private static let words = [
         "--seed", "--for", "--rate", "--reads", "--shape", "--faults", "--tables", "--requests",
-        "--wild", "--splits", "--throttles", "--backups", "--caches", "--strong", "--situation",
-        "--bug",
-        "--check",
+        "--wild", "--splits", "--throttles", "--backups", "--caches", "--strong", "--denials",
+        "--situation", "--bug", "--check",
     ]
 
     /// The run that `atoll sim` makes of the same words; nil when a kept run is meant.

@@ -67,9 +67,11 @@ struct SimulatedFaults {
             }
         case "pause-replication": return try self.pauses(arguments)
         case "deny-replication":
-            var paused = arguments
-            paused.json["a"] = arguments.json["region"]
-            return try self.pauses(paused) + [.deny(region: try arguments.region("region"))]
+            guard arguments.json.texts("tables").isEmpty else {
+                throw FaultError.notSimulated("a denial of single tables is not simulated")
+            }
+            let regions = self.topology.regions.indices
+            return Simulation.Fault.denial(of: try arguments.region("region"), among: regions)
         case "endpoint":
             let region = try arguments.region("region")
             return [.endpoint(region: region, try self.trouble(arguments))]

@@ -107,19 +107,3 @@ final class Watcher {
         return .integer(versions.count(where: \.record.isTombstone))
     }
 }
-
-extension Scenario {
-    var denies: Bool { self.faults.contains { if case .deny = $0.fault { true } else { false } } }
-}
-
-extension World {
-    /// Whether a replica that was denied has left the clients' table: then regions never agree.
-    var hasLostReplica: Bool {
-        self.machines.contains { machine in
-            let tables = machine.process?.loop.node.status(now: self.uptime).tables ?? []
-            return tables.contains {
-                $0.name == RequestForms.table && $0.replicas.count < self.plan.regions.count
-            }
-        }
-    }
-}
