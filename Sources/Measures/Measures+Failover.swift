@@ -11,6 +11,8 @@ public struct RouteChange: Equatable, Sendable {
         case answered
         /// The first request has gone there.
         case redirected
+        /// What it did before this is not known.
+        case forgotten
     }
 
     public var kind: Kind
@@ -34,6 +36,8 @@ extension Measures {
     func failover(_ figure: Figure) -> Reading {
         guard let routes = self.routes else { return .unknown("there was no global endpoint") }
         guard !self.outages.isEmpty else { return .unknown("nothing was broken") }
+        guard !routes.contains(where: { $0.kind == .forgotten && $0.time >= self.trouble.from })
+        else { return .unknown("the global endpoint has not told all that it did since the fault") }
         let moments = self.moments(routes.filter { $0.time >= self.trouble.from })
         let (from, until) =
             Figure.failoverParts.firstIndex(of: figure).map { (moments[$0], moments[$0 + 1]) }
@@ -51,8 +55,11 @@ extension Measures {
         let first = { (kind: RouteChange.Kind, since: HistoryTime?) in
             changes.first { $0.kind == kind && $0.time >= since ?? .max }?.time
         }
-        let noticed = first(.noticed, 0)
-        let answered = first(.answered, [noticed, first(.switched, 0)].compactMap { $0 }.min())
+        let cause = changes.first { $0.kind == .noticed || $0.kind == .switched }?.time
+        let answered = first(.answered, cause)
+        // Earlier ones were of regions that the name did not lead to.
+        let latest = changes.last { $0.kind == .noticed && $0.time <= answered ?? 0 }?.time
+        let noticed = latest ?? first(.noticed, 0)
         let redirected = first(.redirected, answered)
         // Where health checks had seen nothing, whoever switched had the clients' alarm to go by.
         let alarm = Availability.alarm(self.attempts, in: Span(self.trouble.from, self.span.until))

@@ -43,6 +43,14 @@ import Testing
         #expect(readings == self.known(5_500, 3_000, 0, 1_500, 1_000))
     }
 
+    @Test("a region that nobody is sent to is not what was detected") func standby() {
+        let readings = self.readings(
+            [(.noticed, 2_000), (.noticed, 4_000), (.answered, 4_000), (.redirected, 5_500)],
+            failing: 1_000..<5_500
+        )
+        #expect(readings == self.known(5_500, 3_000, 0, 1_500, 1_000))
+    }
+
     @Test("a switch before the checks have noticed counts from the clients' alarm") func byHand() {
         let readings = self.readings(
             [(.switched, 6_000), (.answered, 6_000), (.redirected, 6_500), (.noticed, 9_000)],
@@ -62,6 +70,8 @@ import Testing
         ]
         #expect(isKnown(early, 1_000..<1_500) == [true, false, false, true, true])
         #expect(isKnown(early, 0..<0) == [false, false, false, true, false])
+        #expect(isKnown([(.forgotten, 900)] + early, 1_000..<1_500)[0])
+        #expect(!isKnown([(.forgotten, 1_100)] + early, 1_000..<1_500).contains(true))
     }
 
     @Test("a healing is no failover") func healed() {

@@ -67,6 +67,22 @@ def test_without_a_failover_it_is_undecided(place):
     assert status == 2 and "write global-endpoint: on" in error
     status, error = run(place, text.replace("global-endpoint: {", "global-endpoint: {table: shop, "), "--seeds", "1")
     assert status == 2 and "read a table are not simulated" in error
+    both_off = text.replace("expect:", "  - {at: 6s, do: route off eu-west-1}\nexpect:")
+    status, error = run(place, both_off, "--seeds", "1")
+    assert status == 2 and "route off eu-west-1: at least one region must stay on" in error
+
+
+def test_a_record_is_empty_until_the_last_fault_is_healed(place):
+    status, report = run(place, """
+        regions: [us-east-1, eu-west-1]
+        global-endpoint: {ttl: 0s}
+        load: {us-east-1: 50/s, reconnects: 100%}
+        steps:
+          - {at: 500ms, fault: empty-dns us-east-1 --for 3s}
+          - {at: 600ms, fault: empty-dns us-east-1 --for 100ms}
+        expect: [unavailable > 2s]
+    """, "--seeds", "1")
+    assert status == 0, report
 
 
 def test_a_kept_scenario_has_the_global_endpoint(place):

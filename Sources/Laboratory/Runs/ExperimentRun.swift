@@ -106,7 +106,7 @@ import Topology
         // Also of what commands had left running.
         await self.awaitLastWrites()
         await self.runbook.inspect()
-        if self.plan.isRouted { self.events.routes = try? await self.cluster.routes() }
+        if self.plan.isRouted { self.events.routes = await self.cluster.routes() }
         self.events.findings = self.runbook.findings
         if self.events.firstRequest != nil { self.events.steps = self.steps.results }
         return self.events

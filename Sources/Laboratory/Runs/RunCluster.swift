@@ -254,13 +254,17 @@ import Topology
     }
 
     /// What its global endpoint has done lately.
-    func routes() async throws(ClusterError) -> [RouteChange] {
-        try await self.ask("GET", "/v1/route", patience: 10_000).list("events").compactMap {
+    func routes() async -> [RouteChange] {
+        guard let status = try? await self.ask("GET", "/v1/route", patience: 10_000) else {
+            return [RouteChange(.forgotten, at: .max)]
+        }
+        let events: [RouteEvent] = status.list("events").compactMap {
             guard let kind = RouteEvent.Kind(rawValue: $0["kind"]?.string ?? ""),
                 let time = $0["at"]?.uint64
             else { return nil }
-            return RouteChange(kind, $0["region"]?.string ?? "", at: time)
+            return RouteEvent(at: Instant(nanoseconds: time), kind, $0["region"]?.string ?? "")
         }
+        return RouteChange.all(of: events)
     }
 
     struct Fault {

@@ -51,13 +51,21 @@ struct RunEvents: Sendable {
 }
 
 extension RouteChange {
+    /// Of all the events that a router has; when it has no room for more, some may be gone.
+    static func all(of events: [RouteEvent]) -> [RouteChange] {
+        let changes = events.compactMap(RouteChange.init)
+        guard events.count >= Router.eventsMax else { return changes }
+        return [RouteChange(.forgotten, at: events[0].at.nanoseconds)] + changes
+    }
+
     /// Nil for what is no step of a failover.
-    init?(_ kind: RouteEvent.Kind, _ region: String, at time: Nanoseconds) {
-        switch kind {
+    private init?(_ event: RouteEvent) {
+        let time = event.at.nanoseconds
+        switch event.kind {
         case .unhealthy: self.init(.noticed, at: time)
         case .switchedOff: self.init(.switched, at: time)
         // An empty answer leads nowhere.
-        case .answerChanged where !region.isEmpty: self.init(.answered, at: time)
+        case .answerChanged where !event.region.isEmpty: self.init(.answered, at: time)
         case .redirected: self.init(.redirected, at: time)
         case .answerChanged, .checkFailed, .checkPassed, .healthy, .switchedOn, .recordEmptied,
             .recordRestored:

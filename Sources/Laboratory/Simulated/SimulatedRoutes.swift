@@ -16,9 +16,19 @@ extension RoutePlan {
         }
         self.init(settings)
         self.reconnectPercent = UInt64(load.reconnects)
+        let names = plan.topology.regions.map(\.name)
+        var controls = RoutingControls()
         for step in plan.steps {
             if case .route(let name, let isOn) = step.action {
-                let region = plan.topology.regions.firstIndex { $0.name == name } ?? 0
+                do throws(RoutingControls.Refusal) {
+                    try controls.set([(name, isOn)], among: names, overridesRule: false)
+                } catch {
+                    throw FaultError(
+                        "\(step.text): at least one region must stay on",
+                        hint: "Switch another one on first."
+                    )
+                }
+                let region = names.firstIndex(of: name) ?? 0
                 self.changes.append(Change(at: step.at, isOn ? .on : .off, region: region))
             } else if case .fault(let request) = step.action, request["kind"] == "empty-dns" {
                 let arguments = FaultArguments(topology: plan.topology, json: request)
@@ -31,10 +41,6 @@ extension RoutePlan {
 }
 
 extension RouteReport {
-    var changes: [RouteChange] {
-        self.events.compactMap { RouteChange($0.kind, $0.region, at: $0.at.nanoseconds) }
-    }
-
     /// The requests as a real load sees them: by where their clients are, wherever they went.
     func attempts(_ recorded: [Attempt]) -> [Attempt] {
         let byStart = Dictionary(recorded.map { ($0.start, $0) }) { first, _ in first }

@@ -155,7 +155,7 @@ struct SimulatedRun {
             outages: outages,
             findings: events.findings,
             caches: self.caches.log(of: report, log, history.names),
-            routes: report.routes?.changes,
+            routes: report.routes.map { RouteChange.all(of: $0.events) },
             since: began
         )
         return (events, self.plan.withAlarms(measures))

@@ -29,6 +29,8 @@ final class RouteStage {
     /// By origin: where the connections that its clients keep open lead.
     private var connected: [String?]
     private var requests: [RouteReport.Request] = []
+    /// By region: how many faults keep its record empty.
+    private var emptied: [Int]
 
     /// Begins at once.
     init(_ plan: RoutePlan, _ clients: Clients, seed: UInt64) {
@@ -46,6 +48,7 @@ final class RouteStage {
         self.names = names
         self.router = Router(plan.settings, regions: regions, seed: ~seed, now: world.now)
         self.connected = names.map { _ in nil }
+        self.emptied = names.map { _ in 0 }
         // Where a fault falls between two checks is chance.
         let phase = self.errands.random.below(plan.settings.interval)
         self.errands.after(phase) { [unowned self] in self.checkAll() }
@@ -81,7 +84,8 @@ final class RouteStage {
         switch change.kind {
         case .off, .on: self.router.set(name, isOn: change.kind == .on, now: self.now)
         case .emptied, .restored:
-            self.router.set(name, hasEmptyRecord: change.kind == .emptied, now: self.now)
+            self.emptied[change.region] += change.kind == .emptied ? 1 : -1
+            self.router.set(name, hasEmptyRecord: self.emptied[change.region] > 0, now: self.now)
         }
     }
 
