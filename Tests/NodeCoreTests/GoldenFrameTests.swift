@@ -1,4 +1,6 @@
 import Catalog
+import DataModel
+import Expressions
 import NodeCore
 import Primitives
 import Service
@@ -94,6 +96,27 @@ import Testing
         }
         let golden = GoldenBytes("denial-commands")
         #expect(try golden.differences(samples, from: Formats.longRules) == [])
+    }
+
+    @Test("every region reads the same requests out of a shared log") func sharedWrites() throws {
+        var attributes = AttributeMap()
+        attributes[[112]] = .string([97])
+        let item = Item(attributes)
+        var legacy = ItemWrite(table: "music", action: .update(key: item, nil))
+        legacy.attributeUpdates = [
+            .init(attribute: [1], action: .put, value: .bool(true)),
+            .init(attribute: [2], action: .delete, value: nil),
+        ]
+        legacy.terms.expected = LegacyConditions(
+            [.init(attribute: [3], comparison: .less, values: [.string([98])])],
+            isDisjunction: true
+        )
+        let put = ItemWrite(table: "music", action: .put(item), condition: Array("a = b".utf8))
+        let indexes = CatalogSamples.records.flatMap(\.options.globals).map(\.definition)
+        let body = EntryBody(writes: [put, legacy], indexes: indexes)
+        #expect(try !indexes.isEmpty && EntryBody(decoding: body.encoded) == body)
+        let golden = GoldenBytes("shared-writes")
+        #expect(try golden.differences([body.encoded], from: Formats.strongTables) == [])
     }
 
     /// Every copy places partitions by itself, so where they go is part of the format.

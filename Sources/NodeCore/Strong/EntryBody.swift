@@ -1,15 +1,20 @@
-import DataModel
+public import DataModel
 import Expressions
-import Primitives
-import Service
+public import Primitives
+public import Service
 
 /// The writes of one entry of a shared log, as they were asked for: each region evaluates them.
-struct EntryBody {
+public struct EntryBody: Equatable {
     var writes: [ItemWrite]
     /// The global indexes that the writer's region knew; regions hear of them at different times.
     var indexes: [IndexDefinition]
 
-    var encoded: [UInt8] {
+    public init(writes: [ItemWrite], indexes: [IndexDefinition]) {
+        self.writes = writes
+        self.indexes = indexes
+    }
+
+    public var encoded: [UInt8] {
         var writer = ByteWriter(reserving: 512)
         writer.varint(UInt64(self.indexes.count))
         for index in self.indexes { index.encode(into: &writer) }
@@ -28,7 +33,7 @@ struct EntryBody {
 }
 
 extension EntryBody {
-    init(decoding bytes: [UInt8]) throws(DecodingError) {
+    public init(decoding bytes: [UInt8]) throws(DecodingError) {
         var reader = ByteReader(bytes)
         self.init(writes: [], indexes: [])
         for _ in 0..<(try reader.count()) {
