@@ -20,7 +20,7 @@ public struct Catalog: Sendable {
 
     /// A mistake to be found; only simulations set it.
     public var bug: Bug?
-    let region: RegionID
+    public let region: RegionID
     private let replicationFactor: Int
     private var positionByName: [String: Int] = [:]
     /// The table that each global index belongs to.

@@ -321,10 +321,20 @@ public struct CatalogRounds {
             $0.progress == .occupied && $0.joined.time == global.id.createdAt.nanoseconds
         }
         guard isOccupied == true, !global.isLast(self.region) else { return false }
-        for replica in global.replicas where replica.region != self.region {
-            next.global?.mark(replica.region, .deleting)
-        }
+        next.global?.leave(to: self.region)
         return true
+    }
+
+    /// What follows when the shared log of a strong table has named this region to keep it.
+    ///
+    /// Nothing else has the other regions of a table leave that has ever served.
+    public func survival(of table: TableRecord, by report: PartitionReport) -> CatalogCommand? {
+        guard let global = table.global, table.isStrong, !global.isLast(self.region),
+            report.joined.time == global.id.createdAt.nanoseconds
+        else { return nil }
+        var next = table
+        next.global?.leave(to: self.region)
+        return self.change(table, to: next)
     }
 
     /// Whether a region has to join once more, or is to be forgotten, before anything else.

@@ -305,6 +305,12 @@ extension GlobalState {
         _ complete: [RegionID]
     ) -> Step {
         let others = self.replicas.filter { $0.region != own }
+        if self.lacksSurvivor(in: own) {
+            // Of two the shared log names one; the last has nobody to ask.
+            var next = self
+            next.leave(to: own)
+            return others.isEmpty ? .change(next) : .wait
+        }
         guard !others.isEmpty else { return .leave }
         // Nobody else would go on with it.
         let isSponsor = others.contains {

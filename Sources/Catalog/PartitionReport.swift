@@ -18,6 +18,8 @@ public struct PartitionReport: Equatable, Sendable {
         case archived
         /// Of the reporting region itself, which made the table strong: it was not empty after all.
         case occupied
+        /// Of the reporting region itself: the shared log has named it to keep a strong table.
+        case survives
     }
 
     public var progress: Progress

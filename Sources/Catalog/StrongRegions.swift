@@ -7,6 +7,11 @@ public struct StrongRegions: Equatable, Sendable {
     public let voters: [RegionID]
     public let hasWitness: Bool
 
+    public init(voters: [RegionID], hasWitness: Bool) {
+        self.voters = voters
+        self.hasWitness = hasWitness
+    }
+
     /// It votes and keeps the log, and has no table that anybody could ask for.
     public var witness: RegionID? { self.hasWitness ? self.voters.last : nil }
 
@@ -39,10 +44,29 @@ extension GlobalState {
     public func isLast(_ own: RegionID) -> Bool {
         self.replicas.allSatisfy { ($0.region == own) == ($0.status != .deleting) }
     }
+
+    /// Whether a region has a strong table that all leave: the one that was to keep it is lost.
+    public func lacksSurvivor(in own: RegionID) -> Bool {
+        self.strong != nil && self[own]?.isFilled == true
+            && self.replicas.allSatisfy { $0.status == .deleting }
+    }
+
+    /// All other regions are to leave.
+    mutating func leave(to own: RegionID) {
+        for replica in self.replicas {
+            self.mark(replica.region, replica.region == own ? .active : .deleting)
+        }
+    }
 }
 
 extension TableRecord {
     public var isStrong: Bool { self.global?.strong != nil }
+
+    /// Whether it has served as a strong table, and regions leave it.
+    public var isDissolving: Bool {
+        self.isStrong
+            && self.global?.replicas.contains { $0.isFilled && $0.status == .deleting } == true
+    }
 
     public func isWitness(in region: RegionID) -> Bool { self.global?.strong?.witness == region }
 }

@@ -63,12 +63,9 @@ extension Node {
             self.turn.peers.liveness.acknowledged(by: sender, sentAt: sentAt, now: self.turn.now)
         case .raft(let group, let from, let to, let raft):
             self.receiveRaft(group, from: from, to: to, raft)
-        case .join(let boot):
-            self.nodeAsksToJoin(sender, boot: boot)
-        case .welcome(let incarnation, let boot):
-            self.welcomed(incarnation, boot: boot)
-        case .snapshotChunk(let chunk):
-            self.receive(chunk)
+        case .join(let boot): self.nodeAsksToJoin(sender, boot: boot)
+        case .welcome(let incarnation, let boot): self.welcomed(incarnation, boot: boot)
+        case .snapshotChunk(let chunk): self.receive(chunk)
         case .snapshotReceived(let group, let from, let stream, let sequence):
             self.snapshotChunkReceived(group, from, stream, sequence)
         case .operation:
@@ -103,6 +100,7 @@ extension Node {
         case .heat(let report): self.heat.policy.take(report, from: sender, now: self.turn.now)
         case .capacity(let news): self.take(news, from: sender)
         case .quorum(let post): self.receive(post)
+        case .survive(let partition, let log): self.askToSurvive(partition, log: log)
         case .replicate(let batch): self.receive(batch)
         case .replicated(let answer): self.receive(answer)
         case .globalTable(let notice): self.receive(notice)

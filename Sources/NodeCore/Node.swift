@@ -38,6 +38,7 @@ public struct Node {
     var triggers: TriggerDesk
     var gate: Gate
     var strong = StrongDesk()
+    var dissolves = DissolveDesk()
     var heat = HeatDesk()
     var rhythm = Rhythm()
     var relief = Relief()
@@ -45,10 +46,7 @@ public struct Node {
     var early: [EarlyMessage] = []
     /// The catalog was replaced by a snapshot, and the partitions here do not know it yet.
     var catalogJumped = false
-    /// Since the start a table here was archived or loaded: logs have entries of format 14.
-    public internal(set) var usesBackups = false
-    /// Likewise a replica was denied: the catalog has records of format 15.
-    public internal(set) var usesDenials = false
+    public internal(set) var features = Features()
     /// Groups that this turn has erased; until it is committed the store still shows them.
     var erased: [PartitionID] = []
 
@@ -98,15 +96,12 @@ public struct Node {
             self.identity = ReplicaID(node: settings.id, incarnation: settings.incarnation)
             try self.restoreGroups()
         }
-        self.usesDenials = self.catalog.tables.contains(where: \.hasDenial)
+        for table in self.catalog.tables { self.features.note(table) }
         self.followRoster()
     }
 
     /// A store that can no longer be read; the host stops the node.
     public var storeFailure: StoreError? { self.turn.failure }
-
-    /// Since the start a table here was strong.
-    public var usesStrongTables: Bool { self.strong.isUsed }
 
     /// What an exact clock shows when the monotonic one stands at zero, as the host last told it.
     public var exactClockZero: UInt64? { self.turn.clocks.hybrid.exactZero }

@@ -31,17 +31,22 @@ extension NodeHost {
         .array(regions.map { .string(self.topology.region($0).name) })
     }
 
-    /// Why a table cannot be strong yet: a node that could not read its record must not meet it.
+    /// Why a table cannot be made strong, or dissolved, yet: a node could not read of it.
     func refusal(ofStrong request: UpdateTableRequest) -> ServiceError? {
-        guard request.isStrong else { return nil }
+        let hasStrong = self.turns.node.features.format ?? 0 >= Formats.strongTables
+        let deletes = (request.replicas + [request.witness].compactMap { $0 }).contains {
+            $0 == .delete(region: $0.region)
+        }
+        guard request.isStrong || hasStrong && deletes else { return nil }
+        let (format, lack) =
+            request.isStrong
+            ? (Formats.strongTables, "has no strong tables")
+            : (Formats.survivors, "cannot dissolve strong tables safely")
         let older = self.topology.presentNodes.first { node in
-            self.network.format(with: node.id).map { $0 < Formats.strongTables } == true
+            self.network.format(with: node.id).map { $0 < format } == true
         }
         return older.map {
-            .validation(
-                "Node \($0.name) runs an Atoll that has no strong tables; finish with: "
-                    + "atoll upgrade"
-            )
+            .validation("Node \($0.name) runs an Atoll that \(lack); finish with: atoll upgrade")
         }
     }
 }

@@ -345,9 +345,7 @@ public final class NodeHost {
         self.take(.tick)
         self.tellClock()
         // From then on no earlier binary can go on with these data, nor beside this node.
-        if self.turns.node.usesBackups { self.network.write(Formats.backups) }
-        if self.turns.node.usesStrongTables { self.network.write(Formats.strongTables) }
-        if self.turns.node.usesDenials { self.network.write(Formats.longRules) }
+        if let format = self.turns.node.features.format { self.network.write(format) }
     }
 
     private func receive(_ message: Message, from sender: NodeID, now: Instant) {

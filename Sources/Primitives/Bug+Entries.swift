@@ -541,5 +541,10 @@ extension Bug {
             "The leader of a shared log stamps by its clock alone.",
             "no acknowledged write is lost; skewed clocks, regions are lost"
         ),
+        Entry(
+            "catalog-dissolves-alone",
+            "A region deletes the other two of a strong table without asking the shared log.",
+            "only one region is told that it keeps the table; two ask at once"
+        ),
     ]
 }

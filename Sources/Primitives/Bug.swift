@@ -140,6 +140,7 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case sharedEntryAppliedTwice
     case resubmittedTooSoon
     case stampFromLeadersClock
+    case catalogDissolvesAlone
 
     /// As `--bug` takes it.
     public var name: String { self.entry.name }

@@ -12,7 +12,8 @@ public struct Formats: Equatable, Sendable {
     /// - 13: nodes share the capacity of tables, and refuse work for want of it.
     /// - 14: tables are archived and loaded. Only a cluster in which one is writes it.
     /// - 15: tables are strong, and replicas denied. Only a cluster in which one is writes it.
-    public static let own = Formats(oldest: 10, written: 12, newest: 15)
+    /// - 16: a strong table's log says which region keeps it. Only written once one is dissolved.
+    public static let own = Formats(oldest: 10, written: 12, newest: 16)
     /// The first in which nodes tell each other what their clocks show.
     public static let clocks: UInt16 = 11
     /// The first whose nodes share capacity, and take part in traces.
@@ -23,6 +24,8 @@ public struct Formats: Equatable, Sendable {
     public static let strongTables: UInt16 = 15
     /// The first whose time is scaled, and whose replicas can lose their permission.
     public static let longRules: UInt16 = 15
+    /// The first whose shared logs name the region that keeps a table which is dissolved.
+    public static let survivors: UInt16 = 16
 
     /// The earliest that it reads.
     public var oldest: UInt16

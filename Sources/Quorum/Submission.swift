@@ -9,6 +9,8 @@ public struct Submission: Equatable, Sendable {
         case writes(keys: [[UInt8]], body: [UInt8])
         /// The table goes on in one region: no later entry has any effect.
         case end
+        /// Its region is to keep the table, unless the log has named another than `inPlaceOf`.
+        case survive(inPlaceOf: RegionID?)
 
         var keys: [[UInt8]] { if case .writes(let keys, _) = self { keys } else { [] } }
         var bytes: Int { if case .writes(_, let body) = self { body.count } else { 0 } }
@@ -61,6 +63,9 @@ extension Submission {
             writer.varint(UInt64(keys.count))
             for key in keys { writer.block(key) }
             writer.block(body)
+        case .survive(let lost):
+            writer.u8(4)
+            writer.optional(lost) { $0.u8($1.rank) }
         }
     }
 
@@ -75,6 +80,9 @@ extension Submission {
             var keys: [[UInt8]] = []
             for _ in 0..<(try reader.count()) { keys.append(try reader.block()) }
             self.content = .writes(keys: keys, body: try reader.block())
+        case 4:
+            let lost = try reader.bool() ? RegionID(try reader.u8()) : nil
+            self.content = .survive(inPlaceOf: lost)
         default: throw DecodingError(offset: reader.offset)
         }
     }

@@ -51,7 +51,7 @@ final class Ambush {
     /// One of so many messages of its kind is struck at: the rarer they are, the more of them.
     private static func odds(_ message: NodeCore.Message) -> UInt64? {
         switch message {
-        case .join, .welcome, .partitionReady, .partitionLost, .partitionEnded,
+        case .join, .welcome, .partitionReady, .partitionLost, .partitionEnded, .survive,
             .raft(_, _, _, .timeoutNow):
             3
         case .snapshotChunk, .snapshotReceived, .globalTable, .globalTableAnswer, .catalogFenced: 8

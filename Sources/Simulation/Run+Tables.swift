@@ -237,7 +237,7 @@ extension Run {
         guard load.wide.isOn, load.table.timeToLive == nil, !self.isBroken else { return }
         // A page may hold a single item, and take some round trips between zones.
         let patience = .seconds(20) + UInt64(load.keys) * .milliseconds(200)
-        self.clients.survey(self.scenario.lastHolders) { isDone in
+        self.clients.survey(self.lastHolders) { isDone in
             self.wait(patience, every: .milliseconds(1), until: isDone)
         }
         if let text = self.clients.outrages.first { self.fail(.availability, text) }

@@ -259,9 +259,10 @@ final class Run: WorldObserver {
         self.repairDisks(core)
         let names = core.map { self.world.plan.regions[$0].name }.joined(separator: ", ")
         self.remark(true, "faults are frozen; healed: \(names)")
+        guard self.awaitSurvivor() else { return }
         let began = self.world.now
         let workload = self.scenario.workload
-        let holders = core.filter(self.scenario.lastHolders.contains)
+        let holders = core.filter(self.lastHolders.contains)
         let active = holders.filter(
             workload.regions.map { workload.asked(by: $0, after: .max) }.contains
         )
@@ -335,7 +336,7 @@ final class Run: WorldObserver {
         self.phase = .agreement
         self.injector.heal(core: nil)
         self.remark(true, "everything is healed")
-        let all = self.scenario.lastHolders
+        let all = self.lastHolders
         self.settleCaches()
         guard !self.isBroken, self.waitForAgreement(all) else { return }
         for machine in self.world.machines { self.checkStored(machine) }

@@ -149,6 +149,7 @@ extension NodeCore.Message {
         case .heat: return 40
         case .capacity: return 41
         case .quorum: return 70
+        case .survive: return 71
         case .partitionEnded(let partition): return 25 &+ partition.number << 8
         case .moveReport(_, let since, _): return 60 &+ since << 8
         }
@@ -181,6 +182,7 @@ extension NodeCore.Message {
         case .heat(let report): return "heat of \(report.entries.count) replicas"
         case .lineage(let report): return "lineage \(report)"
         case .quorum(let post): return "shared log of \(post.table)"
+        case .survive(let partition, _): return "group \(partition.number) is to ask who survives"
         case .partitionEnded(let partition): return "group \(partition.number) ended"
         case .moveReport(let partition, _, let isDone):
             return "group \(partition.number) \(isDone ? "has moved" : "moves")"

@@ -133,14 +133,14 @@ extension Swarm.Given {
         case .voteLeavesUnrecorded, .resubmittedTooSoon: .strong([.slow, .regionCut])
         case .sharedEntryAppliedTwice: .strong([.crash])
         case .stampFromLeadersClock: .strong([.regionClock], .wide)
+        case .catalogDissolvesAlone: .strong(nil)
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
             .readAfterDemotion, .retryAppliedTwice, .acknowledgedBeforeCommit, .refusedBeforeCommit,
-            .staleMapAccepted,
-            .voteNotPersisted, .shorterLogElected, .logCutPastMatch, .batchHalfApplied,
-            .segmentDroppedUnflushed, .factsLeftBehind, .movedEntriesLost, .acknowledgedBeforeSync,
-            .newSegmentUnsynced:
+            .staleMapAccepted, .voteNotPersisted, .shorterLogElected, .logCutPastMatch,
+            .batchHalfApplied, .segmentDroppedUnflushed, .factsLeftBehind, .movedEntriesLost,
+            .acknowledgedBeforeSync, .newSegmentUnsynced:
             Self(tables: .swarm)
         }
     }
@@ -161,7 +161,7 @@ extension Swarm.Given {
         return given
     }
 
-    private static func strong(_ faults: [FaultKind], _ requests: Swarm.Requests = .single) -> Self
+    private static func strong(_ faults: [FaultKind]?, _ requests: Swarm.Requests = .single) -> Self
     {
         var given = Self(tables: .plain, requests: requests, faults: faults, rate: 40)
         given.isStrong = true

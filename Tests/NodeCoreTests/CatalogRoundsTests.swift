@@ -131,4 +131,43 @@ private struct Rounds {
         rounds.rounds.heard(version, digest: table.sharedDigest, of: table, in: RegionID(0))
         #expect(rounds.round().isEmpty)
     }
+
+    @Test("where the survivor of a strong table is lost, only the shared log names another")
+    func survivor() throws {
+        var record = CatalogSamples.record("music", Requests.plain, .active)
+        var global = GlobalState(CatalogSamples.global.id)
+        global.replicas = [1, 2].map { RegionID($0) }.map {
+            let joined = Stamp(time: 1, region: global.id.region)
+            return .init(region: $0, status: .deleting, sponsor: $0, joined: joined, isFilled: true)
+        }
+        global.strong = StrongRegions(voters: [0, 1, 2].map { RegionID($0) }, hasWitness: false)
+        record.global = global
+        var rounds = Rounds()
+        rounds.apply(.createTable(record))
+        let table = rounds.catalog.tables[0]
+        rounds.rounds.heard(global.version, digest: table.sharedDigest, of: table, in: RegionID(2))
+        #expect(global.lacksSurvivor(in: RegionID(1)))
+        #expect(rounds.round() == ["tell 2 of music"], "it neither leaves nor stays")
+        var last = global
+        last.remove(RegionID(2))
+        let step = last.nextStep(
+            in: RegionID(1),
+            informed: [],
+            filled: [],
+            complete: [],
+            isReady: true
+        )
+        last.mark(RegionID(1), .active)
+        #expect(step == .change(last), "the last copy stays")
+
+        func survival(since: WallTime) -> CatalogCommand? {
+            let first = rounds.catalog.partitions(of: table.id)[0].id
+            let report = PartitionReport(.survives, first, in: RegionID(1), at: since)
+            return rounds.rounds.survival(of: rounds.catalog.tables[0], by: report)
+        }
+        #expect(survival(since: WallTime(nanoseconds: 77)) == nil, "of a log that it had before")
+        rounds.apply(try #require(survival(since: global.id.createdAt)))
+        #expect(rounds.catalog.tables[0].global?.isLast(RegionID(1)) == true)
+        #expect(survival(since: global.id.createdAt) == nil)
+    }
 }

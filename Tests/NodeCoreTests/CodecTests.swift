@@ -18,8 +18,8 @@ import Testing
     }
 
     @Test("every kind of message has a sample") func samplesAreComplete() {
-        let kinds: Set<UInt8> = Set(1...25).union([30, 40, 41, 60, 70, 100, 110])
-        #expect(MessageSamples.quorum.count == 5)
+        let kinds: Set<UInt8> = Set(1...25).union([30, 40, 41, 60, 70, 71, 100, 110])
+        #expect(MessageSamples.quorum.count == 7)
         #expect(Set(MessageSamples.all.map { Self.encoded($0)[0] }) == kinds)
     }
 

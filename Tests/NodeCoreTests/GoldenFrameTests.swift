@@ -112,9 +112,8 @@ import Testing
             isDisjunction: true
         )
         let put = ItemWrite(table: "music", action: .put(item), condition: Array("a = b".utf8))
-        let indexes = CatalogSamples.records.flatMap(\.options.globals).map(\.definition)
-        let body = EntryBody(writes: [put, legacy], indexes: indexes)
-        #expect(try !indexes.isEmpty && EntryBody(decoding: body.encoded) == body)
+        let body = EntryBody(writes: [put, legacy], indexes: [CatalogSamples.index(1).definition])
+        #expect(try EntryBody(decoding: body.encoded) == body)
         let golden = GoldenBytes("shared-writes")
         #expect(try golden.differences([body.encoded], from: Formats.strongTables) == [])
     }

@@ -16,16 +16,23 @@ enum MessageSamples {
     static let bytes: [UInt8] = Array(0...200)
 
     static let all: [NodeCore.Message] =
-        Self.region + Self.work + TransactionSamples.all + Self.replication + Self.quorum
+        Self.region + Self.work + TransactionSamples.all + Self.replication + Self.quorum + [
+            .survive(Self.group, log: 1 << 60),
+            .partitionReport(
+                TableID(3),
+                PartitionReport(.survives, Self.group, in: RegionID(0), at: WallTime(seconds: 9))
+            ),
+        ]
 
-    /// Only voters make these, so they are read from bytes: a beat, a fence, an end, writes and a
-    /// rejection.
+    /// Only voters make these, so they are read from bytes: a beat, a fence, an end, writes, a
+    /// rejection, and two wishes to survive.
     static var quorum: [NodeCore.Message] {
         let time = [UInt8](repeating: 7, count: 8)
         let submitted = [3, 9, 1, 2, 5] + time
         let bodies: [[UInt8]] = [
             [1, 9, 1, 6, 4, 1, 0] + time + time, submitted + [1], submitted + [2],
-            submitted + [3, 1, 2, 0xA, 0xB, 1, 0xC], [4, 2, 5, 0],
+            submitted + [3, 1, 2, 0xA, 0xB, 1, 0xC], [4, 2, 5, 0], submitted + [4, 0],
+            submitted + [4, 1, 2],
         ]
         return bodies.compactMap { body in
             var writer = ByteWriter()

@@ -5,6 +5,7 @@ The texts of refusals are those that AWS gives; what is assumed is marked in doc
 import collections
 import concurrent.futures
 import json
+import re
 
 import pytest
 from botocore.exceptions import ClientError
@@ -183,6 +184,31 @@ def test_a_provisioned_table_is_scaled_in_its_replicas_and_not_in_its_witness(cl
     write(cluster, name, NEAR, "scaled")
     assert first_strong_read(cluster, name, HOME, "scaled") == {"pk": "scaled"}
     assert policies(FAR) == []
+
+
+def test_of_two_regions_that_delete_each_other_across_a_cut_that_with_a_quorum_keeps_all(cluster):
+    name = create(cluster, unique("rivals"))
+    make_strong(cluster, name)
+    cluster.put(name, FAR, "before")
+
+    def dissolve(region):
+        others = actions("Delete", *(other for other in REGIONS if other != region))
+        update = cluster.client(region, retries=0).update_table
+        return status_of(update, TableName=name, ReplicaUpdates=others)
+
+    # At once: the region that led does not know yet that it is alone.
+    cluster.fault("partition", HOME, NEAR)
+    cluster.fault("partition", HOME, FAR)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        alone = pool.submit(dissolve, HOME)
+        wait_until(lambda: dissolve(NEAR) == 200, 30, "the two others deciding")
+        write(cluster, name, NEAR, "after")
+    assert alone.result() == 500
+    cluster.heal()
+    wait_until(lambda: cluster.status(name, NEAR) == "ACTIVE", 60, "the table being alone")
+    assert set(cluster.items(name, NEAR)) == {"before", "after"}
+    assert name not in cluster.client(HOME).list_tables()["TableNames"]
+    assert "\nformat 16\n" in (cluster.data(f"{NEAR}-a") / "identity").read_text()
 
 
 def test_what_cannot_be_made_strong(cluster):
@@ -470,7 +496,8 @@ def test_what_was_answered_outlives_a_region_and_a_restart_of_all(cluster):
     cluster.stop()
     cluster.start()
     assert first_strong_read(cluster, "two", HOME, "durable")["n"] == 2
-    assert "\nformat 15\n" in (cluster.data(f"{FAR}-a") / "identity").read_text()
+    # The latter once a table was dissolved.
+    assert re.search(r"\nformat (15|16)\n", (cluster.data(f"{FAR}-a") / "identity").read_text())
 
 
 def test_a_described_strong_table_is_made_strong(cluster, tmp_path):

@@ -26,6 +26,7 @@ struct StrongTests {
         arguments: [
             .strongReadStaysLocal, .readJoinsSentFence, .voteLeavesUnrecorded,
             .sharedEntryAppliedTwice, .resubmittedTooSoon, .stampFromLeadersClock,
+            .catalogDissolvesAlone,
         ] as [Primitives.Bug]
     )
     func zoo(bug: Primitives.Bug) {

@@ -134,6 +134,11 @@ import Testing
         let samples = try rig.log + [closed.payload] + self.records(rig)
         let golden = GoldenBytes("shared-log")
         #expect(try golden.differences(samples, from: Formats.strongTables) == [])
+        let named = SharedLogCommand.named(survivor: RegionID(2), at: 3)
+        rig.append(rig.partition.proposal(named))
+        try rig.settle()
+        let later = try rig.log + self.records(rig)
+        #expect(try GoldenBytes("survivor").differences(later, from: Formats.survivors) == [])
     }
 
     @Test("what is of a later format is called so, and not corrupt") func later() throws {

@@ -76,6 +76,11 @@ extension ServiceError {
             + "deletion protection first."
     )
 
+    public static let resourceChanging = ServiceError(
+        .resourceInUse,
+        "The resource which you are attempting to change is in use."
+    )
+
     public static func replicaExists(_ table: String) -> ServiceError {
         .validation(
             "Failed to create a the new replica of table with name: ‘\(table)’ because one or "

@@ -16,6 +16,8 @@ public struct ControlPlane {
         case propose(CatalogCommand, table: String, answer: OperationResponse? = nil)
         /// A new replica, if its region says that the name is free there.
         case inquire(RegionID)
+        /// A strong table is left to this region, if its shared log says so.
+        case dissolve(TableID)
     }
 
     let catalog: Catalog
@@ -176,6 +178,10 @@ public struct ControlPlane {
         let isOfMembers = update.map { $0 != .update(region: $0.region) } == true
         if request.isStrong || request.witness != nil || table.isStrong && isOfMembers {
             let added = try self.changeStrongRegions(of: &next, request, hasItems: hasItems)
+            // Of two regions that delete each other only the shared log can say which one stays.
+            if table.isStrong, self.catalog.bug != .catalogDissolvesAlone {
+                return .dissolve(table.id)
+            }
             if let region = added.first(where: { !free.contains($0) }) { return .inquire(region) }
         } else if let update {
             guard request.replicas.count == 1 else { throw .severalReplicas }
@@ -207,12 +213,7 @@ public struct ControlPlane {
         _ request: UpdateTableRequest
     ) -> ServiceError {
         guard status == .updating else { return .tableInUse(table.name, status) }
-        if !request.replicas.isEmpty {
-            return ServiceError(
-                .resourceInUse,
-                "The resource which you are attempting to change is in use."
-            )
-        }
+        guard request.replicas.isEmpty else { return .resourceChanging }
         guard request.throughput != nil, table.status == .updating else {
             return .tableInUse(table.name, status)
         }

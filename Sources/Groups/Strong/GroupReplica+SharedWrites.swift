@@ -83,9 +83,14 @@ extension GroupReplica {
     /// - Returns: who waited for it here.
     public func passed(_ entry: Voter.Committed, _ turn: inout Turn) -> [Ticket] {
         let seat = self.seat!
+        let index = entry.position.index.value
         if entry.submission?.content == .end, !seat.isOver {
             seat.isOver = true
-            seat.unwritten.append(.ended(at: entry.position.index.value))
+            seat.unwritten.append(.ended(at: index))
+        } else if let asked = entry.submission, asked.content == .survive(inPlaceOf: seat.survivor)
+        {
+            seat.survivor = asked.origin
+            seat.unwritten.append(.named(survivor: asked.origin, at: index))
         }
         // There may be more to hand over, or to submit again.
         turn.schedule.markDirty(self)

@@ -46,6 +46,12 @@ extension GroupReplica {
         self.seat?.voter.hasEnded(in: region) == true
     }
 
+    /// The region that the shared log has named to keep the table; nil where no voter runs.
+    public var survivor: RegionID? {
+        // The table may have become strong anew, and the seat be of the log before.
+        self.partition?.sharedLog.id == self.readers.quorum?.id ? self.seat?.survivor : nil
+    }
+
     /// Whether the voter is there to be asked.
     public var takesSubmissions: Bool { self.seat?.isOver == false }
 
@@ -57,6 +63,19 @@ extension GroupReplica {
         if let rejection = self.seat!.voter.submit(content, ticket.number, now: turn.now) {
             turn.ask(.rejected(ticket, rejection))
         }
+    }
+
+    /// Asks the shared log of this id to name this region as the one that keeps the table.
+    ///
+    /// The first to ask is named, and another only in the place of one that is gone for good.
+    public func askToSurvive(log: UInt64, _ turn: inout Turn) {
+        guard let seat = self.seat, self.partition?.sharedLog.id == log, seat.surviveAt <= turn.now,
+            let present = self.readers.quorum?.electorate.present,
+            seat.survivor.map(present.contains) != true,
+            seat.voter.submit(.survive(inPlaceOf: seat.survivor), nil, now: turn.now) == nil
+        else { return }
+        seat.surviveAt = turn.now + QuorumLimits.patience
+        turn.schedule.markDirty(self)
     }
 
     public func receive(_ message: QuorumMessage, _ turn: inout Turn) {

@@ -32,6 +32,10 @@ final class VoterSeat {
     var tickAt = Instant.zero
     /// When the log's end is asked for again.
     var endAt = Instant.zero
+    /// The region that the log has named to keep the table.
+    var survivor: RegionID?
+    /// When this region may ask for that again.
+    var surviveAt = Instant.zero
     /// How far the log is applied and kept by the last command about it, and when that was made.
     var passed: (applied: UInt64, base: SharedLog.Position, at: Instant)
     /// Who is to lead the partition once nobody waits for the voter.
@@ -42,6 +46,7 @@ final class VoterSeat {
         self.log = log
         self.written = (record.written, .zero)
         self.isOver = record.stage == .ended
+        self.survivor = record.survivor
         self.passed = (record.applied, record.base, .zero)
     }
 

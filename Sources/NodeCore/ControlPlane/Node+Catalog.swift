@@ -79,6 +79,7 @@ extension Node {
         if group.wantsSaving, last.value >= self.catalog.version {
             group.save(self.catalog.encoded, through: last)
         }
+        self.endDissolves()
         self.deliverEarly()
         self.catalogAdvanced()
         if self.catalog.map.version != map {
@@ -149,9 +150,7 @@ extension Node {
             break
         case .created(let id):
             guard let table = self.catalog.table(id) else { return }
-            if table.usesBackups { self.usesBackups = true }
-            if table.isStrong { self.strong.isUsed = true }
-            if table.hasDenial { self.usesDenials = true }
+            self.features.note(table)
             self.replicaMade(of: table)
             self.foundPartitions(of: id)
             for index in table.options.globals {

@@ -213,6 +213,13 @@ extension Node {
         }
         let reports = SuccessionDesk.reports(self.catalog, self.groups, self.triggers, &self.turn)
         for report in reports { self.tellCatalog(.lineage(report)) }
+        if self.features.hasStrongTables {
+            for report in DissolveDesk.reports(self.catalog, self.groups) {
+                self.tellCatalog(report)
+            }
+            self.endDissolves()
+            self.askLogsForSurvivors()
+        }
         guard self.leadsCatalog(now: self.turn.now) else { return }
         for command in self.successions.round(self.catalog, self.turn) {
             self.proposeToCatalog(.lineage(command), .internalChange)
@@ -241,9 +248,12 @@ extension Node {
 
     // MARK: Progress of partitions
 
-    mutating func take(_ report: PartitionReport, of table: TableID) {
-        guard self.catalog.table(table) != nil else { return }
-        self.rounds.take(report, of: table)
+    mutating func take(_ report: PartitionReport, of id: TableID) {
+        guard let table = self.catalog.table(id) else { return }
+        guard report.progress == .survives else { return self.rounds.take(report, of: id) }
+        if let command = self.rounds.survival(of: table, by: report) {
+            self.proposeToCatalog(command, .internalChange)
+        }
     }
 
     /// A partition is ready for the table or global index `id`.

@@ -34,14 +34,6 @@ extension Node {
             hasItems = self.description(of: table).itemCount > 0
         }
         do throws(ServiceError) {
-            if self.strong.isUsed, case .update(let request) = operation {
-                try self.strong.checkQuorum(
-                    for: request,
-                    self.catalog,
-                    self.groups,
-                    now: self.turn.now
-                )
-            }
             switch try self.controlPlane.decide(operation, free: free, hasItems: hasItems) {
             case .answer(let response): self.succeed(origin, response)
             case .describe(let table):
@@ -68,9 +60,46 @@ extension Node {
                 )
                 caller.free = free
                 self.inquire(caller, in: region)
+            case .dissolve(let id):
+                let name = self.catalog.table(id)!.name
+                let caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: name)
+                guard self.dissolves.begin(caller, of: id, now: self.turn.now) else {
+                    throw .resourceChanging
+                }
+                self.askLogsForSurvivors()
             }
         } catch {
             self.fail(origin, error)
+        }
+    }
+
+    /// Has the first partitions of strong tables that are dissolved ask their shared logs.
+    mutating func askLogsForSurvivors() {
+        for (partition, log) in self.dissolves.asked(self.catalog) {
+            if self.led(partition.id) != nil {
+                self.askToSurvive(partition.id, log: log)
+            } else if let node = self.workNode(for: partition) {
+                self.outbox.send(.survive(partition.id, log: log), to: node)
+            }
+        }
+    }
+
+    mutating func askToSurvive(_ partition: PartitionID, log: UInt64) {
+        // A binary that cannot read the entry must not meet it.
+        self.features.hasSurvivors = true
+        self.groups[partition]?.askToSurvive(log: log, &self.turn)
+    }
+
+    /// Answers those who asked to dissolve a table, where that is decided or overdue.
+    mutating func endDissolves() {
+        for (request, outcome) in self.dissolves.takeEnded(self.catalog, now: self.turn.now) {
+            switch outcome {
+            case .survives(let table):
+                self.succeed(request.origin, .tableChanged(self.description(of: table)))
+            case .overtaken:
+                self.park(.table(request.operation), request.origin, request.retryUntil)
+            case .undecided: self.fail(request.origin, .noSurvivor)
+            }
         }
     }
 

@@ -107,7 +107,8 @@ extension Node {
             guard group.isHosted else { return }
             group.trimFeed()
         }
-        if self.strong.isUsed, group.sharesLog {
+        if self.features.hasStrongTables, group.sharesLog {
+            self.features.note(group)
             group.flushVoter(&self.turn)
             self.carryOut(group)
             for conclusion in self.strong.apply(group, &self.gate, self.catalog, &self.turn) {
@@ -169,8 +170,7 @@ extension Node {
     /// The replica leads and has applied all that its predecessors did.
     private mutating func beginLeading(_ group: GroupReplica) {
         group.beginLeading(&self.turn)
-        // Its own log may know before the catalog here does.
-        if group.hasSharedLog { self.strong.isUsed = true }
+        self.features.note(group)
         self.reportReady(group)
     }
 
@@ -183,7 +183,7 @@ extension Node {
             for case let group? in self.groups.slots { group.releaseChanges(&self.turn) }
         }
         if self.rhythm.isDue(every: 25) { self.groups.tickRegions(&self.turn) }
-        if self.strong.isUsed, self.rhythm.isDue(every: 2) {
+        if self.features.hasStrongTables, self.rhythm.isDue(every: 2) {
             self.strong.tick(self.groups, &self.turn)
         }
         guard self.rhythm.isDue(every: 5) else { return }
@@ -192,7 +192,7 @@ extension Node {
             self.groups.keepStreams(bytesMax: self.settings.streamBytesMax, &self.turn)
         }
         for case let group? in self.groups.slots { group.tickIndexes(&self.turn) }
-        if self.usesBackups { ArchiveDesk.tick(self.groups, &self.turn) }
+        if self.features.hasBackups { ArchiveDesk.tick(self.groups, &self.turn) }
     }
 
     /// Drops old tombstones that no late write can contradict any more.

@@ -72,8 +72,7 @@ extension Node {
             group.expect(self.readership(of: home))
             group.expect(Kin(of: group.id, self.catalog))
         }
-        if group.isArchived { self.usesBackups = true }
-        if group.hasSharedLog { self.strong.isUsed = true }
+        self.features.note(group)
         self.groups.insert(group, &self.turn)
         return group
     }
@@ -366,9 +365,7 @@ extension Node {
     /// The catalog changed a table, or has sealed it: who follows its partitions may be others.
     mutating func tableChanged(_ id: TableID) {
         guard let table = self.catalog.streamedTable(id) else { return }
-        if table.usesBackups { self.usesBackups = true }
-        if table.isStrong { self.strong.isUsed = true }
-        if table.hasDenial { self.usesDenials = true }
+        self.features.note(table)
         let readers = self.readership(of: id)
         for partition in self.catalog.groups(of: id) {
             guard let group = self.groups[partition.id] else { continue }

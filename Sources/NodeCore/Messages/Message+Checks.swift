@@ -124,7 +124,8 @@ private struct MessageCheck {
         case .clockReading: break
         case .greeting, .greetingAcknowledged, .join, .welcome, .operation, .operationAnswer,
             .ask, .workDone, .catalogFence, .catalogFenced, .partitionReady, .partitionLost,
-            .partitionEnded, .moveReport, .lineage, .heat, .capacity, .probe, .probeAnswer,
+            .partitionEnded, .survive, .moveReport, .lineage, .heat, .capacity, .probe,
+            .probeAnswer,
             .probeLoad:
             break
         }

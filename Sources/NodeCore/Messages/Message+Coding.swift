@@ -48,6 +48,10 @@ extension Message {
         case .quorum(let post):
             writer.u8(70)
             post.encode(into: &writer)
+        case .survive(let partition, let log):
+            writer.u8(71)
+            writer.partition(partition)
+            writer.u64(log)
         case .heat(let report):
             writer.u8(40)
             report.encode(into: &writer)
@@ -183,6 +187,7 @@ extension Message {
             )
         case 110: self = .trace(try TraceMark(decoding: &reader))
         case 70: self = .quorum(try QuorumPost(decoding: &reader))
+        case 71: self = .survive(try reader.partition(), log: try reader.u64())
         case 40: self = .heat(try HeatReport(decoding: &reader))
         case 41: self = .capacity(try CapacityNews(decoding: &reader))
         case 30: self = .lineage(try LineageReport(from: &reader))

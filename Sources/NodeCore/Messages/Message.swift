@@ -67,6 +67,8 @@ public enum Message: Sendable {
 
     /// From format 15 on, and only of strong tables.
     indirect case quorum(QuorumPost)
+    /// To the leader of a strong table's first partition: this region asks to keep the table.
+    case survive(PartitionID, log: UInt64)
     case globalTable(GlobalTableNotice)
     case globalTableAnswer(GlobalTableAnswer)
 
@@ -87,6 +89,7 @@ extension Message {
         case .clockReading: Formats.clocks
         case .capacity, .trace: Formats.capacityAndTraces
         case .quorum: Formats.strongTables
+        case .survive: Formats.survivors
         default: nil
         }
     }

@@ -21,7 +21,7 @@ extension Node {
     }
 
     mutating func route(_ operation: Operation, _ origin: Origin, retryUntil: Instant) {
-        if self.usesDenials, let error = self.catalog.denial(of: operation) {
+        if self.features.hasDenials, let error = self.catalog.denial(of: operation) {
             return self.fail(origin, error)
         }
         switch operation {

@@ -67,7 +67,8 @@ extension Node {
 
     /// The leader here of a strong table's partition, for work that passes its shared log.
     func sharing(_ work: PartitionWork, _ partition: PartitionID) -> GroupReplica? {
-        guard self.strong.isUsed, let group = self.groups[partition], group.serves, group.isStrong
+        guard self.features.hasStrongTables, let group = self.groups[partition], group.serves,
+            group.isStrong
         else { return nil }
         switch work {
         case .read(_, let isConsistent), .page(_, let isConsistent):

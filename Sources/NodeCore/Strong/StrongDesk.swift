@@ -40,8 +40,6 @@ struct StrongDesk {
     private var fencedReads: [FencedRead] = []
     /// Set while a read is begun again whose fence is passed.
     var isFenced = false
-    /// Since the start a table here was strong: logs have entries of format 15.
-    var isUsed = false
 
     var hasFencedReads: Bool { !self.fencedReads.isEmpty }
 
@@ -149,23 +147,6 @@ struct StrongDesk {
             return true
         }
         return conclusions
-    }
-
-    /// Refuses to delete the other regions of a strong table where a voter hears none of them.
-    ///
-    /// They may go on without this one, and must not be given up by it.
-    func checkQuorum(
-        for request: UpdateTableRequest,
-        _ catalog: Catalog,
-        _ groups: GroupTable,
-        now: Instant
-    ) throws(ServiceError) {
-        let deletes = request.replicas.contains { $0 == .delete(region: $0.region) }
-        guard deletes, let table = catalog.table(named: request.table) else { return }
-        for partition in catalog.partitions(of: table.id)
-        where groups[partition.id]?.voterStatus(now: now)?.heard.isEmpty == true {
-            throw .noQuorum
-        }
     }
 
     /// Voters look at their timers.

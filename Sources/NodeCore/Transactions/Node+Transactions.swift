@@ -17,7 +17,9 @@ extension Node {
         _ retryUntil: Instant
     ) {
         do throws(ServiceError) {
-            if self.strong.isUsed { try self.catalog.refuseStrong(request.actions.map(\.table)) }
+            if self.features.hasStrongTables {
+                try self.catalog.refuseStrong(request.actions.map(\.table))
+            }
             var actions: [ActionPlan] = []
             for action in request.actions { actions.append(try ActionPlan(action)) }
             guard let plan = try TransactionPlan(actions, self.catalog, in: self.settings.region)
@@ -61,7 +63,9 @@ extension Node {
         _ retryUntil: Instant
     ) {
         do throws(ServiceError) {
-            if self.strong.isUsed { try self.catalog.refuseStrong(request.gets.map(\.table)) }
+            if self.features.hasStrongTables {
+                try self.catalog.refuseStrong(request.gets.map(\.table))
+            }
             var projections: [ProjectionExpression?] = []
             for get in request.gets {
                 // Without an expression that could use them, names are passed over.

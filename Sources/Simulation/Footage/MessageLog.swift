@@ -151,7 +151,8 @@ struct MessageLog {
         case .work: described.kind = .work
         case .workDone: described.kind = .workDone
         case .snapshotReceived, .join, .welcome, .catalogFence, .catalogFenced, .partitionReady,
-            .partitionReport, .partitionLost, .partitionEnded, .lineage, .heat, .moveReport,
+            .partitionReport, .partitionLost, .partitionEnded, .survive, .lineage, .heat,
+            .moveReport,
             .capacity, .globalTable,
             .globalTableAnswer:
             described.kind = .catalog

@@ -11,6 +11,10 @@ final class StrongOperator {
     var quorum = QuorumWatch()
     private let plan: StrongPlan
     private let clients: Clients
+    /// The regions that were told that they keep the table.
+    private var told: [Int] = []
+    /// The one that has been seen to have it alone.
+    private var survivor: Int?
     private var world: World { self.errands.world }
 
     init(_ plan: StrongPlan, _ clients: Clients, seed: UInt64) {
@@ -22,15 +26,16 @@ final class StrongOperator {
 
     /// What the first region is asked, when it has the table and no items.
     var founding: Service.Operation {
-        var request = self.request(ReplicaUpdate.create)
+        var request = self.request(ReplicaUpdate.create, in: 0)
         request.consistency = .strong
         return .table(.update(request))
     }
 
-    private func request(_ update: (String) -> ReplicaUpdate) -> UpdateTableRequest {
+    private func request(_ update: (String) -> ReplicaUpdate, in region: Int) -> UpdateTableRequest
+    {
         let names = self.world.plan.regions.map(\.name)
         var request = UpdateTableRequest(table: RequestForms.table)
-        request.replicas = self.plan.holders.dropFirst().map { update(names[$0]) }
+        request.replicas = self.plan.holders.filter { $0 != region }.map { update(names[$0]) }
         request.witness = self.plan.witness.map { update(names[$0]) }
         return request
     }
@@ -46,22 +51,32 @@ final class StrongOperator {
         }
         guard let end = self.plan.dissolvesAt else { return }
         self.errands.after(min(end, duration)) { [unowned self] in
-            self.clients.leaving = Array(1..<StrongPlan.regionCount)
-            self.dissolve()
+            self.clients.leaving = Array((self.plan.rival == nil ? 1 : 0)..<StrongPlan.regionCount)
+            for region in self.plan.askers {
+                let wait = self.errands.random.below(.milliseconds(200))
+                self.errands.after(wait) { [unowned self] in self.dissolve(in: region) }
+            }
         }
     }
 
     /// Asks again and again: an answer may be lost, and an index that is being made comes first.
-    private func dissolve() {
-        guard !self.isDissolved else { return }
-        let operation = Service.Operation.table(.update(self.request(ReplicaUpdate.delete)))
-        self.errands.ask(operation, in: 0) { [unowned self] _ in
-            self.errands.after(.milliseconds(300)) { [unowned self] in self.dissolve() }
+    private func dissolve(in region: Int) {
+        self.survivor = self.survivor ?? self.plan.askers.first(where: self.isAlone)
+        guard self.survivor == nil else { return }
+        let request = self.request(ReplicaUpdate.delete, in: region)
+        self.errands.ask(.table(.update(request)), in: region) { [unowned self] result in
+            if case .success = result { self.heard(from: region) }
+            self.errands.after(.milliseconds(300)) { [unowned self] in self.dissolve(in: region) }
         }
     }
 
-    private var isDissolved: Bool {
-        self.world.machines(in: 0).allSatisfy { machine in
+    private func heard(from region: Int) {
+        if !self.told.contains(region) { self.told.append(region) }
+        if self.told.count > 1 { self.clients.outrage("two regions are told that they survive") }
+    }
+
+    private func isAlone(_ region: Int) -> Bool {
+        self.world.machines(in: region).allSatisfy { machine in
             let tables = machine.process?.loop.node.status(now: self.world.uptime).tables ?? []
             return tables.contains {
                 $0.name == RequestForms.table && $0.replicas.count <= 1 && $0.status == "ACTIVE"
@@ -69,16 +84,37 @@ final class StrongOperator {
         }
     }
 
+    /// The regions that hold the table's items in the end; nil until that is decided.
+    var lastHolders: [Int]? {
+        self.plan.dissolvesAt == nil ? self.plan.holders : self.survivor.map { [$0] }
+    }
+
     /// What is wrong once everything was healed, beside the items of those who hold them.
     var fault: String? {
-        let dissolves = self.plan.dissolvesAt != nil
-        if dissolves, !self.isDissolved { return "the table is not dissolved" }
-        for region in 1..<StrongPlan.regionCount where dissolves || region == self.plan.witness {
+        guard let holders = self.lastHolders else { return "the table is not dissolved" }
+        guard self.told.allSatisfy(holders.contains) else {
+            return "a region was told that it survives, and another one does"
+        }
+        for region in 0..<StrongPlan.regionCount where !holders.contains(region) {
             for machine in self.world.machines(in: region)
             where !self.world.versions(on: machine).isEmpty {
                 return "\(self.world.name(machine.index)) holds items, and is to hold none"
             }
         }
         return nil
+    }
+}
+
+extension Run {
+    /// The regions that hold the table's items in the end.
+    var lastHolders: [Int] { self.strong?.lastHolders ?? self.scenario.firstHolders }
+
+    /// Waits until a strong table that is dissolved is left to one region; false if it never is.
+    func awaitSurvivor() -> Bool {
+        guard let strong else { return true }
+        if !self.wait(self.scenario.patience, until: { strong.lastHolders != nil }) {
+            self.fail(.liveness, "the table is not dissolved after the faults were healed")
+        }
+        return !self.isBroken
     }
 }

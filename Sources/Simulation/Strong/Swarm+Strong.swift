@@ -19,6 +19,7 @@ extension Swarm {
         // Raw clocks lose writes once the table is a plain one.
         if swarm.random.chance(1, outOf: 4), scenario.plan.isHybrid, given.faults == .swarm {
             plan.dissolvesAt = end
+            if swarm.random.chance(1, outOf: 2) { plan.rival = plan.holders.last }
         }
         // Their judges expect the table in every region.
         if given.archives == true || given.caches { plan = StrongPlan() }
@@ -46,7 +47,7 @@ extension Swarm {
         if load.wide.isOn { load.timeout = max(load.timeout, .seconds(3)) }
         guard let end = plan.dissolvesAt else { return }
         // Late, so that requests meet the end in every region.
-        load.failovers = plan.holders.dropFirst().map {
+        load.failovers = plan.holders.filter { !plan.askers.contains($0) }.map {
             WorkloadPlan.Failover(at: end + .seconds(2), from: $0, to: 0)
         }
     }

@@ -30,6 +30,8 @@ extension Partition {
             self.dropSharedEntries(self.sharedLog.base.index + 1..<base.index + 1, store)
             (self.sharedLog.applied, self.sharedLog.base) = (applied, base)
         case .ended(let index): (self.sharedLog.stage, self.sharedLog.applied) = (.ended, index)
+        case .named(let region, let index):
+            (self.sharedLog.survivor, self.sharedLog.applied) = (region, index)
         case .closed(let catalog):
             self.dropSharedLog(store)
             self.sharedLog = SharedLog(catalog: catalog)

@@ -1,8 +1,12 @@
 import Primitives
 
 extension SharedLog {
+    /// Since format 16, beside the stage: a survivor follows.
+    private static let hasSurvivor: UInt8 = 0x80
+
     func encode(into writer: inout ByteWriter) {
-        writer.u8(self.stage.rawValue)
+        writer.u8(self.stage.rawValue | (self.survivor == nil ? 0 : Self.hasSurvivor))
+        if let survivor { writer.u8(survivor.rank) }
         writer.u64(self.id)
         writer.varint(self.catalog)
         writer.varint(self.term)
@@ -15,8 +19,12 @@ extension SharedLog {
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        guard let stage = Stage(rawValue: try reader.u8()) else { throw DecodingError(offset: 0) }
+        let first = try reader.u8()
+        guard let stage = Stage(rawValue: first & ~Self.hasSurvivor) else {
+            throw DecodingError(offset: 0)
+        }
         self.stage = stage
+        if first & Self.hasSurvivor != 0 { self.survivor = RegionID(try reader.u8()) }
         self.id = try reader.u64()
         self.catalog = try reader.varint()
         self.term = try reader.varint()
@@ -67,6 +75,10 @@ extension SharedLogCommand {
         case .closed(let catalog):
             writer.u8(6)
             writer.varint(catalog)
+        case .named(let region, let index):
+            writer.u8(7)
+            writer.u8(region.rank)
+            writer.varint(index)
         }
     }
 
@@ -82,6 +94,7 @@ extension SharedLogCommand {
         case 4: self = .passed(applied: try reader.varint(), base: try reader.position())
         case 5: self = .ended(at: try reader.varint())
         case 6: self = .closed(catalog: try reader.varint())
+        case 7: self = .named(survivor: RegionID(try reader.u8()), at: try reader.varint())
         default: throw DecodingError(offset: reader.offset)
         }
     }

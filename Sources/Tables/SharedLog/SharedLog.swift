@@ -53,6 +53,8 @@ public struct SharedLog: Equatable, Sendable {
     ///
     /// Times rise along the log, so this tells exactly which writes behind `applied` are in.
     public internal(set) var written: UInt64 = 0
+    /// The region that is to keep the table for itself; only a table's first partition says so.
+    public internal(set) var survivor: RegionID?
 }
 
 /// What a partition's leader puts on record of the shared log.
@@ -65,4 +67,6 @@ public enum SharedLogCommand: Equatable, Sendable {
     case passed(applied: UInt64, base: SharedLog.Position)
     case ended(at: UInt64)
     case closed(catalog: UInt64)
+    /// The entry at this index has named who keeps the table; since format 16.
+    case named(survivor: RegionID, at: UInt64)
 }
