@@ -89,7 +89,7 @@ def test_a_denied_replica_of_a_strong_table_refuses_and_is_lost_after_7_days(clu
     fault = cluster.fault("deny-replication", EU)
     scale(cluster, "×1000000")
     wait_until(lambda: cluster.replicas(name, US) == {US: "ACTIVE", AP: "ACTIVE"})
-    cluster.heal(fault)
+    assert f"lost for good: {name}" in cluster.atoll("heal", fault["id"]).stdout
     cluster.fault("restart", EU)
     assert is_refused() and f"in {EU} is lost for good\n" in cluster.atoll("status").stdout
     assert "a strong table's replica, lost for good" in cluster.atoll("diff", name).stdout

@@ -59,8 +59,15 @@ public struct DenyReplicationFault: Fault {
 
     // MARK: The probe
 
-    /// Whether each replica that the fault is about is denied, by the name of its table.
-    private typealias Replicas = [String: Bool]
+    private enum Permission: String {
+        case authorized
+        case denied = "not authorized"
+        /// Of a strong table, and denied for too long.
+        case lost = "lost for good"
+    }
+
+    /// Each replica that the fault is about, by the name of its table.
+    private typealias Replicas = [String: Permission]
 
     @FleetLoop private func nodes(_ fleet: Supervisor) -> [Int] {
         fleet.sources(of: [RegionPair(from: self.region, to: self.region)])
@@ -73,12 +80,16 @@ public struct DenyReplicationFault: Fault {
             return nil
         }
         var replicas = Replicas()
-        for table in leader.list("tables") where table.list("replicas").count > 1 {
+        for table in leader.list("tables") {
             guard let name = table["name"]?.string,
-                self.tables.isEmpty || self.tables.contains(name),
-                table["denial"] != nil || table["status"] == "ACTIVE"
+                self.tables.isEmpty || self.tables.contains(name)
             else { continue }
-            replicas[name] = table["denial"] != nil
+            let isGlobal = table.list("replicas").count > 1
+            if let denial = table["denial"] {
+                replicas[name] = denial["leftMs"] == .null ? .lost : isGlobal ? .denied : nil
+            } else if isGlobal, table["status"] == "ACTIVE" {
+                replicas[name] = .authorized
+            }
         }
         return replicas
     }
@@ -93,7 +104,9 @@ public struct DenyReplicationFault: Fault {
         let deadline = fleet.loop.now + Self.patience
         while let after = await self.replicas(fleet) {
             var expected = after
-            for name in after.keys { expected[name] = denied?.contains(name) ?? true }
+            for name in after.keys where after[name] != .lost {
+                expected[name] = denied?.contains(name) ?? true ? .denied : .authorized
+            }
             guard after == expected || fleet.loop.now > deadline else {
                 await fleet.loop.sleep(milliseconds: 20)
                 continue
@@ -114,7 +127,10 @@ public struct DenyReplicationFault: Fault {
     private static func text(_ replicas: Replicas?) -> String {
         guard let replicas else { return "no answer" }
         guard !replicas.isEmpty else { return "none of a global table" }
-        let denied = replicas.filter(\.value).keys.sorted()
-        return denied.isEmpty ? "authorized" : "not authorized: \(NameList.text(denied, max: 4))"
+        let parts = [Permission.denied, .lost].compactMap { permission -> String? in
+            let names = replicas.filter { $1 == permission }.keys.sorted()
+            return names.isEmpty ? nil : "\(permission.rawValue): \(NameList.text(names, max: 4))"
+        }
+        return parts.isEmpty ? Permission.authorized.rawValue : parts.joined(separator: "; ")
     }
 }

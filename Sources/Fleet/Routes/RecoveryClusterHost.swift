@@ -98,7 +98,7 @@ import Routing
             case .noEndpoint: throw Self.notFound(Self.panel)
             case .control(.unknownRegion(let region)): throw Self.notFound(Self.arn(region))
             case .control(.noneWouldBeOn):
-                let message = "At least one routing control must stay On, by the rule \(Self.rule)."
+                let message = "At least one routing control must stay On, by the rule \(Self.rule)"
                 throw ServiceFailure("ConflictException", message, status: 409)
             case .gatewaySilent:
                 let code = "EndpointTemporarilyUnavailableException"
