@@ -17,6 +17,9 @@ public struct CloudWatch: Sendable {
 
     // MARK: Metrics
 
+    /// What their samples take of memory, roughly.
+    public var metricBytes: Int { self.store.bytes }
+
     public mutating func record(
         _ tally: Tally,
         of metric: Metric,

@@ -13,7 +13,8 @@ Process = collections.namedtuple("Process", ["name", "pid", "path", "port"], def
 
 # `memory` is what the process has for itself, `kept` is that without the caches of its database:
 # they fill up to their limits for a quarter of an hour, and would hide what only grows. So would
-# the supervisor's film, which fills up for an hour, and its index of the ledgers' conflicts.
+# the supervisor's film, which fills up for an hour, its index of the ledgers' conflicts, and
+# CloudWatch's metrics, which fill up for a day.
 # Likewise `disk` is all its files, and `stored` is that without the journal's garbage and spare files.
 Sample = collections.namedtuple(
     "Sample", ["at", "memory", "kept", "descriptors", "threads", "disk", "stored"])
@@ -53,7 +54,7 @@ def node_bytes(port):
 def film_bytes(port):
     with Connection(port, timeout=1) as connection:
         size = connection.get("/v1/film/size")
-    return size["bytes"] + size["conflictBytes"]
+    return size["bytes"] + size["conflictBytes"] + size.get("metricBytes", 0)
 
 
 def directory_bytes(path):

@@ -34,6 +34,8 @@ import Protocols
         }
     }
 
+    var metricBytes: Int { self.watches.values.reduce(0) { $0 + $1.metricBytes } }
+
     subscript(region: String) -> CloudWatch {
         get {
             self.open(region)

@@ -10,11 +10,12 @@ extension Supervisor {
         case (.get, "/v1"): return ControlAnswer(200, self.index)
         case (.get, "/v1/status"): return ControlAnswer(200, await self.status())
         case (.get, "/v1/film/size"):
-            let (film, conflicts) = (self.camera.film.momentBytes, self.conflicts.bytes)
-            return ControlAnswer(
-                200,
-                ["bytes": .integer(film), "conflictBytes": .integer(conflicts)]
-            )
+            let size: JSONValue = [
+                "bytes": .integer(self.camera.film.momentBytes),
+                "conflictBytes": .integer(self.conflicts.bytes),
+                "metricBytes": .integer(self.services.monitoring.metricBytes),
+            ]
+            return ControlAnswer(200, size)
         case (.get, "/v1/lag"): return ControlAnswer(200, await self.lag())
         case (.get, "/v1/lag/indexes"): return ControlAnswer(200, await self.indexLag())
         case (.get, "/v1/conflicts"):

@@ -54,7 +54,7 @@ struct MetricStore: Sendable {
 
     private var entries: [Metric: Entry] = [:]
     private var turn = 0
-    private var bytes = 0
+    private(set) var bytes = 0
 
     mutating func record(_ tally: Tally, of metric: Metric, unit: String, at second: Int) {
         guard tally.count > 0 else { return }
