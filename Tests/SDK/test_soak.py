@@ -18,7 +18,7 @@ import clients  # noqa: E402
 import faults  # noqa: E402
 import run  # noqa: E402
 import samples  # noqa: E402
-import strong  # noqa: E402
+import strong_table  # noqa: E402
 import trends  # noqa: E402
 from client import ServiceError  # noqa: E402
 
@@ -140,9 +140,10 @@ def test_readers_know_what_must_be_there(change, violations):
     (ServiceError(500, ""), 1, 0), (ServiceError(500, ""), 2, 0), (TimeoutError(), 2, 0),
 ])
 def test_adders_know_how_far_they_can_have_counted(first, second, violations):
-    load = types.SimpleNamespace(seed=1, port=1, global_port=1, violations=[], tally=strong.Tally())
+    load = types.SimpleNamespace(
+        seed=1, port=1, global_port=1, violations=[], tally=strong_table.Tally())
     for region, outcome in zip(REGIONS, (first, second)):
-        adder = strong.Adder(load, region, 0, 1)
+        adder = strong_table.Adder(load, region, 0, 1)
         adder.call = mock.Mock(side_effect=[
             {"Attributes": {"n": {"N": str(outcome)}}} if isinstance(outcome, int) else outcome])
         with contextlib.suppress(ServiceError, OSError):

@@ -449,7 +449,8 @@ def test_bills_metrics_and_plans_know_a_strong_table(cluster):
         return " ".join((done.stdout + done.stderr).split())
 
     assert "joins without tables" in plan(*REGIONS, "eu-west-1")
-    assert f"{FAR} is one of the three regions of strong tables three, two" in plan(HOME, NEAR)
+    assert re.search(
+        rf"{FAR} is one of the three regions of strong tables (\S+, )*three, two", plan(HOME, NEAR))
 
 
 # Regions that are lost

@@ -10,7 +10,7 @@ import time
 
 import accounts
 import clients
-import strong
+import strong_table
 import trends
 from client import ServiceError
 from cluster import HOME, BenchError, Cluster, in_parallel
@@ -121,7 +121,7 @@ class Run:
             lambda: cluster.create_table(clients.SHARED, regions=cluster.regions),
             lambda: cluster.create_table(clients.STANDING, sort=True, regions=cluster.regions),
             lambda: cluster.create_defined_table(accounts.definition(), regions=cluster.regions),
-            lambda: strong.create(cluster)])
+            lambda: strong_table.create(cluster)])
         accounts.open_accounts(cluster)
         clients.stand(cluster)
         cluster.wait_drained(clients.STANDING)

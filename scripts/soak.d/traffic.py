@@ -4,7 +4,7 @@ import contextlib
 import threading
 import time
 
-import strong
+import strong_table
 from accounts import Banker, Follower
 from client import Connection
 from clients import Mover, Reader, Rival, Roamer
@@ -20,7 +20,8 @@ class Traffic:
         (Rival, 2, 0.12), (Roamer, 1, 0.4), (Mover, 1, 0.25), (Reader, 1, 0.6), (Maker, 1, 0.4),
         (Banker, 1, 0.3), (Follower, 1, 1))
     STRONG_CLIENTS = (
-        (strong.StrongRival, 1, 0.15), (strong.StrongMover, 1, 0.4), (strong.Adder, 1, 0.4))
+        (strong_table.StrongRival, 1, 0.15), (strong_table.StrongMover, 1, 0.4),
+        (strong_table.Adder, 1, 0.4))
 
     def __init__(self, cluster, seed, slowness=1):
         self.port = cluster.gateway_port
@@ -31,11 +32,12 @@ class Traffic:
         self.ended = threading.Event()
         # What no fault excuses.
         self.violations = []
-        self.tally = strong.Tally()
+        self.tally = strong_table.Tally()
         self.clients = [
             kind(self, region, number, pause * slowness)
             for kinds, regions in (
-                (self.CLIENTS, self.regions), (self.STRONG_CLIENTS, strong.regions_of(cluster)))
+                (self.CLIENTS, self.regions),
+                (self.STRONG_CLIENTS, strong_table.regions_of(cluster)))
             for region in regions
             for kind, count, pause in kinds
             for number in range(count)]
