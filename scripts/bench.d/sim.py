@@ -15,7 +15,9 @@ BIG = "20x50"
 def simulate(binary, shape, rate, seconds, reads):
     """One run without faults and checks; what it printed, as an object."""
     words = [str(binary), "sim", "--seed", "1", "--shape", shape, "--rate", str(rate), "--for",
-             f"{seconds}s", "--reads", str(reads), "--faults", "none", "--check", "none", "--json"]
+             f"{seconds}s", "--reads", str(reads), "--faults", "none", "--check", "none", "--json",
+             # Else the seed draws indexes, streams and batches, and others with each new kind.
+             "--tables", "plain", "--requests", "single"]
     result = subprocess.run(words, capture_output=True, text=True)
     if result.returncode != 0:
         raise BenchError(f"{' '.join(words)}: {result.stdout}{result.stderr}")
