@@ -5,7 +5,9 @@ The texts of refusals are those that AWS gives; what is assumed is marked in doc
 import collections
 import concurrent.futures
 import json
+import os
 import re
+import signal
 
 import pytest
 from botocore.exceptions import ClientError
@@ -209,6 +211,28 @@ def test_of_two_regions_that_delete_each_other_across_a_cut_that_with_a_quorum_k
     assert set(cluster.items(name, NEAR)) == {"before", "after"}
     assert name not in cluster.client(HOME).list_tables()["TableNames"]
     assert "\nformat 16\n" in (cluster.data(f"{NEAR}-a") / "identity").read_text()
+
+
+def test_when_the_region_that_was_to_keep_it_is_given_up_another_one_does(cluster_factory):
+    cluster = cluster_factory(text=regions_text(*REGIONS, nodes=1, partitions_per_table=2))
+    make_strong(cluster, create(cluster, "orphan"))
+    cluster.put("orphan", HOME, "kept")
+    # So the others cannot have left by the time that it stops.
+    cluster.fault("slow", HOME, "rest", "--latency", "350ms")
+    [node] = cluster.nodes(HOME)
+    cluster.client(HOME).update_table(TableName="orphan", **members("Delete", witness=False))
+    os.kill(node["pid"], signal.SIGSTOP)
+    cluster.fault("region-down", HOME)
+    cluster.stop()
+    cluster.start("--fresh-region", HOME)
+
+    def holders():
+        return [region for region in REGIONS if cluster.client(region).list_tables()["TableNames"]]
+
+    wait_until(lambda: len(holders()) == 1, 60, "one region being left")
+    [survivor] = holders()
+    write(cluster, "orphan", survivor, "later")
+    assert set(cluster.items("orphan", survivor)) == {"kept", "later"}
 
 
 def test_what_cannot_be_made_strong(cluster):

@@ -99,8 +99,10 @@ extension Supervisor {
         guard !joining.isEmpty else { return }
         await self.changes.look()
         let regions = self.regionNames.filter { !self.options.admission.joining.contains($0) }
+        // A strong table takes no new replica.
+        let strong = Set(self.changes.census.strongTables.map(\.name))
         let donor = regions.lazy.map { region in
-            (region, self.changes.census.tableNames(in: region))
+            (region, self.changes.census.tableNames(in: region).filter { !strong.contains($0) })
         }.first { !$0.1.isEmpty }
         for region in joining {
             self.say(

@@ -75,7 +75,7 @@ extension Node {
 
     /// Has the first partitions of strong tables that are dissolved ask their shared logs.
     mutating func askLogsForSurvivors() {
-        for (partition, log) in self.dissolves.asked(self.catalog) {
+        for (partition, log) in self.dissolves.asked(self.catalog, self.groups) {
             if self.led(partition.id) != nil {
                 self.askToSurvive(partition.id, log: log)
             } else if let node = self.workNode(for: partition) {

@@ -35,8 +35,14 @@ public struct StrongReport: Sendable {
         self.voters = strong.voters
         self.witness = strong.witness
         self.gone = strong.voters.filter { global[$0] == nil }
-        self.leaving = strong.voters.filter { global[$0]?.status == .deleting }
-        let isDissolved = self.gone.count + self.leaving.count == strong.voters.count - 1
+        // The survivor can end a log before its catalog is heard here.
+        let isEnded = catalog.partitions(of: table.id).contains {
+            groups[$0.id]?.voterStatus(now: now) != nil && groups[$0.id]?.takesSubmissions == false
+        }
+        let isDissolved = global.isLast(catalog.region)
+        self.leaving = strong.voters.filter {
+            global[$0]?.status == .deleting || $0 == catalog.region && isEnded && !isDissolved
+        }
         self.logs = catalog.partitions(of: table.id).map { partition in
             guard let group = groups[partition.id], group.leads(peers, now: now) else { return nil }
             if !group.isStrong, isDissolved { return .over }

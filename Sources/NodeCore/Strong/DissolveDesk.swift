@@ -48,10 +48,15 @@ struct DissolveDesk {
     }
 
     /// The partitions whose logs are to be asked: for those who wait, and where a survivor is lost.
-    func asked(_ catalog: Catalog) -> [(partition: PlacedPartition, log: UInt64)] {
-        let vacant = catalog.tables.filter {
-            $0.global?.lacksSurvivor(in: catalog.region) == true
-                && !$0.isWitness(in: catalog.region)
+    func asked(_ catalog: Catalog, _ groups: GroupTable)
+        -> [(partition: PlacedPartition, log: UInt64)]
+    {
+        let vacant = catalog.tables.filter { table in
+            guard let global = table.global, table.isStrong, !table.isWitness(in: catalog.region)
+            else { return false }
+            // It may have ended the logs before its catalog was heard here.
+            let named = catalog.partitions(of: table.id).first.flatMap { groups[$0.id]?.survivor }
+            return named.map { global[$0] == nil } ?? global.lacksSurvivor(in: catalog.region)
         }
         return (self.waiting.compactMap { catalog.table($0.table) } + vacant).compactMap { table in
             guard let first = catalog.partitions(of: table.id).first, let global = table.global
