@@ -72,6 +72,8 @@ extension Clients {
             let now = self.world.now.nanoseconds
             self.history?.append(.info(Doubt(id: part.id, error: text, time: now)))
         case .replicatedWriteConflict where self.isStrong: self.refuse(part, Self.conflict)
+        case .accessDenied where self.mayBeDenied && self.isStrong:
+            self.refuse(part, "AccessDeniedException")
         case .resourceNotFound where self.leaving.contains(pending.drawn.region):
             self.refuse(part, "ResourceNotFoundException")
         case let kind?:
