@@ -20,7 +20,7 @@ let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))
 
 let offTheDataPath: Set = [
     "Protocols", "Monitoring", "FaultInjection", "Scaling", "Backups", "Pricing", "Topology",
-    "Views", "DaxControl",
+    "Views", "DaxControl", "Audit", "Locksmith",
     "Fleet", "Buckets", "Snapshots", "Terminal", "Shell", "Porter", "Laboratory",
 ]
 
@@ -36,6 +36,7 @@ let plain =
 
 let cold: Set = [
     "FaultInjection", "Backups", "Pricing", "DaxControl", "Snapshots", "Terminal", "Shell",
+    "Locksmith",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -156,6 +157,15 @@ let package = Package(
         // Where a global name leads, by the rules of Route 53.
         module("Routing", ["Primitives", "HTTP"]),
 
+        // Whose request it is, and whether they may.
+        module("Signatures", ["CCrypto", "Primitives", "HTTP"]),
+        module("Policies", ["Primitives", "HTTP"]),
+        module(
+            "Access",
+            ["Primitives", "DataModel", "Expressions", "PartiQL", "HTTP", "Service", "Policies"]
+        ),
+        module("Audit", ["Primitives", "HTTP"]),
+
         // What traffic would cost on the service.
         module("Pricing", ["HTTP", "Primitives"], files: "Data"),
 
@@ -211,6 +221,13 @@ let package = Package(
                 "History",
             ]
         ),
+        module(
+            "Doorkeeper",
+            [
+                "Gateway", "EventLoop", "HTTP", "Primitives", "Service", "Topology", "Signatures",
+                "Policies", "Access", "Audit",
+            ]
+        ),
         module("Views", ["HTTP", "Primitives"], files: "Page"),
         module(
             "Fleet",
@@ -229,6 +246,10 @@ let package = Package(
                 "Primitives", "DataModel", "Tables", "Archive", "RocksStore", "EventLoop", "HTTP",
                 "Service", "Fleet", "Interchange", "Buckets", "Compression",
             ]
+        ),
+        module(
+            "Locksmith",
+            ["Access", "Audit", "EventLoop", "Fleet", "HTTP", "Policies", "Primitives", "Topology"]
         ),
         module("Terminal", ["EventLoop", "HTTP", "Views", "Fleet"]),
         module(
@@ -262,7 +283,7 @@ let package = Package(
                 "NodeHost", "Gateway", "Recorder", "Fleet", "Laboratory", "Terminal", "Shell",
                 "Porter",
                 "Topology", "Primitives",
-                "HTTP", "Tracing", "Jobs", "CacheHost",
+                "HTTP", "Tracing", "Jobs", "CacheHost", "Doorkeeper", "Locksmith",
             ],
             exclude: ["README.md"],
             swiftSettings: settings
@@ -318,6 +339,9 @@ let package = Package(
         tests("MonitoringTests", ["Monitoring", "Protocols", "HTTP", "Primitives"]),
         tests("ScalingTests", ["Scaling", "Monitoring", "Protocols", "HTTP", "Primitives"]),
         tests("DaxControlTests", ["DaxControl", "Protocols", "HTTP", "Primitives"]),
+        tests("SignaturesTests", ["Signatures", "HTTP", "Primitives"], fixtures: ["Examples"]),
+        tests("PoliciesTests", ["Policies", "HTTP", "Primitives"], fixtures: ["Cases"]),
+        tests("AccessTests", ["Access", "Audit", "Policies", "Service", "HTTP", "Primitives"]),
         tests("RoutingTests", ["Routing", "Primitives"]),
         tests("BackupsTests", ["Backups", "HTTP", "Primitives"]),
         tests("PlacementTests", ["Placement", "Primitives"]),

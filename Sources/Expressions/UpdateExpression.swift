@@ -35,6 +35,16 @@ extension UpdateExpression {
     /// The attributes that the update changes or could change, sorted, each once.
     public var attributes: [[UInt8]] { self.projection.attributes }
 
+    /// The attributes whose values it reads: `b` of `SET a = b`.
+    public var operandAttributes: [[UInt8]] {
+        self.operands.compactMap { operand in
+            switch operand {
+            case .path(let path), .ifNotExists(let path, _): self.paths.attribute(of: path)
+            case .value, .listAppend, .plus, .minus, .invalid: nil
+            }
+        }
+    }
+
     /// The part of an item that the update's paths lead to: what `UPDATED_OLD` returns of the item
     /// before the update, and `UPDATED_NEW` of the one after it.
     public func updatedAttributes(of item: Item) -> Item { self.projection.apply(to: item) }

@@ -22,7 +22,7 @@ final class ClientConnection {
     /// The region whose port was called; nil on the shared port.
     let portRegion: Region?
     /// It came to the proxy of the global endpoint.
-    private let isProxied: Bool
+    let isProxied: Bool
     /// Where the proxy sent its latest request.
     private var routedTo: Region?
     private var parser = RequestParser()
@@ -40,6 +40,10 @@ final class ClientConnection {
     var record: (any RequestRecord)?
     /// Of a request that a node has, and of which the client is told nothing.
     private var unanswered: (any RequestRecord)?
+    /// Of the client; the kernel is asked once.
+    private(set) lazy var address = self.tcp.peer?.text
+    /// Tells the door how the request under way has ended.
+    @exclusivity(unchecked) var onEnd: ((VisitAnswer?) -> Void)?
     /// The span of the request under way.
     @exclusivity(unchecked) private var trace: TracedRequest?
     /// Whether bytes of the request under way may have reached a node.
@@ -96,6 +100,13 @@ final class ClientConnection {
     /// Passes a node's response on, and goes on with the next request.
     func answer(_ response: HTTPResponse, from parser: ResponseParser) {
         self.takeRecord()?.answered(response, parser.bytes)
+        self.onEnd.take()?(
+            VisitAnswer(
+                status: response.status,
+                body: parser.bytes[response.body],
+                requestID: parser.bytes[response.requestID]
+            )
+        )
         guard self.state == .busy else { return }
         self.count(isError: Traffic.blamesService(response.status, parser.bytes[response.body]))
         self.trace.take()?
@@ -131,15 +142,41 @@ final class ClientConnection {
         return self.record
     }
 
+    /// The door lets it go no further: below 500 that is no failure of the region.
+    func refuse(status: Int, name: String, body: [UInt8]) {
+        self.takeRecord()?.refused(name)
+        self.answer(status: status, .amazonJSON, body, isError: status >= 500)
+    }
+
     func answer(status: Int, _ type: ContentType, _ body: [UInt8]) {
-        guard self.state == .busy else { return }
         // Whatever its status: the gateway answers for a region only where that fails.
-        self.count(isError: status >= 400)
+        self.answer(status: status, type, body, isError: status >= 400)
+    }
+
+    private func answer(status: Int, _ type: ContentType, _ body: [UInt8], isError: Bool) {
+        let onEnd = self.onEnd.take()
+        guard self.state == .busy else {
+            onEnd?(VisitAnswer(status: status, body: body[...], requestID: []))
+            return
+        }
+        self.count(isError: isError)
         self.trace.take()?.answered(status: status, body: body[...], at: self.gateway.loop.now)
         var head = ResponseHead(status: status, contentType: type, keepsAlive: self.keepsAlive)
         head.isHead = self.method == .head
-        self.tcp.append { self.gateway.writer.append(head, body: body, to: &$0) }
+        var id: ArraySlice<UInt8> = []
+        self.tcp.append { out in
+            let start = out.count
+            self.gateway.writer.append(head, body: body, to: &out)
+            if onEnd != nil { id = Self.requestID(of: Array(out[start...])) }
+        }
+        onEnd?(VisitAnswer(status: status, body: body[...], requestID: id))
         self.finish()
+    }
+
+    private static func requestID(of answer: [UInt8]) -> ArraySlice<UInt8> {
+        var parser = ResponseParser()
+        parser.append(answer)
+        return (try? parser.next()).map { parser.bytes[$0.requestID] } ?? []
     }
 
     private func count(isError: Bool) {
@@ -294,14 +331,40 @@ final class ClientConnection {
     private func passesToService(in region: Region) -> Bool {
         guard let request = self.request,
             let service = ServiceRelay.service(of: request, self.parser.bytes),
-            let relay = self.gateway.services
+            self.gateway.services != nil
         else { return false }
-        relay.pass(request, self.parser.bytes, to: service, in: region.name, for: self)
+        self.knock(for: region, service: service)
         return true
     }
 
+    /// Has the door look at the request, if there is one.
+    func knock(for region: Region, service: String? = nil) {
+        guard let door = self.gateway.door else { return self.pass(to: region, service: service) }
+        guard self.isWaiting, let request = self.request else { return }
+        door.admit(
+            Visit(
+                client: self,
+                target: region,
+                request: request,
+                service: service,
+                regions: RegionDirectory(gateway: self.gateway)
+            )
+        )
+    }
+
+    /// Hands the request to whoever carries it out.
+    func pass(to region: Region, service: String?) {
+        if let service, let request = self.request {
+            self.isSent = true
+            self.gateway.services?
+                .pass(request, self.parser.bytes, to: service, in: region.name, for: self)
+        } else if !self.passesToBackups(in: region) {
+            region.dispatch(self)
+        }
+    }
+
     /// Hands an operation on backups, which the endpoint's faults have let pass, to the supervisor.
-    func passesToBackups(in region: Region) -> Bool {
+    private func passesToBackups(in region: Region) -> Bool {
         guard let target = self.request?.operation, let relay = self.gateway.services,
             relay.isOfBackups(target, self.parser.bytes), self.isWaiting,
             let request = self.request, request.method == .post
@@ -370,6 +433,7 @@ final class ClientConnection {
                 .elementsEqual(Self.controlPrefix)
     }
 
+    var bytes: [UInt8] { self.parser.bytes }
     var path: String { String(decoding: self.parser.bytes[self.pathRange], as: UTF8.self) }
     var body: [UInt8] { Array(self.parser.bytes[self.request?.body ?? 0..<0]) }
     var isControl: Bool { self.request?.isControl ?? false }
@@ -412,6 +476,7 @@ final class ClientConnection {
             (self.unanswered ?? self.record)?.left()
         } else {
             self.takeRecord()?.refused("the client has gone")
+            self.onEnd.take()?(nil)
         }
         self.gateway.clientClosed(self)
     }

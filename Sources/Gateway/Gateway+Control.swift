@@ -4,7 +4,7 @@ import Tracing
 
 /// The gateway's own endpoints, on the shared port only: `GET /_atoll/status`,
 /// `GET /_atoll/usage`, `POST /_atoll/endpoint`, `POST /_atoll/drain`, `POST /_atoll/reload`,
-/// `POST /_atoll/remark` and `/_atoll/route`.
+/// `POST /_atoll/remark`, `POST /_atoll/door` and `/_atoll/route`.
 extension Gateway {
     func control(_ client: ClientConnection) {
         switch (client.method, client.path) {
@@ -15,6 +15,7 @@ extension Gateway {
             (.post, "/_atoll/drain") where !client.isControl,
             (.post, "/_atoll/reload") where !client.isControl,
             (.post, "/_atoll/route") where !client.isControl,
+            (.post, "/_atoll/door") where !client.isControl,
             (.post, "/_atoll/remark") where !client.isControl:
             // Only a program sends this header; a page in a browser cannot.
             self.reply(client, 403, ["error": "POST needs the header x-atoll-control: 1"])
@@ -28,13 +29,24 @@ extension Gateway {
         case (.post, "/_atoll/drain"): self.drain(client)
         case (.post, "/_atoll/reload"): self.reload(client)
         case (.post, "/_atoll/remark"): self.remark(client)
+        case (.post, "/_atoll/door"): self.askDoor(client)
         case (.get, "/_atoll/route"), (.post, "/_atoll/route"): self.route(client)
         default:
             let known =
                 "known are /_atoll/status, /_atoll/endpoint, /_atoll/drain, /_atoll/reload, "
-                + "/_atoll/usage, /_atoll/route and /_atoll/remark"
+                + "/_atoll/usage, /_atoll/route, /_atoll/door and /_atoll/remark"
             self.reply(client, 404, ["error": .string(known)])
         }
+    }
+
+    private func askDoor(_ client: ClientConnection) {
+        guard let door = self.door else {
+            return self.reply(client, 409, ["error": "the topology says nothing of security"])
+        }
+        guard let question = try? JSONValue(parsing: client.body) else {
+            return self.reply(client, 400, ["error": "the body is not JSON"])
+        }
+        door.control(question, RegionDirectory(gateway: self)) { self.reply(client, $0, $1) }
     }
 
     private func reload(_ client: ClientConnection) {

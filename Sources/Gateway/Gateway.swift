@@ -26,6 +26,8 @@ public final class Gateway {
     private let address: ListenAddress
     /// Keeps the history, when one was asked for.
     let recorder: (any TrafficRecorder)?
+    /// Nil when everybody may come in, unseen.
+    let door: (any Door)?
     let tracer: Tracer?
     /// Open connections of clients; there is room for so many.
     private var clients: [ObjectIdentifier: ClientConnection] = [:]
@@ -38,6 +40,7 @@ public final class Gateway {
     public init(
         _ configuration: GatewayConfiguration,
         recorder: (any TrafficRecorder)? = nil,
+        door: (any Door)? = nil,
         on loop: EventLoop
     ) {
         self.loop = loop
@@ -48,6 +51,7 @@ public final class Gateway {
         self.regions = configuration.regions.map { Region($0, loop, configuration) }
         self.writer = ResponseWriter(seed: loop.now)
         self.recorder = recorder
+        self.door = door
         self.services = configuration.servicesPort.map {
             ServiceRelay(port: $0, loop, configuration)
         }
@@ -61,7 +65,12 @@ public final class Gateway {
 
     /// Listens on every port and begins to look for nodes.
     public func start() throws(LoopError) {
-        if let recorder = self.recorder { self.loop.onTurnEnd = { recorder.flush() } }
+        if self.recorder != nil || self.door != nil {
+            self.loop.onTurnEnd = { [recorder, door] in
+                recorder?.flush()
+                door?.flush()
+            }
+        }
         self.listeners = try self.listen(port: self.port) { self.accept($0, for: nil) }
         self.port = self.listeners[0].port
         let interval = self.limits.patience.sweepInterval
@@ -93,9 +102,10 @@ public final class Gateway {
         }
         for client in self.clients.values { client.tcp.abort() }
         self.tracer?.close()
-        guard let recorder = self.recorder else { return }
+        guard self.recorder != nil || self.door != nil else { return }
         self.loop.onTurnEnd = nil
-        recorder.close()
+        self.recorder?.close()
+        self.door?.close()
     }
 
     /// Serves these regions, by these nodes, from now on; faults in force stay so.
@@ -247,8 +257,8 @@ public final class Gateway {
                 .text,
                 Array("healthy: dynamodb.\(region.name).amazonaws.com ".utf8)
             )
-        } else if !client.passesToBackups(in: region) {
-            region.dispatch(client)
+        } else {
+            client.knock(for: region)
         }
     }
 

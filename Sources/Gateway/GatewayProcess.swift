@@ -7,6 +7,7 @@ public enum GatewayProcess {
     public static func run(
         _ configuration: GatewayConfiguration,
         recorder: (EventLoop) throws(LoopError) -> (any TrafficRecorder)?,
+        door: (EventLoop) throws(LoopError) -> (any Door)?,
         diesWithParent: Bool
     ) throws(GatewayError) {
         raiseFileDescriptorLimit()
@@ -15,7 +16,12 @@ public enum GatewayProcess {
             if diesWithParent { try loop.dieWithParent { loop.stop() } }
             try loop.onSignal(SIGTERM) { loop.stop() }
             try loop.onSignal(SIGINT) { loop.stop() }
-            let gateway = Gateway(configuration, recorder: try recorder(loop), on: loop)
+            let gateway = Gateway(
+                configuration,
+                recorder: try recorder(loop),
+                door: try door(loop),
+                on: loop
+            )
             try gateway.start()
             loop.run()
             gateway.stop()

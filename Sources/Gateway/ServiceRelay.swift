@@ -71,7 +71,7 @@ final class ServiceRelay {
         in region: String,
         for client: ClientConnection
     ) {
-        // Experiments break things, and no signature is checked: a page must not start any.
+        // Experiments break things, and signatures may be ignored: a page must not start any.
         guard request.origin.isEmpty, request.fetchSite.isEmpty else {
             return client.answer(.refused(403, "Pages in a browser may not ask \(service) here."))
         }

@@ -11,11 +11,17 @@ public struct HTTPRequestBuilder: Sendable {
         self.host = host
     }
 
+    /// Marks what Atoll's own commands and processes ask: from this machine it needs no signature.
+    ///
+    /// A page in a browser cannot send it.
+    public static let toolHeader = "x-atoll-tool"
+
     /// A request of AWS's JSON protocol, without a signature.
     public static func amazonJSON(_ operation: String, host: String) -> HTTPRequestBuilder {
         var builder = HTTPRequestBuilder(method: "POST", target: "/", host: host)
         builder.setHeader("X-Amz-Target", operation)
         builder.setHeader("Content-Type", "application/x-amz-json-1.0")
+        builder.setHeader(self.toolHeader, "1")
         return builder
     }
 

@@ -32,6 +32,7 @@ extension NodeHost {
         case (false, "streams"): self.reply(request, self.streams())
         case (false, "usage"): self.tellUsage(request)
         case (false, "resources"): self.reply(request, self.resources())
+        case (false, "access"): self.reply(request, self.access(request))
         case (true, _): self.change(request, name)
         default:
             self.refuse(
@@ -40,7 +41,7 @@ extension NodeHost {
                 "no such page; there are status, lag, changes, conflicts, transactions, streams, "
                     + "triggers, digest, arrivals, copies, ring, links, clock, replication, "
                     + "partitions, usage, resources, survey, reshape, shards, reload, relief, "
-                    + "archive, copy, peek, probe, load and finals"
+                    + "access, archive, copy, peek, probe, load and finals"
             )
         }
     }

@@ -97,6 +97,7 @@ public struct SnapshotCommands {
                 hint: "Start a cluster from it: \(start)"
             )
         }
+        try self.checkDoors(of: directory, stayWith: stage.topology, word)
         let answer = try self.ask(cluster, "load", stage.scratch)
         let end = try FleetLoop.poll(for: Self.patience, every: 4) { () -> ClusterState? in
             let state = ClusterState.read(from: directory) ?? cluster
@@ -132,6 +133,22 @@ public struct SnapshotCommands {
         }
         if let past = answer["recording"]?.string { text += "  recorded until now: \(past)\n" }
         self.console.print(text)
+    }
+
+    /// A snapshot brings its topology along, which must not open a closed cluster.
+    private func checkDoors(
+        of directory: ClusterDirectory,
+        stayWith topology: Topology,
+        _ word: String
+    ) throws(ClusterError) {
+        let running = try? Topology.load(nameOrPath: directory.topologyFile, defaultName: "atoll")
+        guard let security = running?.security, !security.isOff, security != topology.security
+        else { return }
+        throw ClusterError(
+            "\(word) has security: \(topology.security.text), and the cluster: \(security.text)",
+            hint: "Start a cluster of its own from it: atoll up --snapshot "
+                + "\(StartCommand.quoted(word)) --cluster NAME --port-offset 1000"
+        )
     }
 
     /// Puts the data in their place.

@@ -8,7 +8,7 @@ extension Topology {
         "ttl-sweep", "item-collection-limit", "eventual-reads", "shard-age", "stream-retention",
         "stream-limit", "kinesis", "split-size", "split-read-units", "split-write-units",
         "split-after", "merge-after", "capacity", "backup-limit", "s3", "export-period", "dax",
-        "global-endpoint", "time",
+        "global-endpoint", "time", "security",
     ]
 
     /// Every key at every level, each once; the manual names them all.
@@ -17,7 +17,7 @@ extension Topology {
         let nested = TopologyReader.regionKeys + TopologyReader.networkKeys + DaxSettings.keys
         let all =
             Self.keys + nested + TopologyReader.replicationKeys + TopologyReader.clockKeys + ports
-            + RoutingSettings.keys
+            + RoutingSettings.keys + SecuritySettings.keys
         return Set(all).sorted()
     }
 
@@ -140,6 +140,7 @@ extension TopologyReader {
             regionLinks: self.network.links
         )
         topology.routing = routing
+        topology.security = self.security(fields["security"])
         topology.tables = self.tables(fields)
         topology.replication = self.replication(fields["replication"])
         guard self.faults.isEmpty else { return nil }

@@ -119,6 +119,7 @@ public struct Topology: Equatable, Sendable {
     public internal(set) var replication = ReplicationDelay.none
     /// Nil when it has no global endpoint.
     public internal(set) var routing: RoutingSettings?
+    public internal(set) var security = SecuritySettings()
 
     // MARK: Lookup
 

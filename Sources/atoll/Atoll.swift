@@ -3,6 +3,7 @@ import Glibc
 import HTTP
 import Jobs
 import Laboratory
+import Locksmith
 import NodeHost
 import Porter
 import Service
@@ -22,7 +23,8 @@ import Topology
 
     private static func run(_ words: [String]) -> Int32 {
         let console = Console()
-        let commands = CommandCatalog.all + PorterCommands.all + LaboratoryCommands.all
+        let commands =
+            CommandCatalog.all + PorterCommands.all + LocksmithCommands.all + LaboratoryCommands.all
         do throws(UsageError) {
             switch try ArgumentParser(commands: commands).parse(words) {
             case .help(let path):
@@ -67,6 +69,7 @@ import Topology
             if let code = JobCommand.run(command) { return code }
             if let code = TopCommand.run(command, console) { return code }
             if let code = PorterCommands.run(command, console) { return code }
+            if let code = LocksmithCommands.run(command, console) { return code }
             if let code = SQLCommand.run(command, console) { return code }
             if let code = SnapshotCommands.run(command, console, .stores) { return code }
             guard let code = FleetCommands.run(command, console, .stores) else {

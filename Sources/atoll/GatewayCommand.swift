@@ -1,3 +1,4 @@
+import Doorkeeper
 import EventLoop
 import Fleet
 import Gateway
@@ -38,7 +39,7 @@ enum GatewayCommand {
             if let address = command.value("--listen").flatMap({ ListenAddress($0) }) {
                 configuration.address = address
             }
-            return self.serve(configuration, history, command, console)
+            return self.serve(configuration, history, topology.security, command, console)
         } catch {
             console.error(error.message, hint: error.hint)
             return ExitCode.failed
@@ -82,6 +83,7 @@ enum GatewayCommand {
     private static func serve(
         _ configuration: GatewayConfiguration,
         _ history: HistorySettings?,
+        _ security: SecuritySettings,
         _ command: ParsedCommand,
         _ console: Console
     ) -> Int32 {
@@ -96,6 +98,15 @@ enum GatewayCommand {
                 recorder: { (loop) throws(LoopError) in
                     guard let history else { return nil }
                     return try HistoryRecorder(history, on: loop)
+                },
+                door: { (loop) throws(LoopError) in
+                    guard !security.isOff else { return nil }
+                    return try Doorkeeper(
+                        security,
+                        keysFile: command.value("--keys") ?? "keys.json",
+                        auditFile: command.value("--audit") ?? "audit.jsonl",
+                        on: loop
+                    )
                 },
                 diesWithParent: command.has("--die-with-parent")
             )

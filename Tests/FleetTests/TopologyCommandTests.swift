@@ -61,7 +61,8 @@ struct TopologyCommandTests {
         #expect(result.exitCode == 1)
         #expect(
             result.output
-                == "topology 'three-region': unknown; there are cached, five-regions, global-ten, "
+                == "topology 'three-region': unknown; there are cached, closed, five-regions, "
+                + "global-ten, "
                 + "one-region, three-regions, two-small, or name a file; "
                 + "did you mean 'three-regions'?\n"
         )

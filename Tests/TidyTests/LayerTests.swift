@@ -11,6 +11,7 @@ import Testing
         "Checkers", "Measures", "Simulation", "Pricing", "Interchange",
         "Protocols", "Monitoring", "Backups",
         "Scaling", "FaultInjection", "DaxControl", "DaxWire", "Routing",
+        "Signatures", "Policies", "Access", "Audit",
     ]
 
     /// What each target may import; system modules included.
@@ -50,6 +51,20 @@ import Testing
         "DaxControl": ["Primitives", "HTTP", "Protocols"],
         "Backups": ["Primitives", "HTTP", "Protocols"],
         "Routing": ["Primitives", "HTTP"],
+        "Signatures": ["CCrypto", "Primitives", "HTTP"],
+        "Policies": ["Primitives", "HTTP"],
+        "Access": [
+            "Primitives", "DataModel", "Expressions", "PartiQL", "HTTP", "Service", "Policies",
+        ],
+        "Audit": ["Primitives", "HTTP"],
+        "Doorkeeper": [
+            "Gateway", "EventLoop", "HTTP", "Primitives", "Service", "Topology", "Signatures",
+            "Policies", "Access", "Audit", "Glibc",
+        ],
+        "Locksmith": [
+            "Access", "Audit", "EventLoop", "Fleet", "HTTP", "Policies", "Primitives", "Topology",
+            "Glibc",
+        ],
         "Pricing": ["HTTP", "Primitives"],
         "Interchange": ["Primitives", "DataModel", "Expressions", "HTTP", "Service"],
         "Caching": ["Primitives", "DataModel", "Expressions", "Replication", "HTTP", "Service"],
@@ -117,7 +132,7 @@ import Testing
             "NodeHost", "Gateway", "Recorder", "Service", "Fleet", "Laboratory", "Terminal",
             "Shell", "Porter",
             "Topology", "Primitives",
-            "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs", "CacheHost",
+            "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs", "CacheHost", "Doorkeeper", "Locksmith",
         ],
     ]
 

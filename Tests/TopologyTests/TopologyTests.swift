@@ -67,7 +67,8 @@ struct TopologyTests {
     @Test("no topology is shipped that is not tested")
     func allShipped() {
         let tested = [
-            "cached", "five-regions", "global-ten", "one-region", "three-regions", "two-small",
+            "cached", "closed", "five-regions", "global-ten", "one-region", "three-regions",
+            "two-small",
         ]
         #expect(Self.files.names == tested)
     }

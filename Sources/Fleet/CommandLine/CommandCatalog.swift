@@ -504,6 +504,8 @@ public enum CommandCatalog {
         --global-endpoint VALUE: as for "atoll up"
         --routes JSON: which regions are switched off, and whether health checks run
         --endpoints JSON: endpoint faults that are in force from the start
+        --keys FILE: who may ask, where the topology has signatures checked
+        --audit FILE: where calls are written down, where the topology asks for that
         \(charter)
         --die-with-parent: end when standard input closes
         \(offset)

@@ -18,6 +18,7 @@ extension Topology {
             text += "to other regions\n"
         }
         if self.tables.time.factor != 1 { text += "  long rules run at \(self.tables.time.text)\n" }
+        if !self.security.isOff { text += "  security: \(self.security.text)\n" }
         if let routing = self.routing {
             text += "  global endpoint http://127.0.0.1:\(self.globalPort), name server on port "
             text += "\(self.dnsPort)\n    \(routing.text)\n"

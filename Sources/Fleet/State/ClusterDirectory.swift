@@ -43,6 +43,9 @@ public struct ClusterDirectory: Equatable, Sendable {
     public var charterFile: String { self.path + "/charter" }
     public var starts: String { self.path + "/starts" }
     public var topologyFile: String { self.path + "/topology.yaml" }
+    /// Who may ask, by which keys and under which policies.
+    public var keysFile: String { self.path + "/keys.json" }
+    public var auditFile: String { self.path + "/audit.jsonl" }
     public var conflictNumbers: String { self.path + "/conflicts" }
     public var wrongClocks: String { self.path + "/clocks" }
     public var supervisorLog: String { self.path + "/supervisor.log" }

@@ -24,6 +24,26 @@ extension Supervisor {
         var isAsAsked: Bool
     }
 
+    /// Who can come in, unless that is this machine alone and nobody is asked for anything.
+    private func tellOfDoors() {
+        let security = self.topology.security
+        if !security.isOff { self.say("  security: \(security.text)") }
+        guard !self.options.address.isLoopback else { return }
+        self.say(
+            self.style.yellow("  open at \(self.options.address.text): ")
+                + (security.signatures == .checked
+                    ? "whoever has a key can come in; what passes is not encrypted"
+                    : "whoever reaches these ports can read and write everything;\n"
+                        + "  no credentials are checked")
+        )
+    }
+
+    private var credentialsLine: String {
+        self.topology.security.signatures == .checked
+            ? "eval \"$(atoll keys env --cluster \(self.options.cluster))\""
+            : "export AWS_ACCESS_KEY_ID=local AWS_SECRET_ACCESS_KEY=local"
+    }
+
     func announce() async {
         let trips = await self.measureRoundTrips()
         self.say(Self.endpointTable(self))
@@ -33,13 +53,7 @@ extension Supervisor {
             let doors = RouteView(json: status, style: self.style).doors
             for line in doors.split(separator: "\n") { self.say("  " + line) }
         }
-        if !self.options.address.isLoopback {
-            self.say(
-                self.style.yellow("  open at \(self.options.address.text): ")
-                    + "whoever reaches these ports can read and write everything;\n"
-                    + "  no credentials are checked"
-            )
-        }
+        self.tellOfDoors()
         if !trips.isEmpty { self.say(self.roundTripText(trips)) }
         if let traces = self.options.traces {
             self.say(
@@ -68,7 +82,7 @@ extension Supervisor {
                     export AWS_ENDPOINT_URL_APPLICATION_AUTO_SCALING=$AWS_ENDPOINT_URL_DYNAMODB
                     export AWS_ENDPOINT_URL_FIS=$AWS_ENDPOINT_URL_DYNAMODB
                     export AWS_ENDPOINT_URL_DAX=$AWS_ENDPOINT_URL_DYNAMODB
-                    export AWS_ACCESS_KEY_ID=local AWS_SECRET_ACCESS_KEY=local
+                    \(self.credentialsLine)
                     aws dynamodb list-tables --region \(region)
             """
         )

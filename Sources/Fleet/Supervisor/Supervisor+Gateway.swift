@@ -34,6 +34,11 @@ extension Supervisor {
             ]
             self.briefing.gatewayRevision = self.revision
             arguments += self.options.traces?.gatewayWords ?? []
+            if !self.topology.security.isOff {
+                arguments += [
+                    "--keys", self.directory.keysFile, "--audit", self.directory.auditFile,
+                ]
+            }
             let address = self.options.address
             if !address.isLoopback { arguments += ["--listen", address.text] }
             if self.options.recording != nil, self.gateway.historyFailure == nil {

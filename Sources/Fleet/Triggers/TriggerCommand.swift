@@ -251,6 +251,7 @@ struct TriggerCommand {
         )
         request.setHeader("Content-Type", "application/json")
         request.setHeader("Authorization", "none")
+        request.setHeader(HTTPRequestBuilder.toolHeader, "1")
         return try self.exchange(request, body, in: region)
     }
 

@@ -1,4 +1,4 @@
-import Catalog
+public import Catalog
 import Consensus
 import DataModel
 import Groups
@@ -21,6 +21,14 @@ extension Node {
 
     /// How far this node's copy of the catalog is.
     public var catalogVersion: UInt64 { self.catalog.version }
+
+    /// A table as this node's copy of the catalog has it.
+    public func table(named name: String) -> TableRecord? { self.catalog.table(named: name) }
+
+    /// The same for the table whose stream a partition keeps, which may be deleted.
+    public func table(streamedBy partition: PartitionID) -> TableRecord? {
+        self.catalog.home(of: partition).flatMap { self.catalog.streamedTable($0) }
+    }
 
     /// The catalog is known here and has a leader.
     public var isReady: Bool { self.catalogLeader != nil }

@@ -14,7 +14,7 @@ public struct TimeToLive: Equatable, Sendable {
     }
 }
 
-/// A resource policy: kept, shown, and not enforced.
+/// A resource policy: nodes keep and show it; the gateway enforces it, by wish.
 public struct ResourcePolicy: Equatable, Sendable {
     public var text: String
     /// Names this version of the policy.

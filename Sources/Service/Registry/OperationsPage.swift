@@ -7,8 +7,8 @@ extension Registry {
 
             Every operation of the services' models, and what it does here: \(self.all.count) of \
             \(self.all.count + absent) are here, the others
-            answer `UnknownOperationException`. Policies name the permissions; they are kept, not \
-            enforced.
+            answer `UnknownOperationException`. The permissions are those that policies must \
+            allow, where they are enforced ([SECURITY.md](SECURITY.md)).
             `atoll operations --markdown` prints this page.
 
             | operation | area | here | | capacity units | permission |
@@ -19,7 +19,8 @@ extension Registry {
             for operation in area.present {
                 let here = operation.isPartial ? "partly" : "yes"
                 text += "| \(operation.name) | \(area.name) | \(here) | \(operation.note) "
-                text += "| \(operation.capacity.rawValue) | \(operation.permission) |\n"
+                let actions = operation.actions.joined(separator: " ")
+                text += "| \(operation.capacity.rawValue) | \(actions) |\n"
             }
             for name in area.absent { text += "| \(name) | \(area.name) | no | | | |\n" }
         }

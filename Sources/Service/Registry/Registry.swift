@@ -149,7 +149,7 @@ public enum OperationDecoder {
 
 extension ServiceError {
     /// The service says nothing more than the error's name; here a message tells what there is.
-    static func unknownOperation(_ target: ArraySlice<UInt8>) -> ServiceError {
+    public static func unknownOperation(_ target: ArraySlice<UInt8>) -> ServiceError {
         let text = String(decoding: target.prefix(100), as: UTF8.self)
         let name = text.split(separator: ".").last.map(String.init) ?? ""
         let hint = "\"atoll operations\" lists all, and what each does here"

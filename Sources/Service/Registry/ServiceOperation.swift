@@ -39,8 +39,8 @@ public final class ServiceOperation: Sendable {
     public let api: API
     public let need: Need
     public let capacity: CapacityRule
-    /// What policies must allow.
-    public let permission: String
+    /// The actions that policies must allow; of several, each for the members of its kind.
+    public let actions: [String]
     /// What there is to say of it here.
     public let note: String
     /// Some parameters or effects are missing; the note says which.
@@ -68,8 +68,7 @@ public final class ServiceOperation: Sendable {
         self.api = api
         self.need = need
         self.capacity = capacity
-        self.permission = (permissions.isEmpty ? [name] : permissions)
-            .map { api.permissions + $0 }.joined(separator: " ")
+        self.actions = (permissions.isEmpty ? [name] : permissions).map { api.permissions + $0 }
         self.note = note
         self.isPartial = isPartial
         self.isOfSupervisor = isOfSupervisor

@@ -228,7 +228,7 @@ struct ItemParameters {
 }
 
 /// The table that a request names.
-enum RequestedTable {
+public enum RequestedTable {
     /// Whether there is nothing to say against a name; a good one has a byte for each character.
     static func isGood(_ name: String) -> Bool {
         3...255 ~= name.utf8.count && self.isName(name)
@@ -252,7 +252,7 @@ enum RequestedTable {
     }
 
     /// A table's name; of an ARN (`arn:aws:dynamodb:region:account:table/NAME`) the name in it.
-    static func name(_ text: String) -> String {
+    public static func name(_ text: String) -> String {
         guard text.utf8.starts(with: "arn:".utf8),
             let slash = text.utf8.firstIndex(of: UInt8(ascii: "/"))
         else { return text }

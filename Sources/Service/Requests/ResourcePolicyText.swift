@@ -1,6 +1,6 @@
 import HTTP
 
-/// A resource policy as text: kept and shown, not enforced.
+/// A resource policy as text; what it means is not looked at here.
 enum ResourcePolicyText {
     /// Refuses what the service could not parse; the text without blanks between its tokens, as
     /// the service gives it back.

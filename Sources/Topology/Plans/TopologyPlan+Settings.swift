@@ -134,6 +134,7 @@ extension Topology {
                 text: self.routing == nil ? "off" : "on",
                 isLive: false
             ),
+            Setting(key: "security", text: self.security.text, isLive: false),
             Setting(key: "durability", text: self.durability.rawValue, isLive: false),
             Setting(key: "stamps", text: self.stamps.rawValue, isLive: false),
             Setting(

@@ -3,7 +3,7 @@ import HTTP
 extension ServiceOperation {
     public static let getResourcePolicy = ServiceOperation(
         "GetResourcePolicy",
-        "of tables; kept, not enforced",
+        "of tables; enforced by wish",
         members: "ResourceArn! string(1..1283)",
         isPartial: true
     ) { (tree) throws(ServiceError) in .table(.option(.getPolicy(try ResourceName(policyOf: tree))))

@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let putResourcePolicy = ServiceOperation(
         "PutResourcePolicy",
-        "of tables; kept, not enforced",
+        "of tables; enforced by wish",
         members: """
             ResourceArn! string(1..1283), Policy! string, ExpectedRevisionId string(1..255)
             ConfirmRemoveSelfResourceAccess boolean

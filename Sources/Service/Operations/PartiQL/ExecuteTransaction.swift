@@ -6,7 +6,7 @@ extension ServiceOperation {
         "up to 100 statements, all or none",
         .write,
         .statements,
-        allowedBy: statementPermissions
+        allowedBy: statementPermissions + ["ConditionCheckItem"]
     ) { (reader) throws(ServiceError) in
         var statements: StatementList?
         var options = ReturnOptions(ofWrites: false)

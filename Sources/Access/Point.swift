@@ -1,0 +1,139 @@
+import HTTP
+import Policies
+import Primitives
+import Service
+
+/// One need of a hearing, as a question to policies and the keys that their conditions may ask for.
+struct Point: RequestContext {
+    let question: Question
+    /// The resource's own.
+    var policy: Policy?
+    private let need: Need
+    private let table: TableFacts?
+    private let hearing: Hearing
+    private let ofIdentity: FixedContext?
+
+    init(_ need: Need, _ table: TableFacts?, _ hearing: Hearing, _ ofIdentity: FixedContext?) {
+        self.question = Question(
+            action: need.action,
+            resource: need.resource.arn(table),
+            resourceAccount: OwnAccount.id
+        )
+        self.need = need
+        self.table = table
+        self.hearing = hearing
+        self.ofIdentity = ofIdentity
+        switch need.resource {
+        case .table(_, .whole), .table(_, .index): self.policy = table?.policy
+        case .table(_, .stream), .table(_, .other), .account, .named: self.policy = nil
+        }
+    }
+
+    func decide(for identity: Identity) -> Decision {
+        Evaluation.decide(
+            self.question,
+            for: identity.principal,
+            identity.permissions,
+            resourcePolicy: self.policy,
+            context: self
+        )
+    }
+
+    // MARK: Context
+
+    func values(of key: ContextKey) -> [String]? {
+        if key.name.hasPrefix("dynamodb:") {
+            return self.need.use?.values(of: key.name, self.table)
+        }
+        if let values = self.ofIdentity?.values(of: key) { return values }
+        let circumstances = self.hearing.circumstances
+        switch key.name {
+        case "aws:resourcetag":
+            return self.resourceTags.filter { key.names(tag: $0.key) }.map(\.value)
+        case "aws:requesttag":
+            return self.requestTags.filter { key.names(tag: $0.key) }.map(\.value)
+        case "aws:tagkeys": return self.requestTags.map(\.key) + self.removedTags
+        case "aws:requestedregion": return [self.need.place?.region ?? self.hearing.call.region]
+        case "aws:currenttime": return [Timestamp.label(circumstances.now).dropLast(4) + "Z"]
+        case "aws:epochtime": return [String(circumstances.now.epochSecond)]
+        case "aws:sourceip": return circumstances.address.map { [$0] }
+        case "aws:useragent": return circumstances.userAgent.map { [$0] }
+        case "aws:securetransport", "aws:viaawsservice", "aws:principalisawsservice":
+            return ["false"]
+        default: return nil
+        }
+    }
+
+    private var resourceTags: [Tag] {
+        switch self.need.resource {
+        case .table(_, .whole), .table(_, .index): self.table?.tags ?? []
+        case .table(_, .stream): self.table?.streamTags ?? []
+        case .table(_, .other), .account, .named: []
+        }
+    }
+
+    private var requestTags: [Tag] {
+        let call = self.hearing.call
+        guard call.operation == .createTable || call.operation == .tagResource else { return [] }
+        return (call.body["Tags"]?.array ?? []).map {
+            Tag(key: $0["Key"]?.string ?? "", value: $0["Value"]?.string ?? "")
+        }
+    }
+
+    private var removedTags: [String] {
+        let call = self.hearing.call
+        guard call.operation == .untagResource else { return [] }
+        return (call.body["TagKeys"]?.array ?? []).compactMap(\.string)
+    }
+
+    // MARK: Explanations
+
+    private static let shown = [
+        "LeadingKeys", "Attributes", "Select", "ReturnValues", "EnclosingOperation",
+        "FullTableScan",
+    ].map { "dynamodb:" + $0 }
+
+    func explained(for identity: Identity) -> JSONValue {
+        let decision = self.decide(for: identity)
+        let findings = Evaluation.explain(
+            self.question,
+            for: identity.principal,
+            identity.permissions,
+            resourcePolicy: self.policy,
+            context: self
+        )
+        let keys = Self.shown.compactMap { name -> JSONValue.Member? in
+            guard let values = self.values(of: ContextKey(name)), !values.isEmpty else {
+                return nil
+            }
+            return JSONValue.Member(name, .array(values.map { .string($0) }))
+        }
+        var told: JSONValue = [
+            "action": .string(self.question.action), "resource": .string(self.question.resource),
+            "allowed": .bool(decision.isAllowed), "keys": .object(keys),
+        ]
+        switch decision.outcome {
+        case .allowed(let statement): told["decidedBy"] = statement?.json ?? .null
+        case .denied(let statement): told["decidedBy"] = statement.json
+        case .notAllowed(let type): told["nothingAllowsIn"] = .string("\(type)")
+        }
+        told["statements"] = .array(
+            findings.map {
+                $0.statement.json.adding([
+                    "effect": $0.denies ? "Deny" : "Allow", "applies": .bool($0.applies),
+                    "reason": .string($0.reason),
+                ])
+            }
+        )
+        return told
+    }
+}
+
+extension Decision.Reference {
+    fileprivate var json: JSONValue {
+        [
+            "type": .string("\(self.type)"), "policy": .string(self.policy),
+            "statement": .integer(self.index), "sid": self.sid.map { .string($0) } ?? .null,
+        ]
+    }
+}

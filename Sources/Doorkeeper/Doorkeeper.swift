@@ -1,0 +1,198 @@
+import Access
+import Audit
+public import EventLoop
+public import Gateway
+import Glibc
+public import HTTP
+import Primitives
+import Service
+import Signatures
+public import Topology
+
+/// The gateway's door: finds out who asks, has policies say whether they may, and writes it down.
+///
+/// Whatever it cannot read or find out, it refuses while policies are enforced.
+public final class Doorkeeper: Door {
+    private let settings: SecuritySettings
+    private let keys: KeysFile
+    private let tables: TableWatch
+    private let trail: Trail?
+    private let explainer: Explainer
+    @exclusivity(unchecked) private var headers = HeaderLines()
+    @exclusivity(unchecked) private var verifier = Verifier()
+
+    /// - Throws: when the trail cannot be opened.
+    public init(
+        _ settings: SecuritySettings,
+        keysFile: String,
+        auditFile: String,
+        on loop: EventLoop
+    ) throws(LoopError) {
+        self.settings = settings
+        self.keys = KeysFile(keysFile, on: loop)
+        self.tables = TableWatch(on: loop)
+        self.trail = settings.audit == .off ? nil : try Trail(auditFile, on: loop)
+        self.explainer = Explainer(keys: self.keys, tables: self.tables)
+    }
+
+    public func admit(_ visit: Visit) {
+        guard !visit.isHealthCheck else { return visit.proceed() }
+        self.headers.read(visit.request, visit.bytes)
+        let now = WallTime(nanoseconds: readClock(CLOCK_REALTIME))
+        let caller: Caller
+        do throws(SignatureFault) {
+            caller = try self.caller(of: visit, now: now)
+        } catch {
+            return self.turnAway(visit, error, now: now)
+        }
+        guard self.settings.policies == .enforced || self.trail != nil else {
+            return visit.proceed()
+        }
+        if case .atoll = caller, visit.isRouteCheck { return visit.proceed() }
+        self.hear(Arrival(visit, of: caller, self.circumstances(visit, now: now)))
+    }
+
+    // MARK: Who
+
+    private func caller(of visit: Visit, now: WallTime) throws(SignatureFault) -> Caller {
+        let (request, bytes) = (visit.request, visit.bytes)
+        // Whoever is on this machine reaches nodes and supervisor as well.
+        if self.headers.value(HTTPRequestBuilder.toolHeader, in: bytes) != nil, visit.isFromHere {
+            return .atoll
+        }
+        guard self.settings.signatures == .checked else { return .unknown }
+        let claim = try Claim(request, bytes, self.headers)
+        let terms = SignatureTerms(
+            region: visit.isProxied ? nil : visit.region,
+            service: visit.signingName,
+            clockDifference: self.settings.clockDifference
+        )
+        try claim.check(terms, now: now)
+        guard let holder = self.keys.holder(of: claim.keyID) else { throw .unknownKey }
+        try self.verifier.verify(
+            claim,
+            by: holder.secret,
+            of: request,
+            bytes,
+            self.headers,
+            now: now
+        )
+        return .holder(holder)
+    }
+
+    private func turnAway(_ visit: Visit, _ fault: SignatureFault, now: WallTime) {
+        if let trail = self.trail, trail.takesStranger() {
+            let arrival = Arrival(visit, of: .unknown, self.circumstances(visit, now: now))
+            let event = arrival.event(nil)
+            visit.watch { trail.write(event, $0) }
+        }
+        let body: JSONValue = [
+            "__type": .string(fault.typeName), "message": .string(fault.message),
+        ]
+        visit.refuse(status: 400, name: fault.kind.rawValue, body: body.serialized())
+    }
+
+    private func circumstances(_ visit: Visit, now: WallTime) -> Circumstances {
+        let bytes = visit.bytes
+        let agent = self.headers.value("user-agent", in: bytes).map {
+            String(decoding: bytes[$0].prefix(1_024), as: UTF8.self)
+        }
+        return Circumstances(now: now, address: visit.address, userAgent: agent)
+    }
+
+    // MARK: Whether
+
+    private func hear(_ arrival: Arrival) {
+        let isJudged = self.judged(arrival) != nil
+        guard isJudged || self.isRecorded(arrival) else { return self.end(arrival) }
+        let call: Call
+        do throws(ServiceError) {
+            // Of the services beside DynamoDB policies know nothing here.
+            guard let read = try arrival.call() else { return self.end(arrival) }
+            call = read
+        } catch {
+            return self.end(arrival, refusal: isJudged ? error : nil)
+        }
+        self.tables.facts(of: call.places, arrival.visit.regions) { tables, isKnown in
+            let hearing = Hearing(call, tables: tables, arrival.circumstances)
+            guard let holder = self.judged(arrival) else { return self.end(arrival, hearing) }
+            guard isKnown else { return self.end(arrival, hearing, refusal: .noNodeTells) }
+            let refusal = hearing.refusal(of: holder.identity)
+            if refusal?.kind == .accessDenied { self.explainer.note(hearing, of: holder.identity) }
+            self.end(arrival, hearing, refusal: refusal)
+        }
+    }
+
+    /// Whose policies count; nil when none do.
+    private func judged(_ arrival: Arrival) -> KeyHolder? {
+        guard self.settings.policies == .enforced, case .holder(let holder) = arrival.caller else {
+            return nil
+        }
+        return holder
+    }
+
+    private func isRecorded(_ arrival: Arrival) -> Bool {
+        self.settings.audit == .all || self.settings.audit == .control && !arrival.isOnData
+    }
+
+    private func end(_ arrival: Arrival, _ hearing: Hearing? = nil, refusal: ServiceError? = nil) {
+        let event = self.isRecorded(arrival) ? arrival.event(hearing) : nil
+        let changesTables = refusal == nil && arrival.mayChangeTables
+        if event != nil || changesTables {
+            arrival.visit.watch { [tables, trail] answer in
+                // Before the client hears of it: its next request meets what it has done.
+                if changesTables { tables.doubtAll() }
+                if let event { trail?.write(event, answer) }
+            }
+        }
+        guard let refusal else { return arrival.visit.proceed() }
+        arrival.visit.refuse(
+            status: refusal.kind.status,
+            name: String(refusal.kind.typeName.split(separator: "#").last ?? ""),
+            body: ResponseEncoder.encode(refusal)
+        )
+    }
+
+    // MARK: The gateway's calls
+
+    public func control(
+        _ question: JSONValue,
+        _ regions: RegionDirectory,
+        reply: @escaping (Int, JSONValue) -> Void
+    ) {
+        // Whoever asks may have just written it.
+        self.keys.refresh()
+        guard question["ask"]?.string != "explain" else {
+            return self.explainer.answer(question, regions, reply: reply)
+        }
+        reply(
+            200,
+            [
+                "signatures": .string(self.settings.signatures.rawValue),
+                "policies": .string(self.settings.policies.rawValue),
+                "audit": .string(self.settings.audit.rawValue),
+                "keysFault": self.keys.fault.map { .string($0) } ?? .null,
+                "trail": self.trail?.status ?? .null,
+            ]
+        )
+    }
+
+    public func flush() { self.trail?.flush() }
+
+    public func close() {
+        self.keys.close()
+        self.trail?.flush()
+    }
+}
+
+extension ServiceError {
+    fileprivate static let noNodeTells = ServiceError(
+        .serviceUnavailable,
+        "No node of the region says which policy the table has."
+    )
+}
+
+func log(_ text: String) {
+    let line = Array("atoll gateway: \(text)\n".utf8)
+    _ = write(STDERR_FILENO, line, line.count)
+}

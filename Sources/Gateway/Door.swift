@@ -1,0 +1,85 @@
+import EventLoop
+public import HTTP
+
+/// Decides who comes in: it sees each request behind the endpoint's faults, and before anybody
+/// who would carry it out.
+public protocol Door: AnyObject {
+    /// Has the request go on, at once or later, or refuses it.
+    func admit(_ visit: Visit)
+
+    /// Answers `POST /_atoll/door`, at once or later.
+    func control(
+        _ question: JSONValue,
+        _ regions: RegionDirectory,
+        reply: @escaping (_ status: Int, JSONValue) -> Void
+    )
+
+    /// Called at the end of each turn, before anything of it leaves.
+    func flush()
+
+    func close()
+}
+
+/// The regions that a gateway serves now.
+public struct RegionDirectory {
+    unowned let gateway: Gateway
+
+    /// The default one first.
+    public var names: [String] { self.gateway.regions.map(\.name) }
+
+    /// Of the nodes that are not known to be down.
+    public func nodePorts(of region: String) -> [UInt16] {
+        self.gateway.regions.first { $0.name == region }?.nodes.filter { $0.health != .down }
+            .map(\.port) ?? []
+    }
+}
+
+/// What a request was answered with.
+public struct VisitAnswer {
+    public let status: Int
+    public let body: ArraySlice<UInt8>
+    /// Empty when the client had gone.
+    public let requestID: ArraySlice<UInt8>
+}
+
+/// A request at the door.
+public struct Visit {
+    let client: ClientConnection
+    let target: Region
+    public let request: HTTPRequest
+    /// The signing name of a service beside DynamoDB to which it would be passed on.
+    public let service: String?
+    public let regions: RegionDirectory
+
+    /// What the ranges of ``request`` index.
+    public var bytes: [UInt8] { self.client.bytes }
+    public var region: String { self.target.name }
+    /// The global endpoint has chosen the region: the client could not sign for it.
+    public var isProxied: Bool { self.client.isProxied }
+    public var isFromHere: Bool { self.client.tcp.isFromHere }
+    /// Nil when the client had gone before anybody asked.
+    public var address: String? { self.client.address }
+    /// A health check of the global endpoint, or what looks like one.
+    public var isRouteCheck: Bool { self.client.isRouteCheck }
+
+    /// The target and the inflated body; nil for what is no POST, or cannot be inflated.
+    public var operation: (bytes: [UInt8], target: Range<Int>, body: Range<Int>)? {
+        self.client.operation
+    }
+
+    /// `onEnd` hears once what is answered; nil when the client has gone and nobody was asked.
+    public func watch(_ onEnd: @escaping (VisitAnswer?) -> Void) {
+        guard !self.client.isClosed else { return onEnd(nil) }
+        self.client.onEnd = onEnd
+    }
+
+    public func proceed() {
+        // While it waited the client may have gone, or a fault may have swallowed it.
+        guard self.client.isWaiting else { return }
+        self.client.pass(to: self.target, service: self.service)
+    }
+
+    public func refuse(status: Int, name: String, body: [UInt8]) {
+        self.client.refuse(status: status, name: name, body: body)
+    }
+}

@@ -1,0 +1,94 @@
+/// The name of a test, such as `ForAllValues:StringNotLikeIfExists`, taken apart.
+struct ConditionOperator: Sendable {
+    enum Quantifier { case all, any }
+
+    enum Comparison: Equatable {
+        case text(TextRule)
+        case bool
+        case number(Order)
+        case date(Order)
+        case binary
+        case address
+        case absence
+    }
+
+    enum TextRule { case exact, ignoringCase, like, arn }
+
+    /// Of the request's value to the policy's.
+    enum Order: String, CaseIterable {
+        case equal = "Equals"
+        case less = "LessThan"
+        case lessOrEqual = "LessThanEquals"
+        case greater = "GreaterThan"
+        case greaterOrEqual = "GreaterThanEquals"
+
+        func holds(_ left: ExactNumber, _ right: ExactNumber) -> Bool {
+            switch self {
+            case .equal: left == right
+            case .less: left < right
+            case .lessOrEqual: left <= right
+            case .greater: left > right
+            case .greaterOrEqual: left >= right
+            }
+        }
+    }
+
+    private typealias Entry = (name: String, negation: String?, comparison: Comparison)
+
+    private static let entries: [Entry] = {
+        var entries: [Entry] = [
+            ("StringEquals", "StringNotEquals", .text(.exact)),
+            ("StringEqualsIgnoreCase", "StringNotEqualsIgnoreCase", .text(.ignoringCase)),
+            ("StringLike", "StringNotLike", .text(.like)),
+            ("ArnEquals", "ArnNotEquals", .text(.arn)),
+            ("ArnLike", "ArnNotLike", .text(.arn)),
+            ("IpAddress", "NotIpAddress", .address),
+            ("Bool", nil, .bool),
+            ("BinaryEquals", nil, .binary),
+            ("Null", nil, .absence),
+        ]
+        for order in Order.allCases {
+            for (family, comparison) in [
+                ("Numeric", Comparison.number(order)), ("Date", .date(order)),
+            ] {
+                let negation = order == .equal ? family + "NotEquals" : nil
+                entries.append((family + order.rawValue, negation, comparison))
+            }
+        }
+        return entries
+    }()
+
+    let name: String
+    let quantifier: Quantifier?
+    let comparison: Comparison
+    let isNegated: Bool
+    /// `…IfExists`.
+    let excusesAbsence: Bool
+
+    init(_ name: String, at element: Element) throws(PolicyFault) {
+        var rest = name[...]
+        var quantifier: Quantifier?
+        for (prefix, meaning) in [("ForAllValues:", Quantifier.all), ("ForAnyValue:", .any)]
+        where name.hasPrefix(prefix) {
+            quantifier = meaning
+            rest = rest.dropFirst(prefix.count)
+        }
+        self.excusesAbsence = rest.hasSuffix("IfExists")
+        let base = String(self.excusesAbsence ? rest.dropLast("IfExists".count) : rest)
+        guard let entry = Self.entries.first(where: { $0.name == base || $0.negation == base })
+        else {
+            let known = Self.entries.flatMap { [$0.name, $0.negation] }.compactMap { $0 }.sorted()
+            throw element.fault(
+                "unknown operator; known are \(known.joined(separator: ", ")), "
+                    + "with ForAllValues: or ForAnyValue: before and IfExists behind"
+            )
+        }
+        guard entry.comparison != .absence || name == base else {
+            throw element.fault("Null asks only whether a key is there; write it alone")
+        }
+        self.name = name
+        self.quantifier = quantifier
+        self.comparison = entry.comparison
+        self.isNegated = entry.negation == base
+    }
+}

@@ -1,0 +1,96 @@
+/// Text in which `*` stands for any run of characters and `?` for one.
+///
+/// Wildcards are tokens beyond the bytes, so an asterisk that came from a variable or an escape
+/// is only an asterisk.
+struct Pattern: Sendable {
+    typealias Token = UInt16
+    typealias Bytes = UnsafeBufferPointer<UInt8>
+
+    static let anyRun: Token = 256
+    static let anyCharacter: Token = 257
+    static let colon: Token = 0x3A
+    /// What follows them is the resource, which may have colons of its own.
+    static let arnColons = 5
+
+    var tokens: [Token] = []
+
+    static func token(of byte: UInt8) -> Token {
+        switch byte {
+        case UInt8(ascii: "*"): Self.anyRun
+        case UInt8(ascii: "?"): Self.anyCharacter
+        default: Token(byte)
+        }
+    }
+
+    var text: String {
+        let bytes = self.tokens.map { token in
+            UInt8(exactly: token) ?? UInt8(ascii: token == Self.anyRun ? "*" : "?")
+        }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
+    mutating func append(literal text: String) {
+        text.withBytes { self.tokens.append(contentsOf: $0.lazy.map { Token($0) }) }
+    }
+
+    func matches(_ text: Bytes, lowercasing: Bool = false) -> Bool {
+        self.matches(self.tokens.indices, text, lowercasing: lowercasing)
+    }
+
+    /// Each of the six parts of an ARN by itself: no wildcard reaches from the region into the
+    /// account.
+    ///
+    /// A pattern of fewer parts takes all that is left with its last, if that ends in `*`.
+    func matches(arn text: Bytes) -> Bool {
+        var start = 0
+        var rest = text
+        for _ in 0..<Self.arnColons {
+            var end = start
+            while end < self.tokens.count, self.tokens[end] != Self.colon { end += 1 }
+            guard end < self.tokens.count else {
+                return self.tokens.last == Self.anyRun && self.matches(start..<end, rest)
+            }
+            guard let colon = rest.firstIndex(of: UInt8(ascii: ":")),
+                self.matches(start..<end, Bytes(rebasing: rest[..<colon]))
+            else { return false }
+            start = end + 1
+            rest = Bytes(rebasing: rest[(colon + 1)...])
+        }
+        return self.matches(start..<self.tokens.count, rest)
+    }
+
+    /// Only the latest `*` is ever tried again, since it can take whatever an earlier one could:
+    /// at most tokens times bytes steps.
+    private func matches(_ range: Range<Int>, _ text: Bytes, lowercasing: Bool = false) -> Bool {
+        var next = range.lowerBound
+        var offset = 0
+        var retry: (next: Int, offset: Int)?
+        while offset < text.count {
+            let token = next < range.upperBound ? self.tokens[next] : Token.max
+            if token == Token(lowercasing ? text[offset].lowercased : text[offset]) {
+                next += 1
+                offset += 1
+            } else if token == Self.anyRun {
+                next += 1
+                if next == range.upperBound { return true }
+                retry = (next, offset)
+            } else if token == Self.anyCharacter {
+                next += 1
+                offset = Self.endOfCharacter(at: offset, in: text)
+            } else {
+                guard let last = retry else { return false }
+                next = last.next
+                offset = Self.endOfCharacter(at: last.offset, in: text)
+                retry = (next, offset)
+            }
+        }
+        while next < range.upperBound, self.tokens[next] == Self.anyRun { next += 1 }
+        return next == range.upperBound
+    }
+
+    private static func endOfCharacter(at offset: Int, in text: Bytes) -> Int {
+        var end = offset + 1
+        while end < text.count, UTF8.isContinuation(text[end]) { end += 1 }
+        return end
+    }
+}

@@ -1,0 +1,86 @@
+import Primitives
+
+/// Who makes a request: an account's root, a user, or a session of a role.
+public struct Principal: Equatable, Sendable {
+    public enum Kind: Sendable { case root, user, session }
+
+    public let kind: Kind
+    public let account: String
+    /// Of the user or of the session; `root` for the root.
+    public let name: String
+    public let role: String?
+    public let arn: String
+    /// `aws:userid`; it follows from the names, so it is the same on every node and in every run.
+    public let id: String
+    public let tags: [PrincipalTag]
+    /// A session is known to policies also by its role.
+    let roleARN: String?
+
+    public static func root(account: String) -> Principal {
+        Principal(
+            kind: .root,
+            account: account,
+            name: "root",
+            role: nil,
+            arn: "arn:aws:iam::\(account):root",
+            id: account,
+            tags: [],
+            roleARN: nil
+        )
+    }
+
+    public static func user(_ name: String, account: String, tags: [PrincipalTag] = []) -> Principal
+    {
+        let arn = "arn:aws:iam::\(account):user/\(name)"
+        return Principal(
+            kind: .user,
+            account: account,
+            name: name,
+            role: nil,
+            arn: arn,
+            id: "AIDA" + Self.uniquePart(of: arn),
+            tags: tags,
+            roleARN: nil
+        )
+    }
+
+    public static func session(
+        _ name: String,
+        ofRole role: String,
+        account: String,
+        tags: [PrincipalTag] = []
+    ) -> Principal {
+        let roleARN = "arn:aws:iam::\(account):role/\(role)"
+        return Principal(
+            kind: .session,
+            account: account,
+            name: name,
+            role: role,
+            arn: "arn:aws:sts::\(account):assumed-role/\(role)/\(name)",
+            id: "AROA\(Self.uniquePart(of: roleARN)):\(name)",
+            tags: tags,
+            roleARN: roleARN
+        )
+    }
+
+    /// Seventeen characters of Base32, as IAM's own.
+    private static func uniquePart(of arn: String) -> String {
+        let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".utf8)
+        var random = SplitMix64(seed: XXHash64.hash(Array(arn.utf8)))
+        return String(
+            decoding: (0..<17).map { _ in alphabet[Int(random.below(32))] },
+            as: UTF8.self
+        )
+    }
+}
+
+/// A tag of a user, a role or a session: `aws:PrincipalTag/key`.
+public struct PrincipalTag: Equatable, Sendable {
+    public let key: String
+    public let value: String
+
+    public init(key: String, value: String) {
+        self.key = key
+        self.value = value
+    }
+}

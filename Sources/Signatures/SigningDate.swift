@@ -1,0 +1,33 @@
+import Primitives
+
+/// The date of a signature, in ISO 8601's basic format: `20150830T123600Z`.
+enum SigningDate {
+    /// Since 1970; nil for what is no such date.
+    static func seconds(_ text: UnsafeRawBufferPointer) -> Int? {
+        guard text.count == 16, text[8] == UInt8(ascii: "T"), text[15] == UInt8(ascii: "Z") else {
+            return nil
+        }
+        func number(_ place: Range<Int>, in allowed: ClosedRange<Int>) -> Int? {
+            var value = 0
+            for index in place {
+                guard text[index] &- 48 < 10 else { return nil }
+                value = value * 10 + Int(text[index] - 48)
+            }
+            return allowed.contains(value) ? value : nil
+        }
+        guard let year = number(0..<4, in: 1970...2500), let month = number(4..<6, in: 1...12),
+            let day = number(6..<8, in: 1...31), let hour = number(9..<11, in: 0...23),
+            let minute = number(11..<13, in: 0...59), let second = number(13..<15, in: 0...59)
+        else { return nil }
+        // Years are counted from March, so that the leap day is the last one.
+        let years = month > 2 ? year : year - 1
+        let dayOfYear = (153 * ((month + 9) % 12) + 2) / 5 + day - 1
+        let days = years * 365 + years / 4 - years / 100 + years / 400 + dayOfYear - 719_468
+        return days * 86_400 + hour * 3_600 + minute * 60 + second
+    }
+
+    static func text(seconds: Int) -> String {
+        let label = Timestamp.label(WallTime(seconds: UInt64(max(0, seconds))))
+        return label.dropLast(4).filter { $0 != "-" && $0 != ":" } + "Z"
+    }
+}

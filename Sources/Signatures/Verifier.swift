@@ -1,0 +1,117 @@
+public import HTTP
+public import Primitives
+
+/// Works out the signature that a request should have, as Signature Version 4 defines it.
+public struct Verifier: ~Copyable {
+    private var text = Scratch()
+
+    public init() {}
+
+    /// Holds a claim, whose terms were checked, against the secret of the key that it names.
+    public mutating func verify(
+        _ claim: Claim,
+        by secret: Secret,
+        of request: HTTPRequest,
+        _ bytes: [UInt8],
+        _ headers: HeaderLines,
+        now: WallTime
+    ) throws(SignatureFault) {
+        let isSigned = claim.bytes.withUnsafeBytes { claimed in
+            self.text.clear()
+            self.addTarget(of: request, bytes, isPresigned: claim.isPresigned)
+            let names = claimed.part(claim.signedHeaders)
+            guard bytes.withUnsafeBytes({ self.addHeaders(names, headers, $0) }) else {
+                return false
+            }
+            // Whatever `x-amz-content-sha256` says: only S3 lets a body go unsigned.
+            self.text.add(SHA256.of(bytes[request.body]))
+            var canonical = SHA256()
+            canonical.add(self.text.bytes)
+
+            let scope = claimed.find("/", in: claim.credential) + 1..<claim.credential.upperBound
+            self.text.clear()
+            self.text.add("AWS4-HMAC-SHA256\n")
+            self.text.add(claimed.part(claim.date))
+            self.text.add("\n")
+            self.text.add(claimed.part(scope))
+            self.text.add("\n")
+            self.text.add(canonical.finish())
+            return secret.signature(of: self.text.bytes, scope: claim.bytes[scope])
+                .withDigits { areSame($0, claim.bytes[claim.signature]) }
+        }
+        guard isSigned else { throw .mismatch }
+        try secret.check(token: claim.bytes[claim.token], now: now)
+    }
+
+    /// The lines of method, path and query.
+    private mutating func addTarget(of request: HTTPRequest, _ bytes: [UInt8], isPresigned: Bool) {
+        bytes.withUnsafeBytes {
+            self.text.add($0.part(request.head.lowerBound..<request.target.lowerBound - 1))
+        }
+        guard request.target.count > 1 || bytes[request.target.lowerBound] != UInt8(ascii: "/")
+        else { return self.text.add("\n/\n\n") }
+        let query = QueryParameter.all(in: bytes[request.query])
+            .filter { !isPresigned || $0.name != "X-Amz-Signature" }
+            .map { (PercentCoding.encoded($0.name), PercentCoding.encoded($0.value)) }
+            .sorted(by: <).map { "\($0)=\($1)" }.joined(separator: "&")
+        self.text.add(text: "\n\(Self.canonical(path: bytes[request.path]))\n\(query)\n")
+    }
+
+    /// Without `.`, `..` and empty segments, and encoded once more than it was sent.
+    private static func canonical(path: ArraySlice<UInt8>) -> String {
+        var segments: [String] = []
+        for segment in path.split(separator: UInt8(ascii: "/")) {
+            switch String(decoding: segment, as: UTF8.self) {
+            case ".": break
+            case "..": _ = segments.popLast()
+            case let name: segments.append(PercentCoding.encoded(name))
+            }
+        }
+        let end = !segments.isEmpty && path.last == UInt8(ascii: "/") ? "/" : ""
+        return "/" + segments.joined(separator: "/") + end
+    }
+
+    /// A line for each signed header, an empty one, and the line of their names.
+    ///
+    /// - Returns: false unless the names ascend: else one long header could be named a thousand
+    ///   times.
+    private mutating func addHeaders(
+        _ names: UnsafeRawBufferPointer,
+        _ headers: HeaderLines,
+        _ bytes: UnsafeRawBufferPointer
+    ) -> Bool {
+        var former = names.part(0..<0)
+        var start = 0
+        while start < names.count {
+            let name = names.part(start..<names.find(";", in: start..<names.count))
+            guard former.lexicographicallyPrecedes(name) else { return false }
+            self.text.add(name)
+            self.text.add(":")
+            var isFirst = true
+            for line in headers.lines where bytes.hasName(name, at: line.name) {
+                if !isFirst { self.text.add(",") }
+                isFirst = false
+                self.add(value: line.value, bytes)
+            }
+            self.text.add("\n")
+            former = name
+            start += name.count + 1
+        }
+        self.text.add("\n")
+        self.text.add(names)
+        self.text.add("\n")
+        return true
+    }
+
+    /// With one blank for each run of them.
+    private mutating func add(value: Range<Int>, _ bytes: UnsafeRawBufferPointer) {
+        var rest = value
+        while true {
+            let blank = min(bytes.find(" ", in: rest), bytes.find("\t", in: rest))
+            self.text.add(bytes.part(rest.lowerBound..<blank))
+            guard blank < rest.upperBound else { return }
+            self.text.add(" ")
+            rest = bytes.trimmed(blank..<rest.upperBound)
+        }
+    }
+}

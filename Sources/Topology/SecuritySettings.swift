@@ -1,0 +1,70 @@
+public import Primitives
+
+/// Which doors of a cluster's endpoints are closed, and what is written down of who passes.
+public struct SecuritySettings: Equatable, Sendable {
+    public enum Signatures: String, CaseIterable, Sendable {
+        case ignored, checked
+    }
+
+    public enum Policies: String, CaseIterable, Sendable {
+        case ignored, enforced
+    }
+
+    public enum Audit: String, CaseIterable, Sendable {
+        case off
+        /// CloudTrail's management events.
+        case control
+        /// Its data events too.
+        case all
+    }
+
+    static let keys = ["signatures", "policies", "audit", "clock-difference"]
+
+    public internal(set) var signatures = Signatures.ignored
+    public internal(set) var policies = Policies.ignored
+    public internal(set) var audit = Audit.off
+    /// How far the date of a signature may be from the gateway's clock.
+    public internal(set) var clockDifference: Nanoseconds = .seconds(900)
+
+    public var isOff: Bool { self.signatures == .ignored && self.audit == .off }
+
+    /// `signatures checked, audit control`.
+    public var text: String {
+        var parts: [String] = []
+        if self.signatures == .checked { parts.append("signatures checked") }
+        if self.policies == .enforced { parts.append("policies enforced") }
+        if self.audit != .off { parts.append("audit \(self.audit.rawValue)") }
+        if self.clockDifference != Self().clockDifference {
+            parts.append("clock-difference \(Quantity.text(nanoseconds: self.clockDifference))")
+        }
+        return parts.isEmpty ? "off" : parts.joined(separator: ", ")
+    }
+}
+
+extension TopologyReader {
+    mutating func security(_ node: YAMLNode?) -> SecuritySettings {
+        typealias Settings = SecuritySettings
+        var settings = Settings()
+        guard let node, let fields = self.fields(node, of: "security", known: Settings.keys) else {
+            return settings
+        }
+        settings.policies =
+            self.choice(fields["policies"], of: "policies", Settings.Policies.self) ?? .ignored
+        let isEnforced = settings.policies == .enforced
+        settings.signatures =
+            self.choice(fields["signatures"], of: "signatures", Settings.Signatures.self)
+            ?? (isEnforced ? .checked : .ignored)
+        if isEnforced, settings.signatures == .ignored {
+            self.report(
+                fields["signatures"]?.line,
+                "policies are enforced and signatures ignored: only a signature says who asks; "
+                    + "write 'signatures: checked'"
+            )
+        }
+        settings.audit = self.choice(fields["audit"], of: "audit", Settings.Audit.self) ?? .off
+        settings.clockDifference =
+            self.duration(fields["clock-difference"], of: "clock-difference", max: .seconds(86_400))
+            ?? settings.clockDifference
+        return settings
+    }
+}
