@@ -83,6 +83,7 @@ let package = Package(
         ),
         .systemLibrary(name: "CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
         .systemLibrary(name: "CCrypto", providers: [.apt(["libssl-dev"])]),
+        .systemLibrary(name: "CTLS", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CEdit", providers: [.apt(["libedit-dev"])]),
         .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
         .systemLibrary(name: "CYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
@@ -188,6 +189,7 @@ let package = Package(
         module("EventLoop", ["CUV"]),
         module("RocksStore", ["CRocksDB", "Primitives", "Tables", "Journaling"]),
         module("Compression", ["CZlib", "CZstd", "HTTP"]),
+        module("TLS", ["CTLS"]),
         module("Tracing", ["EventLoop", "HTTP", "Primitives"]),
         module(
             "Topology",
@@ -212,7 +214,7 @@ let package = Package(
         ),
         module(
             "Gateway",
-            ["EventLoop", "HTTP", "Compression", "Tracing", "Primitives", "Routing"]
+            ["EventLoop", "HTTP", "Compression", "Tracing", "Primitives", "Routing", "TLS"]
         ),
         module(
             "Recorder",

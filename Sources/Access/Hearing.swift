@@ -8,11 +8,14 @@ public struct Circumstances: Sendable {
     public let now: WallTime
     public let address: String?
     public let userAgent: String?
+    /// By TLS.
+    let isSecure: Bool
 
-    public init(now: WallTime, address: String?, userAgent: String?) {
+    public init(now: WallTime, address: String?, userAgent: String?, isSecure: Bool = false) {
         self.now = now
         self.address = address
         self.userAgent = userAgent
+        self.isSecure = isSecure
     }
 }
 

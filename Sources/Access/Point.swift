@@ -58,7 +58,8 @@ struct Point: RequestContext {
         case "aws:epochtime": return [String(circumstances.now.epochSecond)]
         case "aws:sourceip": return circumstances.address.map { [$0] }
         case "aws:useragent": return circumstances.userAgent.map { [$0] }
-        case "aws:securetransport", "aws:viaawsservice", "aws:principalisawsservice":
+        case "aws:securetransport": return [String(circumstances.isSecure)]
+        case "aws:viaawsservice", "aws:principalisawsservice":
             return ["false"]
         default: return nil
         }

@@ -19,6 +19,7 @@ public struct LeastPolicy: Sendable {
     /// Streams, backups, exports and imports are named by when they began: the next run has others.
     private static func lasting(_ resource: String) -> String {
         let path = resource.split(separator: "/", omittingEmptySubsequences: false)
+        if path[0].hasSuffix(":bulk-operation") { return path[0] + "/*" }
         guard path.count > 3, path[2] != "index" else { return resource }
         return path.prefix(3).joined(separator: "/") + "/*"
     }

@@ -130,7 +130,8 @@ public enum Parameters {
             case "`":
                 // Ion has quotes of its own: nothing behind it is safe.
                 return String(decoding: kept, as: UTF8.self) + self.redacted
-            case "-" where rest.starts(with: "--".utf8): _ = take(from: 2, through: "\n")
+            case "-" where rest.starts(with: "--".utf8):
+                rest = rest.drop { $0 != 0x0A && $0 != 0x0D }
             case "/" where rest.starts(with: "/*".utf8): _ = take(from: 2, through: "*/")
             case "0"..."9":
                 rest = rest.drop { isWord($0) || $0 == 0x2E }

@@ -32,18 +32,30 @@ public final class Doorkeeper: Door {
         self.keys = KeysFile(keysFile, on: loop)
         self.tables = TableWatch(on: loop)
         self.trail = settings.audit == .off ? nil : try Trail(auditFile, on: loop)
-        self.explainer = Explainer(keys: self.keys, tables: self.tables)
+        self.explainer = Explainer(
+            keys: self.keys,
+            tables: self.tables,
+            isSecure: settings.tls != .off
+        )
     }
 
     public func admit(_ visit: Visit) {
         guard !visit.isHealthCheck else { return visit.proceed() }
         self.headers.read(visit.request, visit.bytes)
         let now = WallTime(nanoseconds: readClock(CLOCK_REALTIME))
+        guard self.settings.tls != .required || visit.isSecure || self.isOfAtoll(visit) else {
+            return self.turnAway(
+                visit,
+                ServiceError.notSecure.kind.typeName,
+                ServiceError.notSecure.message,
+                now: now
+            )
+        }
         let caller: Caller
         do throws(SignatureFault) {
             caller = try self.caller(of: visit, now: now)
         } catch {
-            return self.turnAway(visit, error, now: now)
+            return self.turnAway(visit, error.typeName, error.message, now: now)
         }
         guard self.settings.policies == .enforced || self.trail != nil else {
             return visit.proceed()
@@ -54,12 +66,15 @@ public final class Doorkeeper: Door {
 
     // MARK: Who
 
+    /// Whoever is on this machine reaches nodes and supervisor as well.
+    private func isOfAtoll(_ visit: Visit) -> Bool {
+        self.headers.value(HTTPRequestBuilder.toolHeader, in: visit.bytes) != nil
+            && visit.isFromHere
+    }
+
     private func caller(of visit: Visit, now: WallTime) throws(SignatureFault) -> Caller {
         let (request, bytes) = (visit.request, visit.bytes)
-        // Whoever is on this machine reaches nodes and supervisor as well.
-        if self.headers.value(HTTPRequestBuilder.toolHeader, in: bytes) != nil, visit.isFromHere {
-            return .atoll
-        }
+        if self.isOfAtoll(visit) { return .atoll }
         guard self.settings.signatures == .checked else { return .unknown }
         let claim = try Claim(request, bytes, self.headers)
         let terms = SignatureTerms(
@@ -80,16 +95,16 @@ public final class Doorkeeper: Door {
         return .holder(holder)
     }
 
-    private func turnAway(_ visit: Visit, _ fault: SignatureFault, now: WallTime) {
+    private func turnAway(_ visit: Visit, _ type: String, _ message: String, now: WallTime) {
         if let trail = self.trail, trail.takesStranger() {
             let arrival = Arrival(visit, of: .unknown, self.circumstances(visit, now: now))
             let event = arrival.event(nil)
             visit.watch { trail.write(event, $0) }
         }
         let body: JSONValue = [
-            "__type": .string(fault.typeName), "message": .string(fault.message),
+            "__type": .string(type), "message": .string(message),
         ]
-        visit.refuse(status: 400, name: fault.kind.rawValue, body: body.serialized())
+        visit.refuse(status: 400, type: type, body: body.serialized())
     }
 
     private func circumstances(_ visit: Visit, now: WallTime) -> Circumstances {
@@ -97,7 +112,12 @@ public final class Doorkeeper: Door {
         let agent = self.headers.value("user-agent", in: bytes).map {
             String(decoding: bytes[$0].prefix(1_024), as: UTF8.self)
         }
-        return Circumstances(now: now, address: visit.address, userAgent: agent)
+        return Circumstances(
+            now: now,
+            address: visit.address,
+            userAgent: agent,
+            isSecure: visit.isSecure
+        )
     }
 
     // MARK: Whether
@@ -148,7 +168,7 @@ public final class Doorkeeper: Door {
         guard let refusal else { return arrival.visit.proceed() }
         arrival.visit.refuse(
             status: refusal.kind.status,
-            name: String(refusal.kind.typeName.split(separator: "#").last ?? ""),
+            type: refusal.kind.typeName,
             body: ResponseEncoder.encode(refusal)
         )
     }
@@ -186,6 +206,11 @@ public final class Doorkeeper: Door {
 }
 
 extension ServiceError {
+    fileprivate static let notSecure = ServiceError(
+        .accessDenied,
+        "This cluster takes requests by TLS alone: write https:// in its endpoint."
+    )
+
     fileprivate static let noNodeTells = ServiceError(
         .serviceUnavailable,
         "No node of the region says which policy the table has."

@@ -11,10 +11,13 @@ import Topology
 final class Explainer {
     private let keys: KeysFile
     private let tables: TableWatch
+    /// How a request that is not sent is taken to come.
+    private let isSecure: Bool
     /// With the policies and facts of its time.
     private var latest: (hearing: Hearing, identity: Identity)?
 
-    init(keys: KeysFile, tables: TableWatch) {
+    init(keys: KeysFile, tables: TableWatch, isSecure: Bool) {
+        self.isSecure = isSecure
         self.keys = keys
         self.tables = tables
     }
@@ -60,7 +63,12 @@ final class Explainer {
                 return reply(503, ["error": "no node of the table's region answers"])
             }
             let now = WallTime(nanoseconds: readClock(CLOCK_REALTIME))
-            let circumstances = Circumstances(now: now, address: "127.0.0.1", userAgent: nil)
+            let circumstances = Circumstances(
+                now: now,
+                address: "127.0.0.1",
+                userAgent: nil,
+                isSecure: self.isSecure
+            )
             reply(200, Hearing(call, tables: tables, circumstances).explanation(for: identity))
         }
     }

@@ -19,6 +19,7 @@ final class ClientConnection {
 
     private unowned let gateway: Gateway
     let tcp: TCPConnection
+    @exclusivity(unchecked) private(set) var stream: ClientStream
     /// The region whose port was called; nil on the shared port.
     let portRegion: Region?
     /// It came to the proxy of the global endpoint.
@@ -55,6 +56,7 @@ final class ClientConnection {
     init(_ gateway: Gateway, _ tcp: TCPConnection, portRegion: Region?, isProxied: Bool) {
         self.gateway = gateway
         self.tcp = tcp
+        self.stream = ClientStream(tcp, offering: gateway.tls)
         self.portRegion = portRegion
         self.isProxied = isProxied
         self.held = RequestBytes.Share(of: gateway.requestBytes)
@@ -115,7 +117,7 @@ final class ClientConnection {
                 body: parser.bytes[response.body],
                 at: self.gateway.loop.now
             )
-        self.tcp.append {
+        self.stream.write {
             parser.appendRelayed(response, keepsAlive: self.keepsAlive, to: &$0)
         }
         self.finish()
@@ -164,7 +166,7 @@ final class ClientConnection {
         var head = ResponseHead(status: status, contentType: type, keepsAlive: self.keepsAlive)
         head.isHead = self.method == .head
         var id: ArraySlice<UInt8> = []
-        self.tcp.append { out in
+        self.stream.write { out in
             let start = out.count
             self.gateway.writer.append(head, body: body, to: &out)
             if onEnd != nil { id = Self.requestID(of: Array(out[start...])) }
@@ -212,7 +214,7 @@ final class ClientConnection {
         guard self.keepsAlive else {
             self.state = .closed
             // The client may still be sending, and shall see the answer all the same.
-            self.tcp.closeGently()
+            self.stream.closeGently()
             return
         }
         self.state = .idle
@@ -224,7 +226,10 @@ final class ClientConnection {
     private func received(_ bytes: UnsafeRawBufferPointer) {
         self.pace.seen(now: self.gateway.loop.now)
         guard self.state != .swallowed else { return }
-        self.parser.append(bytes)
+        self.stream.begin(with: bytes)
+        let goesOn = self.stream.read(bytes) { self.parser.append($0) }
+        // As at the end of a plain connection, nothing is begun that nobody waits for.
+        guard goesOn else { return self.tcp.closeGently() }
         self.advance()
     }
 
@@ -254,7 +259,7 @@ final class ClientConnection {
                     isIncomplete = true
                     self.pace.left(self.parser.pendingBytes, now: self.gateway.loop.now)
                     if self.parser.takeContinue() {
-                        self.tcp.append { ResponseWriter.appendContinue(to: &$0) }
+                        self.stream.write { ResponseWriter.appendContinue(to: &$0) }
                     }
                     break
                 }
@@ -262,8 +267,8 @@ final class ClientConnection {
                 self.pace.taken()
             } catch {
                 self.state = .closed
-                self.tcp.append { self.gateway.writer.append(error, to: &$0) }
-                self.tcp.closeGently()
+                self.stream.write { self.gateway.writer.append(error, to: &$0) }
+                self.stream.closeGently()
                 return
             }
             self.state = .busy

@@ -56,6 +56,8 @@ public struct Visit {
     public var region: String { self.target.name }
     /// The global endpoint has chosen the region: the client could not sign for it.
     public var isProxied: Bool { self.client.isProxied }
+    /// It has come by TLS.
+    public var isSecure: Bool { self.client.stream.isSecure }
     public var isFromHere: Bool { self.client.tcp.isFromHere }
     /// Nil when the client had gone before anybody asked.
     public var address: String? { self.client.address }
@@ -79,7 +81,9 @@ public struct Visit {
         self.client.pass(to: self.target, service: self.service)
     }
 
-    public func refuse(status: Int, name: String, body: [UInt8]) {
+    /// `type` is the `__type` that the body has.
+    public func refuse(status: Int, type: String, body: [UInt8]) {
+        let name = String(type.split(separator: "#").last ?? "")
         self.client.refuse(status: status, name: name, body: body)
     }
 }

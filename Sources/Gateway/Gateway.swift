@@ -1,5 +1,8 @@
 public import EventLoop
+import Glibc
 import HTTP
+import Routing
+import TLS
 import Tracing
 
 /// The endpoints of all regions: relays requests to live nodes and answers as the service would
@@ -28,6 +31,8 @@ public final class Gateway {
     let recorder: (any TrafficRecorder)?
     /// Nil when everybody may come in, unseen.
     let door: (any Door)?
+    /// From its start on, if it has certificates.
+    private(set) var tls: TLSServer?
     let tracer: Tracer?
     /// Open connections of clients; there is room for so many.
     private var clients: [ObjectIdentifier: ClientConnection] = [:]
@@ -65,6 +70,7 @@ public final class Gateway {
 
     /// Listens on every port and begins to look for nodes.
     public func start() throws(LoopError) {
+        self.tls = try self.makeTLS()
         if self.recorder != nil || self.door != nil {
             self.loop.onTurnEnd = { [recorder, door] in
                 recorder?.flush()
@@ -88,6 +94,20 @@ public final class Gateway {
             self.global?.noteFaults(of: region)
             if !region.faults.refuses { try self.listen(for: region) }
             for node in region.nodes { node.start() }
+        }
+    }
+
+    /// For the names by which clients reach this machine, from a container too.
+    private func makeTLS() throws(LoopError) -> TLSServer? {
+        guard let folder = self.configuration.certificates else { return nil }
+        let hosts = ["localhost", "host.docker.internal", RouteName.global.text]
+        let other = self.address.isLoopback || self.address.isEvery ? [] : [self.address.text]
+        let names = hosts.map { "DNS:" + $0 } + (["127.0.0.1"] + other).map { "IP:" + $0 }
+        do throws(TLSError) {
+            return try TLSServer(try Certificates(in: folder, for: names))
+        } catch {
+            let hint = "; without \(folder) a start makes new ones"
+            throw LoopError(code: -EINVAL, description: error.message + hint)
         }
     }
 

@@ -68,6 +68,8 @@ public struct GatewayConfiguration: Sendable {
     public var limits: GatewayLimits
     /// Where clients may come from beside this machine.
     public var address = ListenAddress.loopback
+    /// The folder of its certificate; with one, each port takes TLS as well.
+    public var certificates: String?
     /// What of it reads items and what changes them, for the figures of a region's traffic.
     public var operations = OperationKinds()
     /// Where the supervisor answers for CloudWatch, Application Auto Scaling and FIS.

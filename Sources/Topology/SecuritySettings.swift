@@ -18,15 +18,23 @@ public struct SecuritySettings: Equatable, Sendable {
         case all
     }
 
-    static let keys = ["signatures", "policies", "audit", "clock-difference"]
+    public enum TLS: String, CaseIterable, Sendable {
+        case off
+        /// Each endpoint takes `https://` and `http://`, as the service's do.
+        case offered
+        case required
+    }
+
+    static let keys = ["signatures", "policies", "audit", "tls", "clock-difference"]
 
     public internal(set) var signatures = Signatures.ignored
     public internal(set) var policies = Policies.ignored
     public internal(set) var audit = Audit.off
+    public internal(set) var tls = TLS.off
     /// How far the date of a signature may be from the gateway's clock.
     public internal(set) var clockDifference: Nanoseconds = .seconds(900)
 
-    public var isOff: Bool { self.signatures == .ignored && self.audit == .off }
+    public var isOff: Bool { self.signatures == .ignored && self.audit == .off && self.tls == .off }
 
     /// `signatures checked, audit control`.
     public var text: String {
@@ -34,6 +42,7 @@ public struct SecuritySettings: Equatable, Sendable {
         if self.signatures == .checked { parts.append("signatures checked") }
         if self.policies == .enforced { parts.append("policies enforced") }
         if self.audit != .off { parts.append("audit \(self.audit.rawValue)") }
+        if self.tls != .off { parts.append("tls \(self.tls.rawValue)") }
         if self.clockDifference != Self().clockDifference {
             parts.append("clock-difference \(Quantity.text(nanoseconds: self.clockDifference))")
         }
@@ -62,6 +71,7 @@ extension TopologyReader {
             )
         }
         settings.audit = self.choice(fields["audit"], of: "audit", Settings.Audit.self) ?? .off
+        settings.tls = self.choice(fields["tls"], of: "tls", Settings.TLS.self) ?? .off
         settings.clockDifference =
             self.duration(fields["clock-difference"], of: "clock-difference", max: .seconds(86_400))
             ?? settings.clockDifference

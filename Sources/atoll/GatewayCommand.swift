@@ -21,6 +21,9 @@ enum GatewayCommand {
             let (topology, first) = try files.read()
             var configuration = first
             configuration.traces = traces
+            if topology.security.tls != .off {
+                configuration.certificates = command.value("--certificates") ?? "tls"
+            }
             configuration.reload = { () throws(GatewayError) in
                 do throws(ClusterError) {
                     return try files.read().configuration

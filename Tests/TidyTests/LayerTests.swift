@@ -79,6 +79,7 @@ import Testing
         ],
         "EventLoop": ["CUV", "Glibc"],
         "Tracing": ["EventLoop", "HTTP", "Primitives", "Glibc"],
+        "TLS": ["CTLS", "Glibc"],
         "Compression": ["CZlib", "CZstd", "HTTP"],
         "RocksStore": [
             "CRocksDB", "Primitives", "Tables", "Journaling", "Glibc", "Synchronization",
@@ -95,7 +96,7 @@ import Testing
             "Compression", "Glibc", "DaxWire",
         ],
         "Gateway": [
-            "EventLoop", "HTTP", "Compression", "Glibc", "Tracing", "Primitives", "Routing",
+            "EventLoop", "HTTP", "Compression", "Glibc", "Tracing", "Primitives", "Routing", "TLS",
         ],
         "Recorder": [
             "Gateway", "EventLoop", "HTTP", "DataModel", "Service", "PartiQL", "NodeCore",

@@ -506,6 +506,7 @@ public enum CommandCatalog {
         --endpoints JSON: endpoint faults that are in force from the start
         --keys FILE: who may ask, where the topology has signatures checked
         --audit FILE: where calls are written down, where the topology asks for that
+        --certificates FOLDER: where they are kept, or made, where the topology has TLS
         \(charter)
         --die-with-parent: end when standard input closes
         \(offset)

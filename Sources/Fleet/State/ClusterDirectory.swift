@@ -46,6 +46,8 @@ public struct ClusterDirectory: Equatable, Sendable {
     /// Who may ask, by which keys and under which policies.
     public var keysFile: String { self.path + "/keys.json" }
     public var auditFile: String { self.path + "/audit.jsonl" }
+    /// The endpoints' certificate with its key, and `ca.pem` for clients.
+    public var certificates: String { self.path + "/tls" }
     public var conflictNumbers: String { self.path + "/conflicts" }
     public var wrongClocks: String { self.path + "/clocks" }
     public var supervisorLog: String { self.path + "/supervisor.log" }

@@ -28,20 +28,35 @@ extension Supervisor {
     private func tellOfDoors() {
         let security = self.topology.security
         if !security.isOff { self.say("  security: \(security.text)") }
+        if let authority = self.authority {
+            self.say("  trust its certificate: --cacert \(authority)")
+        }
         guard !self.options.address.isLoopback else { return }
+        let isClear = security.tls != .required
         self.say(
             self.style.yellow("  open at \(self.options.address.text): ")
                 + (security.signatures == .checked
-                    ? "whoever has a key can come in; what passes is not encrypted"
+                    ? "whoever has a key can come in" + (isClear ? ", also without TLS" : "")
                     : "whoever reaches these ports can read and write everything;\n"
                         + "  no credentials are checked")
         )
     }
 
+    fileprivate var scheme: String { self.topology.security.tls == .off ? "http" : "https" }
+
+    /// The file of who has signed the endpoints' certificate, if the cluster has it.
+    private var authority: String? {
+        let path = self.directory.certificates + "/ca.pem"
+        return self.topology.security.tls != .off && Files.exists(path)
+            ? StartCommand.quoted(path) : nil
+    }
+
     private var credentialsLine: String {
-        self.topology.security.signatures == .checked
+        let keys =
+            self.topology.security.signatures == .checked
             ? "eval \"$(atoll keys env --cluster \(self.options.cluster))\""
             : "export AWS_ACCESS_KEY_ID=local AWS_SECRET_ACCESS_KEY=local"
+        return (self.authority.map { "export AWS_CA_BUNDLE=\($0)\n        " } ?? "") + keys
     }
 
     func announce() async {
@@ -75,7 +90,7 @@ extension Supervisor {
         self.say(
             """
               watch  http://127.0.0.1:\(self.ports.control)  (Prometheus: /metrics)
-              try:  export AWS_ENDPOINT_URL_DYNAMODB=http://127.0.0.1:\(self.ports.gateway)
+              try:  export AWS_ENDPOINT_URL_DYNAMODB=\(self.scheme)://127.0.0.1:\(self.ports.gateway)
                     export AWS_ENDPOINT_URL_DYNAMODB_STREAMS=$AWS_ENDPOINT_URL_DYNAMODB
                     export AWS_ENDPOINT_URL_LAMBDA=$AWS_ENDPOINT_URL_DYNAMODB
                     export AWS_ENDPOINT_URL_CLOUDWATCH=$AWS_ENDPOINT_URL_DYNAMODB
@@ -138,13 +153,14 @@ extension Supervisor {
         }
         var table = ReportTable(indent: 2, headings: ["region", "endpoint", "nodes", "zones"])
         table.row([
-            .plain("all, by signature"), .plain("http://127.0.0.1:\(fleet.ports.gateway)"),
+            .plain("all, by signature"),
+            .plain("\(fleet.scheme)://127.0.0.1:\(fleet.ports.gateway)"),
             count(fleet.members), .plain(""),
         ])
         for region in fleet.topology.presentRegions {
             table.row([
                 .plain(region.name),
-                .plain("http://127.0.0.1:\(fleet.ports.regions[Int(region.id.rank)])"),
+                .plain("\(fleet.scheme)://127.0.0.1:\(fleet.ports.regions[Int(region.id.rank)])"),
                 count(fleet.members.filter { $0.region == region.name }),
                 .plain(region.zones.joined(separator: " ")),
             ])

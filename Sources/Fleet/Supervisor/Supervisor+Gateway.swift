@@ -37,6 +37,7 @@ extension Supervisor {
             if !self.topology.security.isOff {
                 arguments += [
                     "--keys", self.directory.keysFile, "--audit", self.directory.auditFile,
+                    "--certificates", self.directory.certificates,
                 ]
             }
             let address = self.options.address
