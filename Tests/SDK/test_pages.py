@@ -1,4 +1,4 @@
-"""The README's tour, and the pages on clients, the shell, imports and backups, followed one after the other as printed.
+"""The README's tour, and the pages on clients, the shell, imports, backups and security, followed one after the other as printed.
 
 After a change of what commands print, `REWRITE=1` puts all that this run printed into the pages,
 so that their figures fit together; shorten what is new there with lines of `…`.
@@ -18,7 +18,7 @@ IMPORTS, BACKUPS = ROOT / "docs" / "IMPORTS.md", ROOT / "docs" / "BACKUPS.md"
 CLIENTS = (ROOT / "docs" / "CLIENTS.md").read_text()
 
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
-PROGRAM = re.compile(r"`(\w+\.py)`:\n\n```python\n(.*?)^```$", re.DOTALL | re.MULTILINE)
+PROGRAM = re.compile(r"`([\w-]+\.(?:py|json))`:\n\n```(?:python|json)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 SECTION = re.compile(r"^## (.+?)\n.*?```(\w+)\n(.*?)```\n\n```\n(.*?)```", re.DOTALL | re.MULTILINE)
 PROGRAMS = {name: found for name, *found in SECTION.findall(CLIENTS)}
 TOOLS = {
@@ -66,6 +66,9 @@ class Clone:
         if command.startswith("export "):
             self.environment |= dict(word.split("=", 1) for word in command.split()[1:])
             return ""
+        if command.startswith("eval "):
+            printed = self.run(f"true; {command}; env | grep ^AWS_")
+            return self.run("export " + printed)
         done = subprocess.run(
             ["bash", "-c", command], cwd=self.directory, env=self.environment, text=True,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -235,3 +238,13 @@ def test_imports_and_backups_print_what_their_pages_say(clone):
     """On the same cluster; the table of the first page is backed up on the second."""
     follow(clone, IMPORTS, IMPORTS.read_text())
     follow(clone, BACKUPS, BACKUPS.read_text().partition("\n## Commands\n")[2])
+
+
+# Security
+
+def test_the_closed_cluster_prints_what_its_page_says(tmp_path):
+    page, clone = ROOT / "docs" / "SECURITY.md", Clone(tmp_path)
+    try:
+        follow(clone, page, page.read_text())
+    finally:
+        clone.run("scripts/atoll down --all")
