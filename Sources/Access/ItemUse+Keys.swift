@@ -16,7 +16,7 @@ extension ItemUse {
             self.partitionKeys(0, table)
         case "dynamodb:attributes": self.attributes
         case "dynamodb:select": self.select.map { [Self.selects[Int($0.rawValue)]] }
-        case "dynamodb:returnvalues": self.returnValues.map { Self.returned[Int($0.rawValue)] }
+        case "dynamodb:returnvalues": self.returnValues.map { [Self.returned[Int($0.rawValue)]] }
         case "dynamodb:returnconsumedcapacity": [Self.capacities[Int(self.capacity.rawValue)]]
         case "dynamodb:enclosingoperation": self.enclosing.map { [$0] }
         case "dynamodb:fulltablescan": self.isFullScan(table).map { [String($0)] }

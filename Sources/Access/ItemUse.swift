@@ -24,7 +24,7 @@ struct ItemUse: Sendable {
     var names: [[UInt8]] = []
     /// Nil for a write, as `returnValues` is for a read.
     var select: Select?
-    var returnValues: [ReturnValues] = []
+    var returnValues: ReturnValues?
     var capacity = ReturnConsumedCapacity.none
     /// The transaction that it is a part of.
     var enclosing: String?
@@ -53,8 +53,7 @@ struct ItemUse: Sendable {
 
     /// A failed condition that gives the item back shows as much as `ALL_OLD` does.
     private mutating func write(returning values: ReturnValues, andOnFailure: Bool) {
-        self.returnValues =
-            !andOnFailure ? [values] : values == .none ? [.allOld] : [values, .allOld]
+        self.returnValues = andOnFailure && values != .allNew ? .allOld : values
     }
 }
 

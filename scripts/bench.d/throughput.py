@@ -64,7 +64,7 @@ http {{
   open_file_cache max=8 inactive=1h;
   default_type application/x-amz-json-1.0;
   server {{
-    listen 127.0.0.1:{port};
+    listen 127.0.0.1:{port}{tls};
     location = / {{
 {extra}
       {answer}
@@ -130,8 +130,9 @@ def lua(value):
 class Target:
     """Something that `wrk` drives."""
 
-    def __init__(self, name, port, pids, script, drain=None):
+    def __init__(self, name, port, pids, script, drain=None, scheme="http"):
         self.name = name
+        self.scheme = scheme
         self.port = port
         self.pids = pids
         self.script = script
@@ -149,7 +150,7 @@ class Nginx:
     and in the page cache, to which a POST leads by an internal redirect.
     """
 
-    def __init__(self, head, body):
+    def __init__(self, head, body, certificates=None):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="atoll-bench-nginx-"))
         self.directory.chmod(0o755)
         (self.directory / "answer").write_bytes(body)
@@ -162,9 +163,12 @@ class Nginx:
             if "$" in escaped:
                 raise BenchError("nginx cannot serve a constant with a dollar sign")
             answer = f"return 200 '{escaped}';"
+        tls = certificates and (
+            f" ssl; ssl_protocols TLSv1.3; ssl_certificate {certificates}/cert.pem; "
+            f"ssl_certificate_key {certificates}/key.pem")
         (self.directory / "nginx.conf").write_text(
             NGINX.format(
-                directory=self.directory, port=self.port, answer=answer,
+                directory=self.directory, port=self.port, answer=answer, tls=tls or "",
                 extra="\n".join(self.extra_headers(head))))
         self.process = subprocess.Popen(
             ["nginx", "-p", str(self.directory), "-c", str(self.directory / "nginx.conf"),
@@ -211,10 +215,11 @@ class Nginx:
         shutil.rmtree(self.directory, ignore_errors=True)
 
 
-def wrk(settings, script, port, seconds):
+def wrk(settings, script, port, seconds, scheme="http"):
     """One run of wrk; what its script printed."""
-    command = ["wrk", "-t1", f"-c{CONNECTIONS}", f"-d{seconds}s", "--timeout", "5s"]
-    command += ["-s", str(script), f"http://127.0.0.1:{port}/"]
+    connections = getattr(settings, "connections", CONNECTIONS)
+    command = ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "5s"]
+    command += ["-s", str(script), f"{scheme}://127.0.0.1:{port}/"]
     if settings.pin:
         command = ["taskset", "-c", "0", *command]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
@@ -229,7 +234,7 @@ def wrk(settings, script, port, seconds):
 def run_once(settings, target, seconds):
     """Drives one target; its rate, and its processor time until nothing is left to replicate."""
     before = target.cpu_seconds()
-    result = wrk(settings, target.script, target.port, seconds)
+    result = wrk(settings, target.script, target.port, seconds, target.scheme)
     drained = target.drain() if target.drain else 0
     spent = target.cpu_seconds() - before
     if result["failures"] or result["refused"]:
