@@ -67,7 +67,8 @@ public struct Hearing: Sendable {
         else { return nil }
         return ServiceError(
             .accessDenied,
-            "The new resource policy will not allow you to update the resource policy in the future."
+            "The new resource policy will not allow you to update the resource policy in the "
+                + "future."
         )
     }
 

@@ -29,7 +29,7 @@ enum Resource: Sendable {
         case index(String)
         /// Nil for the latest one.
         case stream(label: String?)
-        /// `backup/…`, `export/…`, `import/…`: they outlive their table, and its policy is not theirs.
+        /// `backup/…`, `export/…`, `import/…`: they outlive their table, and have no policy.
         case other(String)
     }
 
@@ -59,11 +59,13 @@ enum Resource: Sendable {
 }
 
 /// One action on one resource that a request must be allowed.
-struct Need: Sendable {
+///
+/// A class: to copy all parts of a request from hand to hand costs as much as to judge it.
+final class Need: Sendable {
     let action: String
     let resource: Resource
     /// Of work on items.
-    var use: ItemUse?
+    let use: ItemUse?
 
     init(_ action: String, _ resource: Resource, _ use: ItemUse? = nil) {
         self.action = action

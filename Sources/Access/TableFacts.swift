@@ -62,7 +62,9 @@ public final class TableFacts: Sendable {
     }
 
     /// Stands for a policy that was kept while none were enforced, and means nothing: what it was
-    /// to deny is unknown. The root can delete it.
+    /// to deny is unknown.
+    ///
+    /// The root can delete it.
     private static let closed = try? Policy(
         [
             "Statement": [

@@ -1,6 +1,6 @@
 public import HTTP
 
-/// A request's parameters as a trail may keep them: of items the keys and the names, and no other value.
+/// A request's parameters as a trail may keep them: of items only keys and names.
 public enum Parameters {
     /// Those of a longer request are left out.
     public static let bodyBytesMax = 1 << 20

@@ -72,7 +72,8 @@ struct AuditCommand {
         self.console.print(policy.document)
         if callers.count > 1 {
             self.console.error(
-                "this allows the calls of all these: \(callers.sorted().prefix(10).joined(separator: ", "))",
+                "this allows the calls of all these: "
+                    + callers.sorted().prefix(10).joined(separator: ", "),
                 hint: "Of one alone: --as WHO"
             )
         }

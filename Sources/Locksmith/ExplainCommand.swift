@@ -32,7 +32,7 @@ struct ExplainCommand {
             throw ClusterError(
                 "a request that is not sent needs an operation and --as",
                 hint:
-                    "For example: atoll policy explain Scan '{\"TableName\": \"orders\"}' --as alice"
+                    #"As in: atoll policy explain Scan '{"TableName": "orders"}' --as alice"#
             )
         }
         question["as"] = .string(name)
@@ -57,7 +57,8 @@ struct ExplainCommand {
         let style = self.console.style
         let verdict = told["allowed"]?.bool == true ? style.green("allowed") : style.red("refused")
         var lines = [
-            "\(verdict): \(told.line("operation")) in \(told.line("region")) by \(told.line("principal"))"
+            "\(verdict): \(told.line("operation")) in \(told.line("region")) by "
+                + told.line("principal")
         ]
         let needs = told.list("needs")
         // Of a transaction's hundred members those matter that are refused.
@@ -87,7 +88,8 @@ struct ExplainCommand {
         let isAllowed = need["allowed"]?.bool == true
         if let statement = need["decidedBy"], statement != .null {
             lines.append(
-                "    \(isAllowed ? style.green("allowed") : style.red("denied")) by \(Self.name(statement))"
+                "    \(isAllowed ? style.green("allowed") : style.red("denied")) by "
+                    + Self.name(statement)
             )
         } else if isAllowed {
             lines.append("    \(style.green("allowed")): the root needs no policy")
@@ -100,7 +102,8 @@ struct ExplainCommand {
             + need.list("statements").map { statement in
                 let mark = statement["applies"]?.bool == true ? "applies" : "does not apply"
                 return
-                    "      \(statement.line("effect")) \(Self.name(statement)) \(mark): \(statement.line("reason"))"
+                    "      \(statement.line("effect")) \(Self.name(statement)) \(mark): "
+                    + statement.line("reason")
             }
     }
 

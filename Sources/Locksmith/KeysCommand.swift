@@ -44,7 +44,8 @@ struct KeysCommand {
         }
         self.console.print(
             rows.isEmpty
-                ? "nobody has a key yet; the root's: eval \"$(atoll keys env\(self.command.choice))\"\n"
+                ? "nobody has a key yet; the root's: "
+                    + "eval \"$(atoll keys env\(self.command.choice))\"\n"
                 : table.rendered(self.console.style)
                     + self.console.style.dim("in \(self.store.path)") + "\n"
         )
@@ -114,7 +115,8 @@ struct KeysCommand {
         let keyring = try self.store.change(anew: true) { $0 = json }
         try self.tellGateway()
         self.console.print(
-            "keys: \(keyring.keys.count), roles: \(keyring.roles.count); see them: atoll keys\(self.command.choice)\n"
+            "keys: \(keyring.keys.count), roles: \(keyring.roles.count); "
+                + "see them: atoll keys\(self.command.choice)\n"
         )
     }
 

@@ -7,7 +7,7 @@ public struct Verifier: ~Copyable {
 
     public init() {}
 
-    /// Holds a claim, whose terms were checked, against the secret of the key that it names.
+    /// Holds a claim, which has passed ``Claim/check(_:now:)``, against the secret of its key.
     public mutating func verify(
         _ claim: Claim,
         by secret: Secret,

@@ -16,7 +16,7 @@ struct Example: Sendable, CustomTestStringConvertible {
         $0.testDescription != "unsigned-payload"
     }
 
-    /// What the HTTP parser refuses: blanks and bytes beyond ASCII in a request line, folded headers.
+    /// The HTTP parser refuses blanks and bytes beyond ASCII in a request line, and folded headers.
     private static let malformed: Set = [
         "get-space", "get-utf8", "get-vanilla-utf8-query", "get-header-value-multiline",
     ]
@@ -35,7 +35,13 @@ struct Example: Sendable, CustomTestStringConvertible {
             // They lack the length of their body, and without one the empty line.
             let parts = text.components(separatedBy: "\n\n")
             let body = parts.dropFirst().joined()
-            let lines = parts[0].split(separator: "\n").map(String.init)
+            // The expected result: one request has the signature of another.
+            let result = url.deletingPathExtension().appendingPathExtension("authz")
+            let signed =
+                "Authorization:" + ((try? String(contentsOf: result, encoding: .utf8)) ?? "")
+            let lines = parts[0].split(separator: "\n").map {
+                $0.hasPrefix("Authorization:") ? signed : String($0)
+            }
             let head = lines + ["Content-Length:\(body.utf8.count)", "", body]
             return Example(testDescription: name, text: head.joined(separator: "\r\n"))
         }

@@ -147,7 +147,7 @@ import Testing
         #expect(try self.told(self.presigned, after: 91).hasSuffix(" - 90 sec.)"))
         #expect(try self.presigned.fault(after: -900) == nil)
         #expect(try self.presigned.fault(after: -901)?.kind == .invalid)
-        let week = try self.presigned.with("Expires=90", "Expires=604800")
+        let week = self.presigned.with("Expires=90", "Expires=604800")
         #expect(try self.told(week, after: 3_601) == Self.mismatch)
         let expected = Self.incomplete + "X-Amz-Expires must be from 0 to 604800 seconds."
         for text in ["604801", "-1", "", "soon", "99999999999999999999"] {

@@ -114,5 +114,5 @@ def run(settings):
     targets = Targets()
     targets.at_most("a signature", results["signatures"]["more"], 4, "µs")
     targets.at_most("policies, with reading the request", results["policies"]["more"], 2, "µs")
-    targets.at_most("TLS, against nginx's", results["TLS"]["more"], results["nginx, TLS"]["more"], "µs")
+    targets.at_most("TLS, against nginx's", results["TLS"]["more"], round(results["nginx, TLS"]["more"], 1), "µs")
     return results, targets, time.monotonic() - began

@@ -86,11 +86,12 @@ extension Supervisor {
         }
         let home = self.topology.region(self.topology.defaultRegion).name
         let serving = self.nodes.filter { $0.condition == .ready }.map(\.region)
+        let endpoint = "\(self.scheme)://127.0.0.1:\(self.ports.gateway)"
         let region = serving.contains(home) ? home : serving.first ?? home
         self.say(
             """
               watch  http://127.0.0.1:\(self.ports.control)  (Prometheus: /metrics)
-              try:  export AWS_ENDPOINT_URL_DYNAMODB=\(self.scheme)://127.0.0.1:\(self.ports.gateway)
+              try:  export AWS_ENDPOINT_URL_DYNAMODB=\(endpoint)
                     export AWS_ENDPOINT_URL_DYNAMODB_STREAMS=$AWS_ENDPOINT_URL_DYNAMODB
                     export AWS_ENDPOINT_URL_LAMBDA=$AWS_ENDPOINT_URL_DYNAMODB
                     export AWS_ENDPOINT_URL_CLOUDWATCH=$AWS_ENDPOINT_URL_DYNAMODB
