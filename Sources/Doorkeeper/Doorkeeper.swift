@@ -69,7 +69,7 @@ public final class Doorkeeper: Door {
     /// Whoever is on this machine reaches nodes and supervisor as well.
     private func isOfAtoll(_ visit: Visit) -> Bool {
         self.headers.value(HTTPRequestBuilder.toolHeader, in: visit.bytes) != nil
-            && visit.isFromHere
+            && visit.isOfProgramHere
     }
 
     private func caller(of visit: Visit, now: WallTime) throws(SignatureFault) -> Caller {

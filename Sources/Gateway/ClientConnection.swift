@@ -257,7 +257,7 @@ final class ClientConnection {
             do throws(HTTPError) {
                 guard let request = try self.parser.next() else {
                     isIncomplete = true
-                    self.pace.left(self.parser.pendingBytes, now: self.gateway.loop.now)
+                    self.pace.left(self.unfinishedBytes, now: self.gateway.loop.now)
                     if self.parser.takeContinue() {
                         self.stream.write { ResponseWriter.appendContinue(to: &$0) }
                     }
@@ -441,7 +441,9 @@ final class ClientConnection {
     var bytes: [UInt8] { self.parser.bytes }
     var path: String { String(decoding: self.parser.bytes[self.pathRange], as: UTF8.self) }
     var body: [UInt8] { Array(self.parser.bytes[self.request?.body ?? 0..<0]) }
-    var isControl: Bool { self.request?.isControl ?? false }
+    var isControl: Bool { self.request?.isControl ?? false && !self.isOfPage }
+    /// A page whose name was made to lead here can send any header but these, which it must send.
+    var isOfPage: Bool { self.request.map { !$0.origin.isEmpty || !$0.fetchSite.isEmpty } ?? false }
     private var pathRange: Range<Int> { self.request?.path ?? 0..<0 }
 
     /// `GET /`, by which load balancers and people see whether the service is there.
@@ -460,9 +462,12 @@ final class ClientConnection {
 
     // MARK: Patience
 
+    /// A handshake or a record that has begun counts as a request that has.
+    private var unfinishedBytes: Int { max(self.parser.pendingBytes, self.stream.isMidway ? 1 : 0) }
+
     /// The request that is being read does not become whole.
     func isOverdue(now: UInt64) -> Bool {
-        self.pace.isOverdue(self.parser.pendingBytes, now: now, self.gateway.limits.patience)
+        self.pace.isOverdue(self.unfinishedBytes, now: now, self.gateway.limits.patience)
     }
 
     /// No request is under way, and nothing was heard for a while.

@@ -14,6 +14,7 @@ struct ClientStream {
     }
 
     var isSecure: Bool { self.session != nil }
+    var isMidway: Bool { self.session?.isMidway ?? false }
 
     /// Must see what has arrived before ``read(_:_:)`` does.
     mutating func begin(with bytes: UnsafeRawBufferPointer) {

@@ -58,7 +58,8 @@ public struct Visit {
     public var isProxied: Bool { self.client.isProxied }
     /// It has come by TLS.
     public var isSecure: Bool { self.client.stream.isSecure }
-    public var isFromHere: Bool { self.client.tcp.isFromHere }
+    /// From this machine, and from no page in a browser.
+    public var isOfProgramHere: Bool { self.client.tcp.isFromHere && !self.client.isOfPage }
     /// Nil when the client had gone before anybody asked.
     public var address: String? { self.client.address }
     /// A health check of the global endpoint, or what looks like one.

@@ -139,7 +139,7 @@ struct AuditCommand {
         }
         if let count = trail["strangersLeftOut"]?.int, count > 0 {
             self.console.error(
-                "\(count) more calls had their signatures refused; ten a second are kept"
+                "\(count) more calls of strangers were turned away; ten a second are kept"
             )
         }
     }

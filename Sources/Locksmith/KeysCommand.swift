@@ -80,15 +80,24 @@ struct KeysCommand {
             grants["boundary"] = try Self.policy(in: path)
         }
         var isNew = true
+        var dropped: [String] = []
         try self.store.change { file in
             var members = file[group] ?? [:]
             isNew = members[name] == nil
+            dropped = ["boundary", "account", "tags", "context"].filter {
+                members[name]?[$0] != nil && grants[$0] == nil
+            }
             var key = isRole ? [:] : KeyStore.newKey("AKIA")
             for part in ["key", "secret"] { key[part] = members[name]?[part] ?? key[part] }
             members[name] = key.adding(grants)
             file[group] = members
         }
         try self.tellGateway()
+        if !dropped.isEmpty {
+            self.console.error(
+                "\(name) has lost what was not named again: \(dropped.joined(separator: ", "))"
+            )
+        }
         let count = grants["policies"]?.members?.count ?? 0
         self.console.print(
             "\(isNew ? "made" : "changed") the \(isRole ? "role" : "user") \(name), with "

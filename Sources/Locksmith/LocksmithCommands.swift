@@ -19,7 +19,7 @@ public enum LocksmithCommands {
         \(common)
         $ atoll keys # users, roles and sessions; never their secrets
 
-        keys add: make a user or a role, or give one other policies; a user's key stays
+        keys add: make a user or a role, or say anew all that one has; a user's key stays
         NAME: of the user or the role
         --policy FILE: an IAM policy; may be repeated (without one nothing is allowed)
         --boundary FILE: a permissions boundary

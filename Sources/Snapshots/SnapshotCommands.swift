@@ -171,6 +171,7 @@ public struct SnapshotCommands {
             )
         }
         let stage = try self.stage(copy, word, in: directory, asking: 0)
+        try self.checkDoors(of: directory, stayWith: stage.topology, word)
         let replacement = Replacement(in: directory)
         try attempt {
             try replacement.decide(for: stage.scratch.path)

@@ -66,6 +66,11 @@ public final class TLSSession {
         }
     }
 
+    /// The handshake is not over, or a part of a record waits for its rest.
+    public var isMidway: Bool {
+        SSL_is_init_finished(self.ssl) != 1 || SSL_has_pending(self.ssl) == 1
+    }
+
     /// The handshake or an alert has something to say.
     public var hasOutput: Bool { BIO_ctrl_pending(self.outbound) > 0 }
 

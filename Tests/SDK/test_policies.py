@@ -3,6 +3,7 @@
 The texts of refusals are those that AWS was seen to give.
 """
 import contextlib
+import http.client
 import json
 
 import pytest
@@ -10,7 +11,7 @@ from botocore.exceptions import ClientError
 
 from closed import (
     ACCOUNT, EU, STREAMED, US, ClosedCluster, allow, arn, definition, deny, iterators, policy)
-from conftest import error_of, plain, typed, unique, wait_until
+from conftest import error_of, plain, regions_text, typed, unique, wait_until
 
 DENIED = "AccessDeniedException"
 ITEMS = (
@@ -619,3 +620,37 @@ def test_a_request_is_judged_and_not_sent(cluster, table):
     ):
         done = cluster.atoll("policy", "explain", *words, check=False)
         assert (done.returncode, done.stdout) == (1, "") and text in done.stderr, done
+
+
+# Ways round the door
+
+
+def test_an_arn_that_two_readers_would_split_otherwise_is_refused(cluster):
+    """U+0600 and the slash behind it are one character, and two code points."""
+    mine, secret = cluster.new_table(), cluster.new_table()
+    user = cluster.user(allow("*", arn(mine) + "*"))
+    forged = f"arn:aws:\u0600/{mine}/{secret}/:{US}:{ACCOUNT}:table/{mine}"
+    assert error_of(user.db.create_backup, TableName=forged, BackupName="copy")[0] == "ValidationException"
+    assert cluster.root.db.list_backups(TableName=secret)["BackupSummaries"] == []
+
+
+def test_a_page_in_a_browser_is_not_taken_for_atoll(cluster):
+    def status(path, **headers):
+        connection = http.client.HTTPConnection("127.0.0.1", cluster.state["gatewayPort"], timeout=20)
+        with contextlib.closing(connection):
+            connection.request("POST", path, "{}", {
+                "X-Amz-Target": "DynamoDB_20120810.ListTables", "x-atoll-tool": "1",
+                "x-atoll-control": "1", **headers})
+            return connection.getresponse().status
+
+    assert (status("/"), status("/_atoll/door")) == (200, 200)
+    page = {"Origin": "http://rebound.example"}
+    assert (status("/", **page), status("/_atoll/door", **page)) == (400, 403)
+
+
+def test_a_snapshot_does_not_open_a_closed_cluster(cluster, cluster_factory):
+    other = cluster_factory(text=regions_text(US, EU))
+    file = other.directory / "open.snapshot"
+    other.atoll("snapshot", "save", file)
+    done = cluster.atoll("snapshot", "load", file, check=False)
+    assert done.returncode == 1 and "has security: off" in done.stderr
