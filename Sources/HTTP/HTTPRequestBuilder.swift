@@ -13,7 +13,7 @@ public struct HTTPRequestBuilder: Sendable {
 
     /// Marks what Atoll's own commands and processes ask: from this machine it needs no signature.
     ///
-    /// A page in a browser cannot send it.
+    /// The gateway does not take it from a page in a browser.
     public static let toolHeader = "x-atoll-tool"
 
     /// A request of AWS's JSON protocol, without a signature.
