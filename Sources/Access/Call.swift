@@ -2,7 +2,7 @@ import HTTP
 public import Service
 
 /// A request, read for what it must be allowed.
-public struct Call: Sendable {
+public struct Call {
     public let operation: ServiceOperation
     let region: String
     /// Never empty; all must be allowed.
@@ -39,6 +39,21 @@ public struct Call: Sendable {
 
     /// The table that each need is about, if any: a ``Hearing`` takes their facts in this order.
     public var places: [TablePlace?] { self.needs.map(\.place) }
+
+    /// The facts for a ``Hearing``, if `known` has those of every place.
+    public func tables(_ known: (TablePlace) -> TableFacts?) -> [TableFacts?]? {
+        var tables: [TableFacts?] = []
+        tables.reserveCapacity(self.needs.count)
+        for need in self.needs {
+            guard let place = need.place else {
+                tables.append(nil)
+                continue
+            }
+            guard let facts = known(place) else { return nil }
+            tables.append(facts)
+        }
+        return tables
+    }
 }
 
 extension ServiceOperation {

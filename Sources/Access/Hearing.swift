@@ -19,11 +19,24 @@ public struct Circumstances: Sendable {
     }
 }
 
+/// What the needs of one call have taken of its budget.
+private struct Tally {
+    private var budget = Budget()
+    /// The members of a transaction mostly share one, and pay for it once.
+    private var paid: [Shortlist] = []
+
+    mutating func decide(_ point: Point, by shortlist: Shortlist) -> Decision {
+        let isPaid = self.paid.contains { $0 === shortlist }
+        if !isPaid, point.hearing.call.needs.count > 1 { self.paid.append(shortlist) }
+        return shortlist.decide(context: point, isPaid: isPaid, &self.budget)
+    }
+}
+
 /// A call with all that is known of its tables: ready to be judged.
-public struct Hearing: Sendable {
+public final class Hearing {
     let call: Call
     /// For each need; nil where it is about no table, or the table is not there.
-    private let tables: [TableFacts?]
+    let tables: [TableFacts?]
     let circumstances: Circumstances
 
     public init(_ call: Call, tables: [TableFacts?], _ circumstances: Circumstances) {
@@ -35,35 +48,45 @@ public struct Hearing: Sendable {
 
     /// What the caller is answered instead; nil when all is allowed.
     public func refusal(of identity: Identity) -> ServiceError? {
-        for index in self.call.needs.indices {
-            let point = self.point(index, identity)
-            guard
-                let text = point.decide(for: identity).refusal(
-                    of: identity.principal,
-                    point.question
-                )
-            else { continue }
-            return ServiceError(.accessDenied, text)
+        var shortlists = Shortlists()
+        return self.refusal(of: identity, &shortlists)
+    }
+
+    /// The same, and faster with what earlier requests have left in `shortlists`.
+    public func refusal(of identity: Identity, _ shortlists: inout Shortlists) -> ServiceError? {
+        shortlists.tidy(now: self.circumstances.now)
+        var tally = Tally()
+        for position in self.call.needs.indices {
+            let point = Point(position, of: self, for: identity)
+            let shortlist = shortlists.shortlist(of: point, for: identity)
+            let decision = tally.decide(point, by: shortlist)
+            guard !decision.isAllowed else { continue }
+            let text = decision.refusal(of: identity.principal, shortlist.question)
+            return ServiceError(.accessDenied, text ?? "")
         }
         return self.refusalOfNewPolicy(identity)
     }
 
     /// A resource policy must mean something, and not lock its author out by mistake.
     private func refusalOfNewPolicy(_ identity: Identity) -> ServiceError? {
-        let (operation, body) = (self.call.operation, self.call.body)
-        guard operation == .putResourcePolicy || operation == .createTable,
-            let text = body[operation == .createTable ? "ResourcePolicy" : "Policy"]?.string
+        let operation = self.call.operation
+        guard operation == .putResourcePolicy || operation == .createTable else { return nil }
+        let body = self.call.body
+        guard let text = body[operation == .createTable ? "ResourcePolicy" : "Policy"]?.string
         else { return nil }
-        var point = self.point(self.call.needs.count - 1, identity)
+        let policy: Policy
         do throws(PolicyFault) {
-            point.policy = try Policy(ofTable: text)
+            policy = try Policy(ofTable: text)
         } catch {
             let start = "One or more parameter values were invalid: Invalid policy document: "
             return ServiceError(.validation, start + error.message)
         }
+        let point = Point(self.call.needs.count - 1, of: self, for: identity)
+        var budget = Budget()
         guard operation == .putResourcePolicy,
             body["ConfirmRemoveSelfResourceAccess"]?.bool != true,
-            !point.decide(for: identity).isAllowed
+            !point.shortlist(for: identity, proposed: policy).decide(context: point, &budget)
+                .isAllowed
         else { return nil }
         return ServiceError(
             .accessDenied,
@@ -72,19 +95,10 @@ public struct Hearing: Sendable {
         )
     }
 
-    func point(_ index: Int, _ identity: Identity?) -> Point {
-        var point = Point(self.call.needs[index], self.tables[index], self, identity?.context)
-        // Or a table could be locked for good.
-        if self.call.operation == .deleteResourcePolicy, identity?.principal.kind == .root {
-            point.policy = nil
-        }
-        return point
-    }
-
     /// Each action and resource once, in the order of the call.
     public var asked: [(action: String, resource: String)] {
         var seen: Set<[String]> = []
-        return self.call.needs.indices.map { self.point($0, nil).question }
+        return self.call.needs.indices.map { Point($0, of: self, for: nil).question }
             .filter { seen.insert([$0.action, $0.resource]).inserted }.map {
                 ($0.action, $0.resource)
             }
@@ -101,14 +115,18 @@ public struct Hearing: Sendable {
     /// For each need what decided, and what every statement had to say.
     public func explanation(for identity: Identity) -> JSONValue {
         let refusal = self.refusal(of: identity)
+        var (shortlists, tally) = (Shortlists(), Tally())
+        let needs = self.call.needs.indices.map { position in
+            let point = Point(position, of: self, for: identity)
+            let decision = tally.decide(point, by: shortlists.shortlist(of: point, for: identity))
+            return point.explained(decision, for: identity)
+        }
         return [
             "principal": .string(identity.principal.arn),
             "operation": .string(self.call.operation.name), "region": .string(self.call.region),
             "allowed": .bool(refusal == nil),
             "refusal": refusal.map { .string($0.message) } ?? .null,
-            "needs": .array(
-                self.call.needs.indices.map { self.point($0, identity).explained(for: identity) }
-            ),
+            "needs": .array(needs),
         ]
     }
 }

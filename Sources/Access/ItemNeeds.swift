@@ -100,7 +100,7 @@ struct ItemNeeds {
         _ use: ItemUse,
         _ capacity: ReturnConsumedCapacity
     ) -> Need {
-        var use = use.telling(capacity)
+        let use = use.telling(capacity)
         use.enclosing = self.operation.name
         return self.need(action, on: table, use)
     }

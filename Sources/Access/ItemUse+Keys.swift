@@ -42,7 +42,7 @@ extension ItemUse {
         }
         let name = keys.partition[position].name
         switch self.reach {
-        case .items(let items): return items.compactMap { $0[name]?.unpacked().keyText }
+        case .items(let items): return items.compactMap { $0[name]?.keyText }
         case .scan: return nil
         case .query(let text, let legacy):
             var substitutions = self.substitutions
@@ -52,7 +52,7 @@ extension ItemUse {
             let values = (try? condition.resolved(keys: keys))?.partition
             return values?[position].keyText.map { [$0] }
         case .statement(.insert(let insertion)):
-            return insertion.item[name]?.unpacked().keyText.map { [$0] }
+            return insertion.item[name]?.keyText.map { [$0] }
         case .statement(.update(let change)), .statement(.delete(let change)):
             return Self.key(name, in: change.condition, keys)
         case .statement(.exists(let selection)):
@@ -65,7 +65,7 @@ extension ItemUse {
     private static func key(_ name: [UInt8], in condition: Condition?, _ keys: IndexKeys)
         -> [String]?
     {
-        (try? condition?.key(keys.schema))?.key[name]?.unpacked().keyText.map { [$0] }
+        (try? condition?.key(keys.schema))?.key[name]?.keyText.map { [$0] }
     }
 
     private func plan(_ selection: Selection, _ keys: IndexKeys) -> ReadPlan? {
@@ -148,6 +148,14 @@ extension IndexKeys {
     /// Statements take no other keys.
     fileprivate var schema: KeySchema {
         KeySchema(partitionKey: self.partition[0], sortKey: self.sort.first)
+    }
+}
+
+extension PackedValue {
+    /// Most keys are strings, which need no unpacking.
+    fileprivate var keyText: String? {
+        guard self.type == .string else { return self.unpacked().keyText }
+        return String(decoding: self.bytes[self.payload], as: UTF8.self)
     }
 }
 

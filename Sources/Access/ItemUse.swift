@@ -6,9 +6,10 @@ import Service
 /// What a request does to the items of one table, as far as conditions can ask.
 ///
 /// It only keeps the request's parts: keys and attributes are worked out when a policy names them.
-struct ItemUse: Sendable {
+/// A class: to copy them from hand to hand costs as much as to judge the request.
+final class ItemUse {
     /// How its items are found.
-    enum Reach: Sendable {
+    enum Reach {
         /// Keys, or whole items.
         case items([Item])
         case query(text: [UInt8]?, legacy: [LegacyCondition])
@@ -17,34 +18,47 @@ struct ItemUse: Sendable {
     }
 
     let reach: Reach
-    var index: String?
+    @exclusivity(unchecked) private(set) var index: String?
     var expressions: [(kind: ExpressionKind, text: [UInt8])] = []
-    var bindings = ExpressionBindings()
+    var bindings: ExpressionBindings
     /// Of the parameters that expressions replaced.
     var names: [[UInt8]] = []
     /// Nil for a write, as `returnValues` is for a read.
-    var select: Select?
+    @exclusivity(unchecked) var select: Select?
     var returnValues: ReturnValues?
-    var capacity = ReturnConsumedCapacity.none
+    @exclusivity(unchecked) var capacity: ReturnConsumedCapacity
     /// The transaction that it is a part of.
     var enclosing: String?
 
-    func telling(_ capacity: ReturnConsumedCapacity) -> ItemUse {
-        var use = self
-        use.capacity = capacity
-        return use
+    private init(
+        reach: Reach,
+        index: String? = nil,
+        bindings: ExpressionBindings = ExpressionBindings(),
+        names: [[UInt8]] = [],
+        capacity: ReturnConsumedCapacity = .none
+    ) {
+        self.reach = reach
+        self.index = index
+        self.bindings = bindings
+        self.names = names
+        self.capacity = capacity
     }
 
-    private mutating func add(_ kind: ExpressionKind, _ text: [UInt8]?) {
+    func telling(_ capacity: ReturnConsumedCapacity) -> ItemUse {
+        self.capacity = capacity
+        return self
+    }
+
+    private func add(_ kind: ExpressionKind, _ text: [UInt8]?) {
         if let text { self.expressions.append((kind, text)) }
     }
 
-    private mutating func add(_ conditions: LegacyConditions?) {
+    private func add(_ conditions: LegacyConditions?) {
         if let conditions { self.names += conditions.conditions.map(\.attribute) }
     }
 
     /// Without `Select` a read has the one that its other parameters imply.
-    private mutating func read(_ projection: [UInt8]?, _ legacy: [[UInt8]]?, _ select: Select?) {
+    private func read(_ projection: [UInt8]?, _ legacy: [[UInt8]]?, _ select: Select?) {
         self.add(.projection, projection)
         if let legacy { self.names += legacy }
         let whole: Select = self.index == nil ? .allAttributes : .allProjectedAttributes
@@ -52,13 +66,13 @@ struct ItemUse: Sendable {
     }
 
     /// A failed condition that gives the item back shows as much as `ALL_OLD` does.
-    private mutating func write(returning values: ReturnValues, andOnFailure: Bool) {
+    private func write(returning values: ReturnValues, andOnFailure: Bool) {
         self.returnValues = andOnFailure && values != .allNew ? .allOld : values
     }
 }
 
 extension ItemUse {
-    init(
+    convenience init(
         reading keys: [Item],
         _ projection: [UInt8]?,
         _ attributesToGet: [[UInt8]]?,
@@ -68,7 +82,7 @@ extension ItemUse {
         self.read(projection, attributesToGet, nil)
     }
 
-    init(_ write: ItemWrite) {
+    convenience init(_ write: ItemWrite) {
         let terms = write.terms
         switch write.action {
         case .put(let item), .delete(let item), .check(let item): self.init(reach: .items([item]))
@@ -83,7 +97,7 @@ extension ItemUse {
         self.write(returning: terms.returnValues, andOnFailure: terms.returnsItemOnConditionFailure)
     }
 
-    init(_ writes: [BatchWrite]) {
+    convenience init(_ writes: [BatchWrite]) {
         let items = writes.map { write in
             switch write {
             case .put(let item), .delete(let item): item
@@ -92,7 +106,7 @@ extension ItemUse {
         self.init(reach: .items(items))
     }
 
-    init(_ query: QueryRequest) {
+    convenience init(_ query: QueryRequest) {
         self.init(
             reach: .query(text: query.keyCondition, legacy: query.keyConditions),
             index: query.index,
@@ -106,7 +120,7 @@ extension ItemUse {
         self.read(query.projection, query.attributesToGet, query.select)
     }
 
-    init(_ scan: ScanRequest) {
+    convenience init(_ scan: ScanRequest) {
         self.init(
             reach: .scan,
             index: scan.index,
@@ -118,7 +132,7 @@ extension ItemUse {
         self.read(scan.projection, scan.attributesToGet, scan.select)
     }
 
-    init(_ statement: Statement, returnsItemOnFailure: Bool) {
+    convenience init(_ statement: Statement, returnsItemOnFailure: Bool) {
         self.init(reach: .statement(statement))
         switch statement {
         case .select(let selection):

@@ -3,11 +3,17 @@ public import Policies
 public import Primitives
 
 /// Somebody who may sign requests, and what they are allowed.
-public struct Identity: Sendable {
+public final class Identity: Sendable {
     public let principal: Principal
     public let permissions: Permissions
     /// Keys of conditions that come with every request of theirs, as a web identity's `sub` does.
     let context: FixedContext
+
+    init(principal: Principal, permissions: Permissions, context: FixedContext) {
+        self.principal = principal
+        self.permissions = permissions
+        self.context = context
+    }
 }
 
 /// An access key, with whose it is.

@@ -11,6 +11,14 @@ public struct TablePlace: Hashable, Sendable {
 
     public let region: String
     public let mark: Mark
+
+    /// Regions are few, and to hash a text is dear.
+    public func hash(into hasher: inout Hasher) {
+        switch self.mark {
+        case .name(let name): hasher.combine(name)
+        case .partition(let id): hasher.combine(id)
+        }
+    }
 }
 
 /// What an action is done to.
@@ -59,9 +67,7 @@ enum Resource: Sendable {
 }
 
 /// One action on one resource that a request must be allowed.
-///
-/// A class: to copy all parts of a request from hand to hand costs as much as to judge it.
-final class Need: Sendable {
+final class Need {
     let action: String
     let resource: Resource
     /// Of work on items.

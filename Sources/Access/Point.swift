@@ -4,38 +4,48 @@ import Primitives
 import Service
 
 /// One need of a hearing, as a question to policies and the keys that their conditions may ask for.
+///
+/// Three words, so that it is handed on as a context without a box.
 struct Point: RequestContext {
-    let question: Question
-    /// The resource's own.
-    var policy: Policy?
-    private let need: Need
-    private let table: TableFacts?
-    private let hearing: Hearing
-    private let ofIdentity: FixedContext?
+    let hearing: Hearing
+    private let position: Int
+    private let identity: Identity?
 
-    init(_ need: Need, _ table: TableFacts?, _ hearing: Hearing, _ ofIdentity: FixedContext?) {
-        self.question = Question(
-            action: need.action,
-            resource: need.resource.arn(table),
+    init(_ position: Int, of hearing: Hearing, for identity: Identity?) {
+        self.hearing = hearing
+        self.position = position
+        self.identity = identity
+    }
+
+    var need: Need { self.hearing.call.needs[self.position] }
+    var table: TableFacts? { self.hearing.tables[self.position] }
+
+    var question: Question {
+        Question(
+            action: self.need.action,
+            resource: self.need.resource.arn(self.table),
             resourceAccount: OwnAccount.id
         )
-        self.need = need
-        self.table = table
-        self.hearing = hearing
-        self.ofIdentity = ofIdentity
-        switch need.resource {
-        case .table(_, .whole), .table(_, .index): self.policy = table?.policy
-        case .table(_, .stream), .table(_, .other), .account, .named: self.policy = nil
+    }
+
+    /// The resource's own.
+    private var policy: Policy? {
+        // Or a table could be locked for good.
+        let isRoot = self.identity?.principal.kind == .root
+        if isRoot, self.hearing.call.operation == .deleteResourcePolicy { return nil }
+        switch self.need.resource {
+        case .table(_, .whole), .table(_, .index): return self.table?.policy
+        case .table(_, .stream), .table(_, .other), .account, .named: return nil
         }
     }
 
-    func decide(for identity: Identity) -> Decision {
-        Evaluation.decide(
+    /// `proposed` takes the place of the resource's policy.
+    func shortlist(for identity: Identity, proposed: Policy? = nil) -> Shortlist {
+        Shortlist(
             self.question,
             for: identity.principal,
             identity.permissions,
-            resourcePolicy: self.policy,
-            context: self
+            resourcePolicy: proposed ?? self.policy
         )
     }
 
@@ -45,7 +55,7 @@ struct Point: RequestContext {
         if key.name.hasPrefix("dynamodb:") {
             return self.need.use?.values(of: key.name, self.table)
         }
-        if let values = self.ofIdentity?.values(of: key) { return values }
+        if let values = self.identity?.context.values(of: key) { return values }
         let circumstances = self.hearing.circumstances
         switch key.name {
         case "aws:resourcetag":
@@ -94,15 +104,17 @@ struct Point: RequestContext {
         "FullTableScan",
     ].map { "dynamodb:" + $0 }
 
-    func explained(for identity: Identity) -> JSONValue {
-        let decision = self.decide(for: identity)
-        let findings = Evaluation.explain(
-            self.question,
-            for: identity.principal,
-            identity.permissions,
-            resourcePolicy: self.policy,
-            context: self
-        )
+    func explained(_ decision: Decision, for identity: Identity) -> JSONValue {
+        let findings =
+            decision.outcome == .overBudget
+            ? []
+            : Evaluation.explain(
+                self.question,
+                for: identity.principal,
+                identity.permissions,
+                resourcePolicy: self.policy,
+                context: self
+            )
         let keys = Self.shown.compactMap { name -> JSONValue.Member? in
             guard let values = self.values(of: ContextKey(name)), !values.isEmpty else {
                 return nil
@@ -117,6 +129,7 @@ struct Point: RequestContext {
         case .allowed(let statement): told["decidedBy"] = statement?.json ?? .null
         case .denied(let statement): told["decidedBy"] = statement.json
         case .notAllowed(let type): told["nothingAllowsIn"] = .string("\(type)")
+        case .overBudget: told["overBudget"] = true
         }
         told["statements"] = .array(
             findings.map {

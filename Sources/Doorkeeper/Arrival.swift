@@ -47,9 +47,10 @@ final class Arrival {
     /// Nil for another service's request, and for one that names no operation of clients.
     private let operation: ServiceOperation?
     /// The body as a node would read it, once ``call()`` has.
-    private var body: (bytes: [UInt8], range: Range<Int>)?
+    @exclusivity(unchecked) private var body: (bytes: [UInt8], range: Range<Int>)?
 
-    private static let ofClients = Set(Registry.all)
+    /// Those on items come first, and are found sooner than a hash is made.
+    private static let ofClients = Registry.all.map { ObjectIdentifier($0) }
 
     /// Inflates nothing: the caller may be a stranger.
     init(_ visit: Visit, of caller: Caller, _ circumstances: Circumstances) {
@@ -57,7 +58,7 @@ final class Arrival {
         self.caller = caller
         self.circumstances = circumstances
         self.operation = Self.operation(of: visit).flatMap {
-            Self.ofClients.contains($0) ? $0 : nil
+            Self.ofClients.contains(ObjectIdentifier($0)) ? $0 : nil
         }
     }
 

@@ -14,12 +14,15 @@ public import Topology
 /// Whatever it cannot read or find out, it refuses while policies are enforced.
 public final class Doorkeeper: Door {
     private let settings: SecuritySettings
+    /// Not where TLS is offered and nothing else is asked.
+    private let looksAtRequests: Bool
     private let keys: KeysFile
     private let tables: TableWatch
     private let trail: Trail?
     private let explainer: Explainer
     @exclusivity(unchecked) private var headers = HeaderLines()
     @exclusivity(unchecked) private var verifier = Verifier()
+    @exclusivity(unchecked) private var shortlists = Shortlists()
 
     /// - Throws: when the trail cannot be opened.
     public init(
@@ -29,6 +32,9 @@ public final class Doorkeeper: Door {
         on loop: EventLoop
     ) throws(LoopError) {
         self.settings = settings
+        self.looksAtRequests =
+            settings.signatures == .checked || settings.policies == .enforced
+            || settings.audit != .off || settings.tls == .required
         self.keys = KeysFile(keysFile, on: loop)
         self.tables = TableWatch(on: loop)
         self.trail = settings.audit == .off ? nil : try Trail(auditFile, on: loop)
@@ -40,7 +46,7 @@ public final class Doorkeeper: Door {
     }
 
     public func admit(_ visit: Visit) {
-        guard !visit.isHealthCheck else { return visit.proceed() }
+        guard self.looksAtRequests, !visit.isHealthCheck else { return visit.proceed() }
         self.headers.read(visit.request, visit.bytes)
         let now = WallTime(nanoseconds: readClock(CLOCK_REALTIME))
         guard self.settings.tls != .required || visit.isSecure || self.isOfAtoll(visit) else {
@@ -66,7 +72,7 @@ public final class Doorkeeper: Door {
 
     // MARK: Who
 
-    /// Whoever is on this machine reaches nodes and supervisor as well.
+    /// The user who runs the cluster can read its keys as well.
     private func isOfAtoll(_ visit: Visit) -> Bool {
         self.headers.value(HTTPRequestBuilder.toolHeader, in: visit.bytes) != nil
             && visit.isOfProgramHere
@@ -133,14 +139,25 @@ public final class Doorkeeper: Door {
         } catch {
             return self.end(arrival, refusal: isJudged ? error : nil)
         }
-        self.tables.facts(of: call.places, arrival.visit.regions) { tables, isKnown in
-            let hearing = Hearing(call, tables: tables, arrival.circumstances)
-            guard let holder = self.judged(arrival) else { return self.end(arrival, hearing) }
-            guard isKnown else { return self.end(arrival, hearing, refusal: .noNodeTells) }
-            let refusal = hearing.refusal(of: holder.identity)
-            if refusal?.kind == .accessDenied { self.explainer.note(hearing, of: holder.identity) }
-            self.end(arrival, hearing, refusal: refusal)
+        let regions = arrival.visit.regions
+        if let tables = call.tables({ self.tables.fresh($0, regions) }) {
+            return self.judge(arrival, Hearing(call, tables: tables, arrival.circumstances))
         }
+        self.tables.facts(of: call.places, regions) { tables, isKnown in
+            let hearing = Hearing(call, tables: tables, arrival.circumstances)
+            guard isKnown || !isJudged else {
+                return self.end(arrival, hearing, refusal: .noNodeTells)
+            }
+            self.judge(arrival, hearing)
+        }
+    }
+
+    private func judge(_ arrival: Arrival, _ hearing: Hearing) {
+        guard let identity = self.judged(arrival)?.identity,
+            let refusal = hearing.refusal(of: identity, &self.shortlists)
+        else { return self.end(arrival, hearing) }
+        if refusal.kind == .accessDenied { self.explainer.note(hearing, of: identity) }
+        self.end(arrival, hearing, refusal: refusal)
     }
 
     /// Whose policies count; nil when none do.
@@ -156,9 +173,10 @@ public final class Doorkeeper: Door {
     }
 
     private func end(_ arrival: Arrival, _ hearing: Hearing? = nil, refusal: ServiceError? = nil) {
-        let event = self.isRecorded(arrival) ? arrival.event(hearing) : nil
+        let isRecorded = self.isRecorded(arrival)
         let changesTables = refusal == nil && arrival.mayChangeTables
-        if event != nil || changesTables {
+        if isRecorded || changesTables {
+            let event = isRecorded ? arrival.event(hearing) : nil
             arrival.visit.watch { [tables, trail] answer in
                 // Before the client hears of it: its next request meets what it has done.
                 if changesTables { tables.doubtAll() }
@@ -188,9 +206,6 @@ public final class Doorkeeper: Door {
         reply(
             200,
             [
-                "signatures": .string(self.settings.signatures.rawValue),
-                "policies": .string(self.settings.policies.rawValue),
-                "audit": .string(self.settings.audit.rawValue),
                 "keysFault": self.keys.fault.map { .string($0) } ?? .null,
                 "trail": self.trail?.status ?? .null,
             ]

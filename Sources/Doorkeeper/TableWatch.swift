@@ -72,7 +72,7 @@ final class TableWatch {
     }
 
     /// That a table is not there is never fresh: it may be made at any moment, with a policy.
-    private func fresh(_ place: TablePlace, _ regions: RegionDirectory) -> TableFacts? {
+    func fresh(_ place: TablePlace, _ regions: RegionDirectory) -> TableFacts? {
         guard let known = self.known[place], known.epoch == self.epoch, known.facts != nil else {
             return nil
         }

@@ -91,6 +91,8 @@ struct ExplainCommand {
                 "    \(isAllowed ? style.green("allowed") : style.red("denied")) by "
                     + Self.name(statement)
             )
+        } else if need["overBudget"]?.bool == true {
+            lines.append("    \(style.red("not allowed")): the policies take too much work")
         } else if isAllowed {
             lines.append("    \(style.green("allowed")): the root needs no policy")
         } else {

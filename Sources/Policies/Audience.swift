@@ -18,6 +18,8 @@ struct Audience: Sendable {
     /// Of users, roles and sessions.
     private var arns: [String] = []
 
+    var count: Int { self.accounts.count + self.arns.count }
+
     init(_ element: Element, isNegated: Bool) throws(PolicyFault) {
         self.isNegated = isNegated
         if element.value.string == "*" {

@@ -1,5 +1,5 @@
 /// One operator on one key: what the request has is held against the values that the policy lists.
-struct Condition: Sendable {
+final class Condition: Sendable {
     private let test: ConditionOperator
     private let key: ContextKey
     private let keyWritten: String
@@ -7,7 +7,10 @@ struct Condition: Sendable {
     private let operands: [Operand]
     private let operandsWritten: [String]
 
-    var keys: [ContextKey] { [self.key] + self.operands.flatMap { $0.template?.keys ?? [] } }
+    /// Principal and question decide it.
+    var needsNoContext: Bool {
+        self.key.own != nil && self.operands.allSatisfy { $0.template?.needsNoContext ?? true }
+    }
 
     init(
         _ test: ConditionOperator,
@@ -28,7 +31,24 @@ struct Condition: Sendable {
         }
     }
 
-    func holds(in inquiry: Inquiry<some RequestContext>) -> Bool {
+    private init(_ other: Condition, operands: [Operand]) {
+        self.test = other.test
+        self.key = other.key
+        self.keyWritten = other.keyWritten
+        self.operands = operands
+        self.operandsWritten = []
+    }
+
+    /// With the variables that principal and question fill; it gives no account of itself.
+    func narrowed(in inquiry: Inquiry) -> Condition {
+        inquiry.budget.spend(Budget.comparison * self.operands.count)
+        guard self.operands.contains(where: { $0.template?.hasVariables == true }) else {
+            return self
+        }
+        return Condition(self, operands: self.operands.compactMap { $0.narrowed(in: inquiry) })
+    }
+
+    func holds(in inquiry: Inquiry) -> Bool {
         let values = inquiry.values(of: self.key)
         if self.test.comparison == .absence {
             return self.lists(values.isEmpty ? "true" : "false", in: inquiry)
@@ -47,8 +67,9 @@ struct Condition: Sendable {
     }
 
     /// Both sides in words, with the variables filled in.
-    func account(in inquiry: Inquiry<some RequestContext>, verdict: String) -> String {
+    func account(in inquiry: Inquiry, verdict: String) -> String {
         let values = inquiry.values(of: self.key)
+        inquiry.budget.spend(values.reduce(0) { $0 + Budget.comparison + $1.utf8.count })
         let given = values.isEmpty ? "no such key" : "[\(values.joined(separator: ", "))]"
         let listed = zip(self.operands, self.operandsWritten).map { operand, written in
             operand.template?.text(in: inquiry) ?? written
@@ -57,7 +78,12 @@ struct Condition: Sendable {
             + "the policy [\(listed.joined(separator: ", "))]"
     }
 
-    private func lists(_ value: String, in inquiry: Inquiry<some RequestContext>) -> Bool {
-        self.operands.contains { $0.matches(value, in: inquiry) }
+    private func lists(_ value: String, in inquiry: Inquiry) -> Bool {
+        inquiry.budget.spend(Budget.comparison)
+        for index in self.operands.indices {
+            guard !inquiry.budget.isOverdrawn else { return false }
+            if self.operands[index].matches(value, in: inquiry) { return true }
+        }
+        return false
     }
 }

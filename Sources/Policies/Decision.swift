@@ -36,6 +36,8 @@ public struct Decision: Equatable, Sendable {
         case allowed(by: Reference?)
         case denied(by: Reference)
         case notAllowed(in: PolicyType)
+        /// What the policies say is not known, so it is refused.
+        case overBudget
     }
 
     public let outcome: Outcome
@@ -57,6 +59,10 @@ public struct Decision: Equatable, Sendable {
             cause = "with an explicit deny in \(article) \(statement.type.text)"
         case .notAllowed(let type):
             cause = "because no \(type.text) allows the \(question.action) action"
+        case .overBudget:
+            cause =
+                "because the policies take more than \(Budget.stepsMax) steps to evaluate for "
+                + "this request; give them fewer patterns, or send less at once"
         }
         return "User: \(principal.arn) is not authorized to perform: \(question.action) "
             + "on resource: \(question.resource) \(cause)"

@@ -9,6 +9,8 @@ public struct Finding: Equatable, Sendable {
 
 extension Evaluation {
     /// Every statement of every policy, in the order identity, resource, boundary, session.
+    ///
+    /// They end where that takes more than a ``Budget``.
     public static func explain(
         _ question: Question,
         for principal: Principal,
@@ -17,12 +19,7 @@ extension Evaluation {
         context: some RequestContext
     ) -> [Finding] {
         let permissions = permissions.binding(principal)
-        let inquiry = Inquiry(
-            question: question,
-            principal: principal,
-            hasBoundary: permissions.boundary != nil,
-            context: context
-        )
+        let inquiry = Inquiry(Matter(question, for: principal, permissions), context: context)
         var findings = permissions.identity.flatMap { $0.findings(as: .identity, inquiry) }
         findings += resourcePolicy?.findings(as: .resource, inquiry) ?? []
         findings += permissions.boundary?.findings(as: .boundary, inquiry) ?? []
@@ -34,24 +31,26 @@ extension Evaluation {
 extension Policy {
     fileprivate func findings(
         as type: Decision.PolicyType,
-        _ inquiry: Inquiry<some RequestContext>
+        _ inquiry: Inquiry
     ) -> [Finding] {
-        self.statements.enumerated().map { index, statement in
+        self.statements.enumerated().compactMap { index, statement in
             let match = statement.match(inquiry)
             let applies = if case .applies = match { true } else { false }
+            let reason = statement.reason(for: match, inquiry)
+            guard !inquiry.budget.isOverdrawn else { return nil }
             return Finding(
                 statement: self.reference(to: index, as: type),
                 denies: statement.denies,
                 applies: applies,
-                reason: statement.reason(for: match, inquiry)
+                reason: reason
             )
         }
     }
 }
 
 extension Statement {
-    fileprivate func reason(for match: Match, _ inquiry: Inquiry<some RequestContext>) -> String {
-        let (action, resource) = (inquiry.question.action, inquiry.question.resource)
+    fileprivate func reason(for match: Match, _ inquiry: Inquiry) -> String {
+        let (action, resource) = (inquiry.matter.question.action, inquiry.matter.question.resource)
         switch match {
         case .otherAction where self.excludesActions:
             return "its NotAction leaves out \(action)"
@@ -63,7 +62,7 @@ extension Statement {
             let listed = self.resources.map { $0.text(in: inquiry) }.joined(separator: ", ")
             return "its resources [\(listed)] do not include \(resource)"
         case .otherPrincipal:
-            return "its principals do not include \(inquiry.principal.arn)"
+            return "its principals do not include \(inquiry.matter.principal.arn)"
         case .failsCondition(let index):
             return self.conditions[index].account(in: inquiry, verdict: "fails")
         case .applies(let reach):
@@ -80,7 +79,7 @@ extension Statement {
 }
 
 extension Template {
-    func text(in inquiry: Inquiry<some RequestContext>) -> String {
+    func text(in inquiry: Inquiry) -> String {
         self.pattern(in: inquiry)?.text ?? "\(self.written) (a variable has no value)"
     }
 }

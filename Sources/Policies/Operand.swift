@@ -48,16 +48,39 @@ enum Operand: Sendable {
         if case .text(let template, _) = self { template } else { nil }
     }
 
+    /// With what principal and question fill in; nil where it can then match nothing.
+    func narrowed(in inquiry: Inquiry) -> Operand? {
+        guard case .text(let template, let rule) = self, template.needsNoContext else {
+            return self
+        }
+        return template.filled(in: inquiry).map { .text($0, rule) }
+    }
+
     /// A value of the request that is not of the operator's type matches nothing.
-    func matches(_ value: String, in inquiry: Inquiry<some RequestContext>) -> Bool {
+    func matches(_ value: String, in inquiry: Inquiry) -> Bool {
+        guard case .text(let template, let rule) = self else {
+            return Self.converts(value.utf8.count, in: inquiry) && self.matches(converting: value)
+        }
+        guard let pattern = template.pattern(in: inquiry) else { return false }
+        switch rule {
+        case .exact, .like: return value.withBytes { pattern.matches($0, &inquiry.budget) }
+        case .arn: return value.withBytes { pattern.matches(arn: $0, &inquiry.budget) }
+        case .ignoringCase:
+            return Self.converts(value.utf8.count + pattern.tokens.count, in: inquiry)
+                && value.equalsIgnoringCase(pattern.text)
+        }
+    }
+
+    /// Whether the budget has room for a conversion of so many bytes.
+    private static func converts(_ bytes: Int, in inquiry: Inquiry) -> Bool {
+        inquiry.budget.spend(Budget.conversion + 8 * bytes)
+        return !inquiry.budget.isOverdrawn
+    }
+
+    private func matches(converting value: String) -> Bool {
         switch self {
-        case .text(let template, let rule):
-            guard let pattern = template.pattern(in: inquiry) else { return false }
-            switch rule {
-            case .exact, .like: return value.withBytes { pattern.matches($0) }
-            case .arn: return value.withBytes { pattern.matches(arn: $0) }
-            case .ignoringCase: return value.equalsIgnoringCase(pattern.text)
-            }
+        case .text:
+            return false
         case .truth(let truth):
             return value.equalsIgnoringCase(truth ? "true" : "false")
         case .number(let number, let order):

@@ -33,39 +33,52 @@ struct Pattern: Sendable {
         text.withBytes { self.tokens.append(contentsOf: $0.lazy.map { Token($0) }) }
     }
 
-    func matches(_ text: Bytes, lowercasing: Bool = false) -> Bool {
-        self.matches(self.tokens.indices, text, lowercasing: lowercasing)
+    func matches(_ text: Bytes, lowercasing: Bool = false, _ budget: inout Budget) -> Bool {
+        self.matches(self.tokens.indices, text, lowercasing: lowercasing, &budget)
     }
 
     /// Each of the six parts of an ARN by itself: no wildcard reaches from the region into the
     /// account.
     ///
     /// A pattern of fewer parts takes all that is left with its last, if that ends in `*`.
-    func matches(arn text: Bytes) -> Bool {
+    func matches(arn text: Bytes, _ budget: inout Budget) -> Bool {
+        guard !budget.isOverdrawn else { return false }
+        // For the search of colons.
+        budget.spend(self.tokens.count + text.count)
         var start = 0
         var rest = text
         for _ in 0..<Self.arnColons {
             var end = start
             while end < self.tokens.count, self.tokens[end] != Self.colon { end += 1 }
             guard end < self.tokens.count else {
-                return self.tokens.last == Self.anyRun && self.matches(start..<end, rest)
+                return self.tokens.last == Self.anyRun && self.matches(start..<end, rest, &budget)
             }
             guard let colon = rest.firstIndex(of: UInt8(ascii: ":")),
-                self.matches(start..<end, Bytes(rebasing: rest[..<colon]))
+                self.matches(start..<end, Bytes(rebasing: rest[..<colon]), &budget)
             else { return false }
             start = end + 1
             rest = Bytes(rebasing: rest[(colon + 1)...])
         }
-        return self.matches(start..<self.tokens.count, rest)
+        return self.matches(start..<self.tokens.count, rest, &budget)
     }
 
     /// Only the latest `*` is ever tried again, since it can take whatever an earlier one could:
     /// at most tokens times bytes steps.
-    private func matches(_ range: Range<Int>, _ text: Bytes, lowercasing: Bool = false) -> Bool {
+    private func matches(
+        _ range: Range<Int>,
+        _ text: Bytes,
+        lowercasing: Bool = false,
+        _ budget: inout Budget
+    ) -> Bool {
+        let left = budget.left
+        var steps = Budget.comparison
+        defer { budget.spend(steps) }
         var next = range.lowerBound
         var offset = 0
         var retry: (next: Int, offset: Int)?
         while offset < text.count {
+            steps += 1
+            guard steps <= left else { return false }
             let token = next < range.upperBound ? self.tokens[next] : Token.max
             if token == Token(lowercasing ? text[offset].lowercased : text[offset]) {
                 next += 1
@@ -84,7 +97,10 @@ struct Pattern: Sendable {
                 retry = (next, offset)
             }
         }
-        while next < range.upperBound, self.tokens[next] == Self.anyRun { next += 1 }
+        while next < range.upperBound, self.tokens[next] == Self.anyRun, steps <= left {
+            next += 1
+            steps += 1
+        }
         return next == range.upperBound
     }
 

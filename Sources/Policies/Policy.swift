@@ -32,18 +32,6 @@ public struct Policy: Sendable {
         self.statements = statements
     }
 
-    /// Whether any statement has a condition or variable on that key, in whichever case.
-    ///
-    /// A key of tags without a tag, such as `aws:ResourceTag`, stands for all of them.
-    public func mentions(_ key: String) -> Bool {
-        let wanted = ContextKey(key)
-        return self.statements.contains { statement in
-            statement.keys.contains {
-                $0 == wanted || (wanted.tag == nil && $0.name.hasBytes(of: wanted.name))
-            }
-        }
-    }
-
     /// Without a version a policy is of 2008, when `${…}` was text like any other.
     private static func hasVariables(version: Element?) throws(PolicyFault) -> Bool {
         guard let version else { return false }

@@ -97,7 +97,8 @@ extension Statement {
         let template = try Template(text, at: element, wildcards: true, variables: hasVariables)
         let head = template.head.tokens
         guard
-            template.keys.isEmpty || head.count(where: { $0 == Pattern.colon }) >= Pattern.arnColons
+            !template.hasVariables
+                || head.count(where: { $0 == Pattern.colon }) >= Pattern.arnColons
         else { throw element.fault("a variable may stand only behind the fifth colon of an ARN") }
         return template
     }

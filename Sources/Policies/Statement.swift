@@ -20,41 +20,42 @@ struct Statement: Sendable {
     let audience: Audience?
     let conditions: [Condition]
 
-    var keys: [ContextKey] { self.resources.flatMap(\.keys) + self.conditions.flatMap(\.keys) }
-
     /// Conditions come last, since only they may cost the context any work.
-    func match(_ inquiry: Inquiry<some RequestContext>) -> Match {
-        guard self.lists(action: inquiry.question.action) != self.excludesActions else {
-            return .otherAction
-        }
-        guard self.lists(resourceOf: inquiry) != self.excludesResources else {
-            return .otherResource
-        }
-        var reach = Audience.Reach.caller
-        if let audience = self.audience {
-            let reached = audience.reach(
-                of: inquiry.principal,
-                denies: self.denies,
-                hasBoundary: inquiry.hasBoundary
-            )
-            guard let reached else { return .otherPrincipal }
-            reach = reached
-        }
+    func match(_ inquiry: Inquiry) -> Match {
+        guard self.takesAction(of: inquiry) else { return .otherAction }
+        guard self.takesResource(of: inquiry) else { return .otherResource }
+        guard let reach = self.reach(in: inquiry) else { return .otherPrincipal }
         for index in self.conditions.indices where !self.conditions[index].holds(in: inquiry) {
             return .failsCondition(index: index)
         }
         return .applies(to: reach)
     }
 
-    private func lists(action: String) -> Bool {
-        action.withBytes { bytes in
-            self.actions.contains { $0.matches(bytes, lowercasing: true) }
-        }
+    func takesAction(of inquiry: Inquiry) -> Bool {
+        self.excludesActions
+            != inquiry.matter.question.action.withBytes { bytes in
+                self.actions.contains { $0.matches(bytes, lowercasing: true, &inquiry.budget) }
+            }
     }
 
-    private func lists(resourceOf inquiry: Inquiry<some RequestContext>) -> Bool {
-        inquiry.question.resource.withBytes { bytes in
-            self.resources.contains { $0.pattern(in: inquiry)?.matches(arn: bytes) ?? false }
-        }
+    func takesResource(of inquiry: Inquiry) -> Bool {
+        self.excludesResources
+            != inquiry.matter.question.resource.withBytes { bytes in
+                self.resources.contains {
+                    $0.pattern(in: inquiry)?.matches(arn: bytes, &inquiry.budget) ?? false
+                }
+            }
+    }
+
+    /// Nil where it is about somebody else.
+    func reach(in inquiry: Inquiry) -> Audience.Reach? {
+        guard let audience = self.audience else { return .caller }
+        let matter = inquiry.matter
+        inquiry.budget.spend(Budget.comparison * audience.count)
+        return audience.reach(
+            of: matter.principal,
+            denies: self.denies,
+            hasBoundary: matter.hasBoundary
+        )
     }
 }

@@ -15,7 +15,9 @@ struct Template: Sendable {
     private(set) var head = Pattern()
     private var variables: [Variable] = []
 
-    var keys: [ContextKey] { self.variables.map(\.key) }
+    var hasVariables: Bool { !self.variables.isEmpty }
+    /// Principal and question fill all its variables.
+    var needsNoContext: Bool { self.variables.allSatisfy { $0.key.own != nil } }
 
     init(_ text: String, at element: Element, wildcards: Bool, variables: Bool) throws(PolicyFault)
     {
@@ -42,17 +44,28 @@ struct Template: Sendable {
     }
 
     /// Nil where a variable has no value; a key of several values is no variable.
-    func pattern(in inquiry: Inquiry<some RequestContext>) -> Pattern? {
+    func pattern(in inquiry: Inquiry) -> Pattern? {
         guard !self.variables.isEmpty else { return self.head }
         var pattern = self.head
+        inquiry.budget.spend(pattern.tokens.count)
         for variable in self.variables {
             guard let value = inquiry.value(of: variable.key) ?? variable.fallback else {
                 return nil
             }
+            inquiry.budget.spend(value.utf8.count + variable.tail.tokens.count)
+            guard !inquiry.budget.isOverdrawn else { return nil }
             pattern.append(literal: value)
             pattern.tokens += variable.tail.tokens
         }
         return pattern
+    }
+
+    /// With its variables filled in for good.
+    func filled(in inquiry: Inquiry) -> Template? {
+        guard let pattern = self.pattern(in: inquiry) else { return nil }
+        var filled = self
+        (filled.head, filled.variables) = (pattern, [])
+        return filled
     }
 
     private mutating func append(_ token: Pattern.Token) {

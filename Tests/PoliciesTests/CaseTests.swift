@@ -45,6 +45,7 @@ import Testing
             #expect(expected == "not allowed in \(type)")
             #expect(denial == nil)
             #expect(!applying.contains { $0.statement.type == type })
+        case .overBudget: Issue.record("no documented case takes so much work")
         }
     }
 }

@@ -46,16 +46,6 @@ import Testing
         #expect(trial.decide(Unasked()).outcome == .allowed(by: grant))
     }
 
-    @Test("a policy knows its keys") func mentions() throws {
-        let tagged: JSONValue = ["Resource": "arn:aws:s3:::${aws:ResourceTag/Team}"]
-        let policy = try Trial(Self.ownKeys, tagged).policy
-        let known = [
-            "DynamoDB:leadingkeys", "aws:username", "aws:ResourceTag", "aws:resourcetag/team",
-        ]
-        #expect(known.filter(policy.mentions) == known)
-        #expect(["dynamodb:Select", "aws:ResourceTag/x"].filter(policy.mentions).isEmpty)
-    }
-
     @Test("only a key of tags is split") func keys() {
         let key = ContextKey("aws:ResourceTag/Cost/Centre")
         #expect(key.name == "aws:resourcetag" && key.tag == "Cost/Centre")

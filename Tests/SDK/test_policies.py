@@ -622,6 +622,57 @@ def test_a_request_is_judged_and_not_sent(cluster, table):
         assert (done.returncode, done.stdout) == (1, "") and text in done.stderr, done
 
 
+# What the door keeps from request to request, and how much work it does
+
+
+def test_a_users_policy_and_tags_count_from_the_next_request_on(cluster, table):
+    user = cluster.user()
+    own = allow("GetItem", arn(table), only(LeadingKeys="${aws:PrincipalTag/team}"))
+    for team in ("red", "blue", "red"):
+        cluster.grant(user.name, own, options=["--tag", f"team={team}"])
+        assert [may_read(user, table, pk=pk) for pk in ("red", "blue")] == [team == "red", team == "blue"]
+    cluster.grant(user.name, own, deny("GetItem"))
+    assert not may_read(user, table, pk="red")
+
+
+def test_a_table_that_is_made_anew_has_not_the_former_ones_policy(cluster, table):
+    guest = cluster.user()
+    attach(cluster.root, table, allow("GetItem", arn(table), Principal=of(guest)))
+    assert may_read(guest, table)
+    cluster.drop(table)
+    cluster.new_table(table)
+    assert not may_read(guest, table)
+
+
+def test_a_session_ends_while_it_is_in_use(cluster, table):
+    role = cluster.role(allow("GetItem", arn(table)))
+    wide, narrow = cluster.session(role), cluster.session(role, allow("Scan"))
+    assert [may_read(who, table) for who in (wide, narrow, wide)] == [True, False, True]
+    brief = cluster.session(role, options=["--for", "2s"]).db
+
+    def has_ended():
+        try:
+            brief.get_item(TableName=table, Key=typed({"pk": "a"}))
+        except ClientError as error:
+            assert error.response["Error"]["Code"] == "ExpiredTokenException"
+            return True
+        return False
+
+    wait_until(has_ended, 20, "the session's end")
+
+
+def test_policies_that_take_too_much_work_refuse(cluster, table):
+    user = cluster.user(allow("PutItem"))
+    patterns = {"ForAnyValue:StringLike": {"dynamodb:Attributes": [f"*{n}x" for n in range(1000)]}}
+    attach(cluster.root, table, deny("PutItem", arn(table), patterns, Principal=of(user)))
+    assert may(user.db.put_item, TableName=table, Item=typed({"pk": "small"}))
+    large = {"pk": "large", **{f"{n:0>200}": 1 for n in range(1000)}}
+    code, message = error_of(user.db.put_item, TableName=table, Item=typed(large))
+    assert code == DENIED and "steps to evaluate for this request" in message
+    assert "take too much work" in cluster.atoll("policy", "explain", check=False).stdout
+    assert cluster.get(table, US, "large") is None
+
+
 # Ways round the door
 
 
