@@ -11,6 +11,8 @@ public struct BackupSettings: Equatable, Sendable {
     public var bytesMax: UInt64 = 4 << 30
     /// What an incremental export spans at least.
     public var exportPeriod = BackupLimits.exportPeriods.lowerBound
+    /// What is under a key that cannot be used is neither read nor restored.
+    public var keys = KeyBook()
 
     public init(vault: String, regions: [String]) {
         self.vault = vault

@@ -28,11 +28,18 @@ extension CatalogRounds {
         self.denied = tables
     }
 
+    /// These are denied too, for want of their keys.
+    public mutating func deny(keyless tables: [TableID]) {
+        if tables != self.keyless { self.confirmations.unsettleAll() }
+        self.keyless = tables
+    }
+
     /// Begins or ends the denial of a table here, or lets it take effect for good.
     func permission(of table: TableRecord, _ global: GlobalState) -> CatalogCommand? {
         // A process that has just started must not take silence for a permission.
         guard let denied, let own = global[self.region], !own.isLost else { return nil }
-        let isDenied = table.isGlobal && denied.contains(table.name)
+        let isDenied =
+            table.isGlobal && (denied.contains(table.name) || self.keyless.contains(table.id))
         // A denial ends for one that leaves too: it would else go without passing on its changes.
         guard own.status == .active || !isDenied else { return nil }
         var next = table

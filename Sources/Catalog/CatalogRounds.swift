@@ -34,6 +34,8 @@ public struct CatalogRounds {
     public var time = TimeScale.real
     /// Nil until an operator has said it.
     var denied: DeniedTables?
+    /// Global tables that are without their key here.
+    var keyless: [TableID] = []
     /// The time by a clock that no fault has set: denials go by it.
     public var exact = WallTime(nanoseconds: 0)
     private(set) var now = Instant.zero

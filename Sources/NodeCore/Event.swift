@@ -24,6 +24,8 @@ public enum Event: Sendable {
     case pauseTables([TablePause])
     /// The replicas of the region that have no permission; pauses stop their changes.
     case deny(DeniedTables)
+    /// What KMS has now.
+    indirect case keys(KeyBook)
     /// A node of the region, perhaps this one, is about to stop: until then it is to lead nothing.
     case relieve(NodeID, until: Instant)
     /// How a function's call ended.

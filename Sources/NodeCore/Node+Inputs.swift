@@ -31,6 +31,7 @@ extension Node {
         case .pauseReplication(let regions): self.pauseReplication(to: regions)
         case .pauseTables(let pauses): self.pauseTables(pauses)
         case .deny(let tables): self.rounds.deny(tables)
+        case .keys(let book): self.keys.take(book)
         case .relieve(let node, let until): self.relief.begin(of: node, until: until)
         case .answered(let call, let answer):
             self.triggers.answered(

@@ -42,6 +42,7 @@ public struct Node {
     var heat = HeatDesk()
     var rhythm = Rhythm()
     var relief = Relief()
+    var keys = KeyWatch()
     /// What was said in groups that this copy of the catalog does not name yet.
     var early: [EarlyMessage] = []
     /// The catalog was replaced by a snapshot, and the partitions here do not know it yet.

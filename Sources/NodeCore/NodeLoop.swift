@@ -35,7 +35,7 @@ public struct NodeLoop: ~Copyable {
         if self.isStalled {
             switch event {
             // These take nothing from the disk, and do not come again.
-            case .pauseReplication, .pauseTables, .deny, .exactClock: break
+            case .pauseReplication, .pauseTables, .deny, .keys, .exactClock: break
             case .connected(let node), .disconnected(let node):
                 self.missed.removeAll { $0.streamEnd == node }
                 self.missed.append(event)

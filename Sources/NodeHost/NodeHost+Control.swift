@@ -41,7 +41,7 @@ extension NodeHost {
                 "no such page; there are status, lag, changes, conflicts, transactions, streams, "
                     + "triggers, digest, arrivals, copies, ring, links, clock, replication, "
                     + "partitions, usage, resources, survey, reshape, shards, reload, relief, "
-                    + "access, archive, copy, peek, probe, load and finals"
+                    + "access, archive, copy, keys, peek, probe, load and finals"
             )
         }
     }
@@ -62,6 +62,7 @@ extension NodeHost {
         case "archive": self.tellArchive(request, body)
         case "copy": self.copyStore(request, body)
         case "reload": self.reload(request)
+        case "keys": self.readKeys(request)
         case "probe": self.probe(request, body)
         case "load": self.load(request, body)
         case "finals": self.tellFinals(request)

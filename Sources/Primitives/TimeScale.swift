@@ -64,17 +64,22 @@ public enum LongRule: Sendable {
     case expiry
     /// The windows in which only so many changes of a table's setting are taken.
     case timeToLiveChanges, billingChanges, classChanges
+    /// From the loss of its key of KMS until a table refuses, until its status says so, and until
+    /// it is archived.
+    case keyCache, keyNotice, keyArchival
 
     /// On the service.
     public var span: Nanoseconds {
         switch self {
+        case .keyCache: .seconds(300)
         case .tombstoneSweep: .seconds(600)
+        case .keyNotice: .seconds(1_800)
         case .timeToLiveChanges: .seconds(3_600)
         case .shardAge: .seconds(4 * 3_600)
         case .denial: .seconds(20 * 3_600)
         case .tombstoneAge, .streamRetention, .billingChanges: .seconds(86_400)
         case .expiry: .seconds(2 * 86_400)
-        case .strongDenial: .seconds(7 * 86_400)
+        case .strongDenial, .keyArchival: .seconds(7 * 86_400)
         case .classChanges: .seconds(30 * 86_400)
         }
     }

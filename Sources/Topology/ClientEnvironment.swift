@@ -46,6 +46,8 @@ public struct ClientEnvironment: Sendable {
             "AWS_ENDPOINT_URL_LAMBDA": address, "AWS_ENDPOINT_URL_CLOUDWATCH": address,
             "AWS_ENDPOINT_URL_APPLICATION_AUTO_SCALING": address, "AWS_ENDPOINT_URL_FIS": address,
             "AWS_ENDPOINT_URL_DAX": address,
+            // Who names a KMS needs one that encrypts.
+            "AWS_ENDPOINT_URL_KMS": self["AWS_ENDPOINT_URL_KMS"] ?? address,
         ])
         if self["AWS_ACCESS_KEY_ID"] == nil, self["AWS_PROFILE"] == nil {
             result = result.setting([

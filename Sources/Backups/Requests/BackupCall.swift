@@ -59,6 +59,8 @@ public struct BackupCall: Sendable {
     let operation: String
     let input: JSONValue
     let beganAt: WallTime
+    /// It is the CreateBackup by which a table without its key is archived; no client's is.
+    public var isOfArchival = false
     /// What it has made, which it must not make again.
     var made: UInt64?
     private var heard: [(question: NodeQuestion, answer: JSONValue?)] = []

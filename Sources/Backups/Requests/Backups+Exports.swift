@@ -22,6 +22,7 @@ extension Backups {
             throw .noTable(arn)
         }
         let name = table.text("TableName")
+        try self.checkKey(of: table, at: now)
         let (from, to) = try self.period(of: request, table, at: call.beganAt)
         guard let record = self.archives.live(of: table, in: call.region),
             let window = record.window(at: now)?.extended(to: call.beganAt)

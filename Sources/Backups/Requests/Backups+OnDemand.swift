@@ -30,6 +30,12 @@ extension Backups {
         guard table["TableStatus"] != "DELETING" else {
             throw .refusal("TableInUseException", "Table is being deleted: \(name)")
         }
+        if !call.isOfArchival {
+            try self.checkKey(of: table, at: now)
+            guard table["ArchivalSummary"] == nil else {
+                throw .refusal("TableInUseException", "Table is archived: \(name)")
+            }
+        }
         let question = NodeQuestion("DescribeTimeToLive", table.only("TableName"), in: call.region)
         guard let answer = try call.answer(to: question) else { throw .silence(call.region) }
         let count = self.backups.count { $0.region == call.region && !$0.isOfSystem }
@@ -52,6 +58,14 @@ extension Backups {
         let archive = self.archives.open(for: table, in: call.region, or: backup.id)
         self.begin(backup, of: archive)
         return backup.id
+    }
+
+    /// Refuses to read what a table holds, or held, while its key cannot be used.
+    func checkKey(of table: JSONValue, at now: WallTime) throws(CallStep) {
+        guard let key = table["SSEDescription"]?["KMSMasterKeyArn"]?.string,
+            let loss = self.settings.keys.lasting(key)
+        else { return }
+        throw .refusal("ValidationException", loss.refusal(of: key).relayed(at: now))
     }
 
     /// As on the service, the region of the ARN counts for restores alone.

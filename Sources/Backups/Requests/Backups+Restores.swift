@@ -90,6 +90,7 @@ extension Backups {
         _ summary: JSONValue,
         at now: WallTime
     ) throws(CallStep) -> Work {
+        try self.checkKey(of: table, at: now)
         var creation = try TableDefinition(table).creation(for: call.input)
         let name = call.input.text("TargetTableName")
         if let taken = try call.table(name) {

@@ -35,20 +35,11 @@ extension ControlPlane {
         of table: TableRecord,
         changedTo encryption: Encryption
     ) throws(ServiceError) -> Encryption? {
-        let invalid = "One or more parameter values were invalid: "
         guard encryption.isEnabled else {
             guard table.options.encryption != nil else {
-                throw .validation(invalid + "Table is already encrypted by default")
+                throw .invalid("Table is already encrypted by default")
             }
             return nil
-        }
-        if let key = encryption.key, key.utf8.starts(with: "arn:".utf8),
-            key == table.options.encryption?.key
-        {
-            throw .validation(
-                invalid + "Table is already encrypted with given KMSMasterKeyId. Use "
-                    + "KMSMasterKeyId parameter if you want to change Master Key"
-            )
         }
         return encryption
     }

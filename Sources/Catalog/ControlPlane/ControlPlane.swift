@@ -175,6 +175,8 @@ public struct ControlPlane {
         }
         var next = table
         let update = request.replicas.first
+        // The ``KeyDesk`` has put the keys of the replicas there.
+        if update != nil, let keys = request.encryption { next.options.encryption = keys }
         let isOfMembers = update.map { $0 != .update(region: $0.region) } == true
         if request.isStrong || request.witness != nil || table.isStrong && isOfMembers {
             let added = try self.changeStrongRegions(of: &next, request, hasItems: hasItems)

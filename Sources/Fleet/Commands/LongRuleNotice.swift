@@ -18,7 +18,7 @@ enum LongRuleNotice {
                 let left = denial["leftMs"]?.uint64.map {
                     " in " + Figures.duration(.milliseconds($0), at: time)
                 }
-                text += style.red("no permission to replicate: ")
+                text += style.red(table.isKeyless ? "no KMS key: " : "no permission to replicate: ")
                 text +=
                     "\(table.name) in \(region["name"]?.string ?? "?") is \(fate)\(left ?? "")\n"
             }

@@ -81,7 +81,7 @@ public struct DenyReplicationFault: Fault {
         }
         var replicas = Replicas()
         for table in leader.list("tables") {
-            guard let name = table["name"]?.string,
+            guard let name = table["name"]?.string, table["status"]?.string != TableReport.keyless,
                 self.tables.isEmpty || self.tables.contains(name)
             else { continue }
             let isGlobal = table.list("replicas").count > 1

@@ -80,9 +80,15 @@ public struct TableReport: Sendable {
         Set(self.partitions.compactMap { $0.lead?["leader"]?.string }).sorted()
     }
 
+    /// Its key of KMS cannot be used; a replica is denied then, and no fault has done it.
+    var isKeyless: Bool { self.status == Self.keyless }
+
+    static let keyless = "INACCESSIBLE_ENCRYPTION_CREDENTIALS"
+
     /// For people: its status, whom one that leaves waits for, or that nobody serves it.
     public var standing: TableCell {
         if self.denial != nil, self.status == "ACTIVE" { return .bad("REPLICATION_NOT_AUTHORIZED") }
+        if self.isKeyless { return .bad(self.status) }
         if !self.awaited.isEmpty {
             return .plain(
                 "\(self.status), waits for \(self.awaited.sorted().joined(separator: ", "))"

@@ -98,6 +98,7 @@ extension Supervisor {
                     export AWS_ENDPOINT_URL_APPLICATION_AUTO_SCALING=$AWS_ENDPOINT_URL_DYNAMODB
                     export AWS_ENDPOINT_URL_FIS=$AWS_ENDPOINT_URL_DYNAMODB
                     export AWS_ENDPOINT_URL_DAX=$AWS_ENDPOINT_URL_DYNAMODB
+                    export AWS_ENDPOINT_URL_KMS=$AWS_ENDPOINT_URL_DYNAMODB
                     \(self.credentialsLine)
                     aws dynamodb list-tables --region \(region)
             """

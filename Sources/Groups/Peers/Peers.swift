@@ -25,6 +25,8 @@ public struct Peers {
     public var pausedRegions: [RegionID] = []
     /// Likewise, of single tables.
     public var pausedTables: [TablePause] = []
+    /// Likewise, because one of the two replicas is without its key.
+    public var keylessTables: [TablePause] = []
 
     public init(own: NodeID, regions: [RegionID], now: Instant, bug: Bug? = nil) {
         let region = regions[Int(own.index)]
@@ -60,6 +62,7 @@ public struct Peers {
     func isPaused(_ table: String, to region: RegionID) -> Bool {
         self.pausedRegions.contains(region)
             || self.pausedTables.contains(TablePause(of: table, to: region))
+            || self.keylessTables.contains(TablePause(of: table, to: region))
     }
 
     /// The catalog and other nodes may name one that the layout here does not have yet.

@@ -206,6 +206,9 @@ extension Node {
 
     /// One round of a catalog leader over what is not yet as it should be.
     mutating func reconcile() {
+        if !self.keys.isIdle {
+            self.keys.follow(self.keyDesk, &self.rounds, self.groups, &self.turn)
+        }
         self.reportProgress()
         self.reportIndexes()
         for report in ArchiveDesk.reports(self.catalog, self.groups, self.turn) {

@@ -2,6 +2,7 @@ import Catalog
 import Groups
 import Placement
 import Primitives
+import Replication
 import Service
 import Tables
 
@@ -16,6 +17,16 @@ extension Node {
             wall: self.turn.wall,
             hasKinesis: self.settings.hasKinesis,
             limitsChanges: self.gate.isThrottling
+        )
+    }
+
+    var keyDesk: KeyDesk {
+        KeyDesk(
+            self.keys.book,
+            self.catalog,
+            self.settings.layout,
+            self.settings.time,
+            now: self.turn.clocks.exact
         )
     }
 
@@ -34,7 +45,8 @@ extension Node {
             hasItems = self.description(of: table).itemCount > 0
         }
         do throws(ServiceError) {
-            switch try self.controlPlane.decide(operation, free: free, hasItems: hasItems) {
+            let admitted = try self.keyDesk.admitted(operation)
+            switch try self.controlPlane.decide(admitted, free: free, hasItems: hasItems) {
             case .answer(let response): self.succeed(origin, response)
             case .describe(let table):
                 self.succeed(origin, .table(self.description(of: table)))
@@ -107,6 +119,7 @@ extension Node {
     func description(of table: TableRecord) -> TableDescription {
         var description = self.controlPlane.description(of: table)
         description.accountID = self.settings.account
+        if table.options.encryption != nil { self.keyDesk.describe(table, in: &description) }
         // For those who wait: it keeps no other change out.
         if table.openingStream != nil, description.status == .active {
             description.status = .updating

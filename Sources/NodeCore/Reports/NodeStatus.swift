@@ -106,9 +106,10 @@ extension Node {
             groups: groups,
             leading: leading,
             tables: self.catalog.visibleTables.map { table in
-                .init(
+                let description = self.description(of: table)
+                return .init(
                     name: table.name,
-                    status: Self.name(self.description(of: table).status),
+                    status: description.keyStatus ?? Self.name(description.status),
                     replicas: table.global?.replicas.map(\.region) ?? [self.settings.region],
                     awaited: self.awaited(by: table),
                     timeLeft: table.timeLeft(

@@ -21,6 +21,9 @@ extension Node {
     }
 
     mutating func route(_ operation: Operation, _ origin: Origin, retryUntil: Instant) {
+        if self.keys.isWanting, let error = self.keyDesk.refusal(of: operation) {
+            return self.fail(origin, error)
+        }
         if self.features.hasDenials, let error = self.catalog.denial(of: operation) {
             return self.fail(origin, error)
         }

@@ -85,11 +85,10 @@ extension JSONWriter {
         self.beginObject("SSEDescription")
         self.member("Status", "ENABLED")
         self.member("SSEType", "KMS")
-        self.name("KMSMasterKeyArn")
-        let key = encryption.key ?? "alias/aws/dynamodb"
-        let isWhole = key.utf8.starts(with: "arn:".utf8)
-        let kind = key.utf8.starts(with: "alias/".utf8) ? "" : "key/"
-        self.string(isWhole ? key : "arn:aws:kms:\(table.region):\(table.accountID):\(kind)\(key)")
+        self.member("KMSMasterKeyArn", encryption.arn(in: table.region))
+        if let since = table.keylessSince {
+            self.member("InaccessibleEncryptionDateTime", number: Timestamp.seconds(since))
+        }
         self.endObject()
     }
 }

@@ -15,7 +15,9 @@ extension JSONWriter {
         self.beginObject()
         if hasDefinition { self.writeKeys(table) }
         self.member("TableName", table.table)
-        if table.isDenied, table.status == .active {
+        if let status = table.keyStatus {
+            self.member("TableStatus", status)
+        } else if table.isDenied, table.status == .active {
             self.member("TableStatus", Self.denied)
         } else {
             self.member("TableStatus", Choices.tableStatus.name(of: table.status))
@@ -38,6 +40,7 @@ extension JSONWriter {
             self.write(warm, isSet: table.status != .creating && !table.isWarming)
         }
         if let encryption = table.encryption { self.write(encryption, table) }
+        if let archival = table.archival { self.write(archival) }
         if let stream = table.stream { self.write(stream) }
         if let restore = table.restore { self.write(restore) }
         if let latest = table.stream ?? table.formerStream {
@@ -109,6 +112,14 @@ extension JSONWriter {
         self.endObject()
     }
 
+    private mutating func write(_ archival: Archival) {
+        self.beginObject("ArchivalSummary")
+        self.member("ArchivalDateTime", number: Timestamp.seconds(archival.beganAt))
+        self.member("ArchivalReason", TableDescription.keyless)
+        if let backup = archival.backup { self.member("ArchivalBackupArn", backup) }
+        self.endObject()
+    }
+
     private mutating func write(_ stream: StreamDescription) {
         self.beginObject("StreamSpecification")
         self.member("StreamEnabled", true)
@@ -121,8 +132,9 @@ extension JSONWriter {
         self.member("GlobalTableVersion", Self.globalTableVersion)
         self.objects("Replicas", replicas) { writer, replica in
             writer.member("RegionName", replica.region)
-            if let since = replica.deniedSince {
-                writer.member("ReplicaStatus", Self.denied)
+            if let since = replica.keylessSince ?? replica.deniedSince {
+                let status = replica.keylessSince == nil ? Self.denied : TableDescription.keyless
+                writer.member("ReplicaStatus", status)
                 writer.member("ReplicaInaccessibleDateTime", number: Timestamp.seconds(since))
             } else {
                 writer.member("ReplicaStatus", Choices.replicaStatus.name(of: replica.status))
@@ -131,6 +143,11 @@ extension JSONWriter {
             writer.string(
                 "arn:aws:dynamodb:\(replica.region):\(table.accountID):table/\(table.table)"
             )
+            if let key = table.encryption?.arn(in: replica.region),
+                table.encryption?.isEnabled == true, KeyARN.region(of: key) == replica.region
+            {
+                writer.member("KMSMasterKeyId", key)
+            }
             if let text = replica.statusDescription {
                 writer.member("ReplicaStatusDescription", text)
             }

@@ -17,6 +17,8 @@ public struct ReplicaDescription: Equatable, Sendable {
     public var status: ReplicaStatus
     /// Since when it has no permission to replicate; that is shown in place of its status.
     public var deniedSince: WallTime?
+    /// Since when it is known to be without its key; that is shown before all else.
+    public var keylessSince: WallTime?
     /// Why a creation failed.
     public var statusDescription: String?
     /// 0…100 while the replica is backfilled.
@@ -86,6 +88,9 @@ public struct TableDescription: Equatable, Sendable {
     /// More warm throughput is on its way.
     public var isWarming = false
     public var encryption: Encryption?
+    /// Since when it is known to be without its key.
+    public var keylessSince: WallTime?
+    public var archival: Archival?
     public var policyRevision: UInt64?
     /// While it is being restored.
     public var restore: RestoreSummary?
@@ -102,5 +107,15 @@ public struct TableDescription: Equatable, Sendable {
         self.status = status
         self.createdAt = createdAt
         self.schema = schema
+    }
+
+    /// Also the status of a replica, and the reason of an archival.
+    static let keyless = "INACCESSIBLE_ENCRYPTION_CREDENTIALS"
+
+    /// What is shown in place of `ACTIVE` for want of its key.
+    public var keyStatus: String? {
+        guard self.status == .active else { return nil }
+        if let archival { return archival.isDone ? "ARCHIVED" : "ARCHIVING" }
+        return self.keylessSince.map { _ in Self.keyless }
     }
 }

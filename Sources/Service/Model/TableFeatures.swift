@@ -25,15 +25,3 @@ public struct ResourcePolicy: Equatable, Sendable {
         self.revision = revision
     }
 }
-
-/// `SSESpecification`: what the client asked for; nothing is encrypted here.
-public struct Encryption: Equatable, Sendable {
-    public var isEnabled: Bool
-    /// `KMSMasterKeyId`, as given.
-    public var key: String?
-
-    public init(isEnabled: Bool, key: String? = nil) {
-        self.isEnabled = isEnabled
-        self.key = key
-    }
-}

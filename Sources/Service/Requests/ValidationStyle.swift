@@ -26,7 +26,7 @@ enum ValidationStyle: Sendable {
 
 extension ServiceError {
     /// What the service says of most parameters that do not fit.
-    static func invalid(_ message: String) -> ServiceError {
+    public static func invalid(_ message: String) -> ServiceError {
         .validation(AttributeReader.invalid + message)
     }
 }

@@ -15,6 +15,7 @@ public struct UpdateTableRequest: Equatable, Sendable {
     public var witness: ReplicaUpdate?
     /// Of the replica that is made or updated.
     public var replicaReads: [ReplicaReads] = []
+    public var replicaKeys: [ReplicaKey] = []
     public var indexUpdates: [IndexUpdate] = []
     /// A bound of -1 is taken away; one that is not named stays.
     public var onDemand: OnDemandThroughput?
@@ -102,6 +103,7 @@ extension UpdateTableRequest {
         self.replicas = try ReplicaUpdate.all(tree.structures("ReplicaUpdates") ?? [])
         try self.readRegions(tree)
         self.replicaReads = try ReplicaReads.all(tree.structures("ReplicaUpdates") ?? [])
+        self.replicaKeys = ReplicaKey.all(tree.structures("ReplicaUpdates") ?? [])
         try settings.capacity.checkBounds(of: "table", canClear: true)
         self.onDemand = settings.capacity.onDemand
         self.warm = settings.capacity.warm

@@ -1,0 +1,44 @@
+import Glibc
+import HTTP
+import KeyService
+import NodeCore
+import Primitives
+import Topology
+
+/// The keys of KMS: a node reads them from the supervisor's file before it serves, and again when
+/// it is told to.
+extension NodeHost {
+    /// - Returns: false if the file is there and cannot be read; the former keys stay.
+    @discardableResult
+    func readKeys() -> Bool {
+        guard let saved = self.savedKeys else {
+            log("cannot read the keys of KMS; what was known of them stays")
+            return false
+        }
+        var book = KeyBook(RegionKeys.all(saved: saved))
+        book.isComplete = self.topology.security.atRest == .encrypted
+        self.take(.keys(book))
+        return true
+    }
+
+    func readKeys(_ request: ClientFront.ControlRequest) {
+        guard self.readKeys() else { return self.refuse(request, 500, "cannot read the keys") }
+        self.reply(request, ["ok": true])
+    }
+
+    /// It is found beside the charter: an option would be one that earlier binaries refuse.
+    private var savedKeys: JSONValue? {
+        guard let charter = self.options.charter else { return [:] }
+        let folder = charter.lastIndex(of: "/").map { charter[...$0] } ?? ""
+        guard let file = fopen("\(folder)services/\(RegionKeys.shelfName).json", "re") else {
+            return errno == ENOENT ? [:] : nil
+        }
+        defer { fclose(file) }
+        var bytes: [UInt8] = []
+        var chunk = [UInt8](repeating: 0, count: 16_384)
+        while case let count = fread(&chunk, 1, 16_384, file), count > 0 {
+            bytes += chunk[..<count]
+        }
+        return try? JSONValue(parsing: bytes)
+    }
+}
