@@ -20,7 +20,7 @@ let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))
 
 let offTheDataPath: Set = [
     "Protocols", "Monitoring", "FaultInjection", "Scaling", "Backups", "Pricing", "Topology",
-    "Views", "DaxControl", "Audit", "Locksmith",
+    "Views", "DaxControl", "KeyService", "Audit", "Locksmith",
     "Fleet", "Buckets", "Snapshots", "Terminal", "Shell", "Porter", "Laboratory",
 ]
 
@@ -36,7 +36,7 @@ let plain =
 
 let cold: Set = [
     "FaultInjection", "Backups", "Pricing", "DaxControl", "Snapshots", "Terminal", "Shell",
-    "Locksmith",
+    "Locksmith", "KeyService",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -90,6 +90,8 @@ let package = Package(
 
         .systemLibrary(name: "CText"),
         .target(name: "CEmbedded"),
+        // RocksDB has a place for a cipher, but only in C++.
+        .target(name: "CRocksCipher", cxxSettings: [.unsafeFlags(["-std=c++17"])]),
 
         // The core: no I/O, no clock, no threads, no Foundation.
         module("Primitives", ["CDeflate", "CEmbedded"]),
@@ -138,6 +140,7 @@ let package = Package(
         module("Monitoring", ["Primitives", "HTTP", "Protocols"]),
         module("FaultInjection", ["Primitives", "HTTP", "Protocols"]),
         module("DaxControl", ["Primitives", "HTTP", "Protocols"]),
+        module("KeyService", ["Primitives", "HTTP", "Protocols"]),
         module("Scaling", ["Primitives", "HTTP", "Protocols", "Monitoring"]),
 
         // A cache in front of a region, by the rules of DAX.
@@ -187,9 +190,13 @@ let package = Package(
 
         // The I/O edge and the hosts.
         module("EventLoop", ["CUV"]),
-        module("RocksStore", ["CRocksDB", "Primitives", "Tables", "Journaling"]),
+        module(
+            "RocksStore",
+            ["CRocksDB", "CRocksCipher", "Ciphers", "Primitives", "Tables", "Journaling"]
+        ),
         module("Compression", ["CZlib", "CZstd", "HTTP"]),
-        module("TLS", ["CTLS"]),
+        module("TLS", ["CTLS", "EventLoop"]),
+        module("Ciphers", ["CCrypto", "Primitives"]),
         module("Tracing", ["EventLoop", "HTTP", "Primitives"]),
         module(
             "Topology",
@@ -202,7 +209,9 @@ let package = Package(
                 "Primitives", "DataModel", "Journaling", "Groups", "NodeCore", "Tables", "HTTP",
                 "EventLoop",
                 "RocksStore", "Topology", "Replication", "History", "Compression", "Service",
-                "Catalog", "Placement", "Throttling", "Tracing", "Consensus", "Quorum",
+                "Catalog", "Placement", "Throttling", "Tracing", "Consensus", "Quorum", "TLS",
+                "Ciphers",
+                "KeyService",
             ]
         ),
         module(
@@ -234,9 +243,9 @@ let package = Package(
         module(
             "Fleet",
             [
-                "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views",
+                "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views", "Ciphers",
                 "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
-                "Scaling", "FaultInjection", "Backups", "DaxControl", "Routing",
+                "Scaling", "FaultInjection", "Backups", "DaxControl", "KeyService", "Routing",
             ]
         ),
 
@@ -246,12 +255,15 @@ let package = Package(
             "Jobs",
             [
                 "Primitives", "DataModel", "Tables", "Archive", "RocksStore", "EventLoop", "HTTP",
-                "Service", "Fleet", "Interchange", "Buckets", "Compression",
+                "Service", "Fleet", "Interchange", "Buckets", "Compression", "Ciphers",
             ]
         ),
         module(
             "Locksmith",
-            ["Access", "Audit", "EventLoop", "Fleet", "HTTP", "Policies", "Primitives", "Topology"]
+            [
+                "Access", "Audit", "Ciphers", "EventLoop", "Fleet", "HTTP", "Policies",
+                "Primitives", "Topology",
+            ]
         ),
         module("Terminal", ["EventLoop", "HTTP", "Views", "Fleet"]),
         module(
@@ -340,6 +352,7 @@ let package = Package(
         tests("ProtocolsTests", ["Protocols", "HTTP"]),
         tests("MonitoringTests", ["Monitoring", "Protocols", "HTTP", "Primitives"]),
         tests("ScalingTests", ["Scaling", "Monitoring", "Protocols", "HTTP", "Primitives"]),
+        tests("KeyServiceTests", ["KeyService", "Protocols", "HTTP", "Primitives"]),
         tests("DaxControlTests", ["DaxControl", "Protocols", "HTTP", "Primitives"]),
         tests("SignaturesTests", ["Signatures", "HTTP", "Primitives"], fixtures: ["Examples"]),
         tests("PoliciesTests", ["Policies", "HTTP", "Primitives"], fixtures: ["Cases"]),

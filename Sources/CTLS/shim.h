@@ -14,4 +14,14 @@ static inline void atoll_tls_configure(SSL_CTX *context) {
   SSL_CTX_set_read_ahead(context, 1);
 }
 
+// The shared key is the only proof: no certificate is trusted, and no session resumed.
+static inline int atoll_tls_configure_peers(SSL_CTX *context) {
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
+  return SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION)
+      && SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256")
+      && SSL_CTX_set_num_tickets(context, 0);
+}
+
+static inline int atoll_bio_kind(void) { return BIO_get_new_index() | BIO_TYPE_SOURCE_SINK; }
+
 static inline EVP_PKEY *atoll_new_key(void) { return EVP_EC_gen("P-256"); }

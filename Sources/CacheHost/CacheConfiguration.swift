@@ -28,6 +28,8 @@ struct CacheConfiguration {
     let settings: CacheSettings
     /// The path of the file of attribute lists.
     let lists: String
+    /// Only programs of its own user are served, or asked.
+    let isClosedInside: Bool
 
     init(path: String, place: Int) throws(CacheHostError) {
         guard let json = fileBytes(path).flatMap({ try? JSONValue(parsing: $0) }) else {
@@ -48,6 +50,7 @@ struct CacheConfiguration {
         self.port = try port(json, "port")
         self.database = try port(json, "database")
         self.lists = try need(json["lists"]?.string, "lists")
+        self.isClosedInside = json["isClosedInside"] == true
         var nodes: [Node] = []
         for node in json["nodes"]?.array ?? [] {
             let free = (0..<CacheLimits.nodesMax).filter { place in

@@ -13,6 +13,8 @@ public enum CacheProcess {
         raiseFileDescriptorLimit()
         do throws(LoopError) {
             let loop = try EventLoop()
+            loop.acceptsOwnUserOnly = configuration.isClosedInside
+            loop.dialsOwnUserOnly = configuration.isClosedInside
             if diesWithParent { try loop.dieWithParent { loop.stop() } }
             try loop.onSignal(SIGTERM) { loop.stop() }
             try loop.onSignal(SIGINT) { loop.stop() }

@@ -63,6 +63,10 @@ final class PlainConnection: Conversation {
     }
 
     private func route(_ request: HTTPRequest) {
+        if self.server.configuration.isClosedInside, request.mayBeOfPage(self.parser.bytes) {
+            let refusal: JSONValue = ["error": "pages in a browser may not ask here"]
+            return self.answer(403, .json, refusal.serialized())
+        }
         if self.parser.bytes[request.path].starts(with: "/_atoll/".utf8) {
             let (status, json) = ControlPages(self.server).answer(request, self.parser.bytes)
             return self.answer(status, .json, json.serialized())

@@ -38,6 +38,15 @@ public final class EventLoop {
         set { self.state.onTurnEnd = newValue }
     }
 
+    /// Connections of other users of this machine are closed before anybody hears of them.
+    public var acceptsOwnUserOnly: Bool {
+        get { self.state.acceptsOwnUserOnly }
+        set { self.state.acceptsOwnUserOnly = newValue }
+    }
+
+    /// A port that another user has, while its rightful process is down, cannot be connected to.
+    public var dialsOwnUserOnly = false
+
     /// Runs until ``stop()``, or until nothing is left that could ever call back.
     public func run() { uv_run(self.state.loop, UV_RUN_DEFAULT) }
 
@@ -58,6 +67,7 @@ final class LoopState {
     @exclusivity(unchecked) private(set) var turn: UInt64 = 0
     /// Zero-delay timers made inside timer callbacks would starve I/O.
     var isInTimers = false
+    var acceptsOwnUserOnly = false
     private(set) var isShutDown = false
     @exclusivity(unchecked) private var unflushed: [TCPConnection] = []
 

@@ -14,6 +14,7 @@ extension EventLoop {
     /// - Parameters:
     ///   - port: who is asked.
     ///   - address: where, of this machine's.
+    ///   - ofAnyUser: ``dialsOwnUserOnly`` does not count.
     ///   - question: all that is sent.
     ///   - patience: for connection and answer together, in nanoseconds.
     ///   - read: takes what arrives, until it says that the answer is whole.
@@ -23,6 +24,7 @@ extension EventLoop {
     public func ask(
         port: UInt16,
         at address: ListenAddress = .loopback,
+        ofAnyUser: Bool = false,
         _ question: [UInt8],
         patience: UInt64,
         read: @escaping (UnsafeRawBufferPointer) -> Bool,
@@ -30,7 +32,7 @@ extension EventLoop {
     ) -> OpenQuestion {
         let open = OpenQuestion(done)
         open.timer = self.timer(afterNanoseconds: patience) { open.end(.timedOut) }
-        self.connect(port: port, at: address) { result in
+        self.connect(port: port, at: address, ofAnyUser: ofAnyUser) { result in
             switch result {
             case .success(let tcp):
                 guard open.done != nil else { return tcp.abort() }

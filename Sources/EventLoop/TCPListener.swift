@@ -79,7 +79,8 @@ public final class TCPListener: LoopHandle {
             let connection = try? TCPConnection(self.state)
         else { return }
         guard let accepted = connection.stream, uv_accept(stream, accepted) == 0,
-            let onAccept = self.onAccept
+            let onAccept = self.onAccept,
+            !self.state.acceptsOwnUserOnly || connection.caller == .own
         else {
             connection.abort()
             return
@@ -95,6 +96,7 @@ private final class ConnectRequest {
     private let connection: TCPConnection
     private let address: ListenAddress
     private let port: UInt16
+    private let wantsOwnUser: Bool
     private let done: (Result<TCPConnection, LoopError>) -> Void
     private let request: UnsafeMutablePointer<uv_connect_t>
 
@@ -102,8 +104,10 @@ private final class ConnectRequest {
         _ connection: TCPConnection,
         _ address: ListenAddress,
         _ port: UInt16,
+        wantsOwnUser: Bool,
         _ done: @escaping (Result<TCPConnection, LoopError>) -> Void
     ) {
+        self.wantsOwnUser = wantsOwnUser
         self.connection = connection
         self.address = address
         self.port = port
@@ -136,6 +140,10 @@ private final class ConnectRequest {
     private func finished(_ status: Int32) {
         self.connection.state.hasRun = true
         if self.connection.state.isShutDown { return }
+        var status = status
+        if status == 0, self.wantsOwnUser, self.connection.ownerOfPeer(wasDialled: true) != .own {
+            status = UV_EACCES.rawValue
+        }
         if status < 0 {
             self.connection.abort()
             let action = "connect to \(self.address.text):\(self.port)"
@@ -165,9 +173,12 @@ extension EventLoop {
     }
 
     /// Connects to a local port; `done` is called from the loop and sets the callbacks.
+    ///
+    /// With `ofAnyUser` ``dialsOwnUserOnly`` does not count.
     public func connect(
         port: UInt16,
         at address: ListenAddress = .loopback,
+        ofAnyUser: Bool = false,
         _ done: @escaping (Result<TCPConnection, LoopError>) -> Void
     ) {
         let connection: TCPConnection
@@ -177,7 +188,8 @@ extension EventLoop {
             self.timer(afterNanoseconds: 0) { done(.failure(error)) }
             return
         }
-        ConnectRequest(connection, address, port, done).submit()
+        let wantsOwnUser = self.dialsOwnUserOnly && !ofAnyUser
+        ConnectRequest(connection, address, port, wantsOwnUser: wantsOwnUser, done).submit()
     }
 }
 
@@ -186,16 +198,20 @@ extension TCPConnection {
     public var isFromHere: Bool { self.peer?.isLoopback ?? false }
 
     /// The address of the other end; nil once it has gone.
-    public var peer: ListenAddress? {
+    public var peer: ListenAddress? { self.address(by: uv_tcp_getpeername).map(ListenAddress.init) }
+
+    func address(
+        by ask: (
+            UnsafePointer<uv_tcp_t>?, UnsafeMutablePointer<sockaddr>?, UnsafeMutablePointer<Int32>?
+        ) -> Int32
+    ) -> sockaddr_in? {
         guard let tcp = self.pointer(as: uv_tcp_t.self) else { return nil }
         var address = sockaddr_in()
         var length = Int32(MemoryLayout<sockaddr_in>.size)
         let status = withUnsafeMutablePointer(to: &address) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                uv_tcp_getpeername(tcp, $0, &length)
-            }
+            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { ask(tcp, $0, &length) }
         }
-        return status == 0 ? ListenAddress(address) : nil
+        return status == 0 ? address : nil
     }
 
     fileprivate func disableDelay() {

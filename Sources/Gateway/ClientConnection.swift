@@ -1,6 +1,7 @@
 import Compression
 import EventLoop
 import HTTP
+import TLS
 import Tracing
 
 /// A client's connection: takes its requests one at a time and in order, and writes the answers.
@@ -19,7 +20,9 @@ final class ClientConnection {
 
     private unowned let gateway: Gateway
     let tcp: TCPConnection
-    @exclusivity(unchecked) private(set) var stream: ClientStream
+    @exclusivity(unchecked) private(set) var stream: SecureStream
+    /// Until its first byte has chosen for TLS or against it; nil where there is none.
+    @exclusivity(unchecked) private var offered: TLSContext?
     /// The region whose port was called; nil on the shared port.
     let portRegion: Region?
     /// It came to the proxy of the global endpoint.
@@ -43,6 +46,7 @@ final class ClientConnection {
     private var unanswered: (any RequestRecord)?
     /// Of the client; the kernel is asked once.
     private(set) lazy var address = self.tcp.peer?.text
+    private lazy var owner = self.tcp.caller
     /// Tells the door how the request under way has ended.
     @exclusivity(unchecked) var onEnd: ((VisitAnswer?) -> Void)?
     /// The span of the request under way.
@@ -56,7 +60,8 @@ final class ClientConnection {
     init(_ gateway: Gateway, _ tcp: TCPConnection, portRegion: Region?, isProxied: Bool) {
         self.gateway = gateway
         self.tcp = tcp
-        self.stream = ClientStream(tcp, offering: gateway.tls)
+        self.stream = SecureStream(tcp)
+        self.offered = gateway.tls
         self.portRegion = portRegion
         self.isProxied = isProxied
         self.held = RequestBytes.Share(of: gateway.requestBytes)
@@ -75,11 +80,14 @@ final class ClientConnection {
     func appendRequest(to upstream: TCPConnection) {
         guard let request = self.request else { return }
         self.isSent = true
-        guard self.record != nil || self.trace != nil else {
+        // Nodes behind closed doors turn pages away, unless these have come this way.
+        let isVouched = self.gateway.isClosedInside && request.mayBeOfPage(self.parser.bytes)
+        guard self.record != nil || self.trace != nil || isVouched else {
             upstream.append { self.parser.appendRelayed(request, to: &$0) }
             return
         }
         var lines = self.record == nil ? [] : Self.historyLines
+        if isVouched { lines += "Via: 1.1 atoll\r\n".utf8 }
         if let trace = self.trace { lines += trace.sent(at: self.gateway.loop.now) }
         upstream.append { out in
             self.parser.appendRelayed(request, to: &out)
@@ -226,7 +234,9 @@ final class ClientConnection {
     private func received(_ bytes: UnsafeRawBufferPointer) {
         self.pace.seen(now: self.gateway.loop.now)
         guard self.state != .swallowed else { return }
-        self.stream.begin(with: bytes)
+        if let tls = self.offered.take(), TLSContext.isHandshake(bytes[0]) {
+            self.stream.beginTLS(tls)
+        }
         let goesOn = self.stream.read(bytes) { self.parser.append($0) }
         // As at the end of a plain connection, nothing is begun that nobody waits for.
         guard goesOn else { return self.tcp.closeGently() }
@@ -303,8 +313,8 @@ final class ClientConnection {
 
     private func route() {
         if self.isControlPath {
-            guard self.portRegion == nil, !self.isProxied, self.tcp.isFromHere else {
-                let place = "not here: use the shared port, on the gateway's own machine\n"
+            guard self.portRegion == nil, !self.isProxied, self.mayControl else {
+                let place = "not here: use the shared port, on the gateway's machine, as its user\n"
                 self.answer(status: 404, .text, Array(place.utf8))
                 return
             }
@@ -443,7 +453,17 @@ final class ClientConnection {
     var body: [UInt8] { Array(self.parser.bytes[self.request?.body ?? 0..<0]) }
     var isControl: Bool { self.request?.isControl ?? false && !self.isOfPage }
     /// A page whose name was made to lead here can send any header but these, which it must send.
-    var isOfPage: Bool { self.request.map { !$0.origin.isEmpty || !$0.fetchSite.isEmpty } ?? false }
+    var isOfPage: Bool { self.request?.isOfPage ?? false }
+    /// Of a process of this one's user, as far as the kernel tells; root can be anybody.
+    var isOfOwner: Bool {
+        self.owner == .own || self.owner != .stranger && !self.gateway.isClosedInside
+    }
+    private var mayControl: Bool {
+        guard self.gateway.isClosedInside else {
+            return self.method == .get ? self.tcp.isFromHere : self.isOfOwner
+        }
+        return self.isOfOwner && self.request?.namesLoopback(self.parser.bytes) == true
+    }
     private var pathRange: Range<Int> { self.request?.path ?? 0..<0 }
 
     /// `GET /`, by which load balancers and people see whether the service is there.

@@ -1,5 +1,6 @@
 import EventLoop
 public import HTTP
+import TLS
 
 /// Decides who comes in: it sees each request behind the endpoint's faults, and before anybody
 /// who would carry it out.
@@ -58,8 +59,8 @@ public struct Visit {
     public var isProxied: Bool { self.client.isProxied }
     /// It has come by TLS.
     public var isSecure: Bool { self.client.stream.isSecure }
-    /// From this machine, and from no page in a browser.
-    public var isOfProgramHere: Bool { self.client.tcp.isFromHere && !self.client.isOfPage }
+    /// From the cluster's own user on this machine, and from no page in a browser.
+    public var isOfProgramHere: Bool { self.client.isOfOwner && !self.client.isOfPage }
     /// Nil when the client had gone before anybody asked.
     public var address: String? { self.client.address }
     /// A health check of the global endpoint, or what looks like one.

@@ -20,6 +20,7 @@ public final class Gateway {
     /// Those that have left; connections that are closing still refer to them.
     private var former: [Region] = []
     let configuration: GatewayConfiguration
+    let isClosedInside: Bool
     var writer: ResponseWriter
     var ownErrors = OwnErrors()
     /// The shared port.
@@ -32,7 +33,7 @@ public final class Gateway {
     /// Nil when everybody may come in, unseen.
     let door: (any Door)?
     /// From its start on, if it has certificates.
-    private(set) var tls: TLSServer?
+    private(set) var tls: TLSContext?
     let tracer: Tracer?
     /// Open connections of clients; there is room for so many.
     private var clients: [ObjectIdentifier: ClientConnection] = [:]
@@ -50,6 +51,8 @@ public final class Gateway {
     ) {
         self.loop = loop
         self.configuration = configuration
+        self.isClosedInside = configuration.isClosedInside
+        loop.dialsOwnUserOnly = configuration.isClosedInside
         self.limits = configuration.limits
         self.port = configuration.port
         self.address = configuration.address
@@ -98,13 +101,13 @@ public final class Gateway {
     }
 
     /// For the names by which clients reach this machine, from a container too.
-    private func makeTLS() throws(LoopError) -> TLSServer? {
+    private func makeTLS() throws(LoopError) -> TLSContext? {
         guard let folder = self.configuration.certificates else { return nil }
         let hosts = ["localhost", "host.docker.internal", RouteName.global.text]
         let other = self.address.isLoopback || self.address.isEvery ? [] : [self.address.text]
         let names = hosts.map { "DNS:" + $0 } + (["127.0.0.1"] + other).map { "IP:" + $0 }
         do throws(TLSError) {
-            return try TLSServer(try Certificates(in: folder, for: names))
+            return try TLSContext(try Certificates(in: folder, for: names))
         } catch {
             let hint = "; without \(folder) a start makes new ones"
             throw LoopError(code: -EINVAL, description: error.message + hint)

@@ -70,6 +70,8 @@ public struct GatewayConfiguration: Sendable {
     public var address = ListenAddress.loopback
     /// The folder of its certificate; with one, each port takes TLS as well.
     public var certificates: String?
+    /// Only processes of its own user are taken for nodes, or may ask its own endpoints.
+    public var isClosedInside = false
     /// What of it reads items and what changes them, for the figures of a region's traffic.
     public var operations = OperationKinds()
     /// Where the supervisor answers for CloudWatch, Application Auto Scaling and FIS.

@@ -9,14 +9,14 @@ import HTTP
 /// of that.
 final class ServiceRelay {
     private static let signingNames = [
-        "monitoring", "application-autoscaling", "fis", "dax", "route53-recovery-cluster",
+        "monitoring", "application-autoscaling", "fis", "dax", "kms", "route53-recovery-cluster",
     ]
     /// How an unsigned request tells its service: by `X-Amz-Target`, or by its path.
     private static let prefixes = [
         ("GraniteServiceVersion20100801.", "monitoring"),
         ("/service/GraniteServiceVersion20100801/", "monitoring"),
         ("AnyScaleFrontendService.", "application-autoscaling"),
-        ("AmazonDAXV3.", "dax"),
+        ("AmazonDAXV3.", "dax"), ("TrentService.", "kms"),
         ("ToggleCustomerAPI.", "route53-recovery-cluster"),
         ("/experiment", "fis"), ("/actions", "fis"), ("/targetResourceTypes", "fis"),
     ]
@@ -72,7 +72,7 @@ final class ServiceRelay {
         for client: ClientConnection
     ) {
         // Experiments break things, and signatures may be ignored: a page must not start any.
-        guard request.origin.isEmpty, request.fetchSite.isEmpty else {
+        guard !request.isOfPage else {
             return client.answer(.refused(403, "Pages in a browser may not ask \(service) here."))
         }
         guard service != "fis" || client.tcp.isFromHere else {

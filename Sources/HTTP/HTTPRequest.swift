@@ -42,6 +42,8 @@ public struct HTTPRequest: Equatable, Sendable {
     /// `Sec-Fetch-Site` and `Sec-Fetch-Mode`: what page a browser asks for, and how.
     public var fetchSite = 0..<0
     public var fetchMode = 0..<0
+    /// `Via`, which proxies add, and which no page can have a browser send.
+    public var isRelayed = false
     /// `x-atoll-control: 1`: a browser's form cannot send it.
     public var isControl = false
     /// `x-atoll-token`: what only a page that was served here knows.

@@ -150,6 +150,7 @@ struct RequestHead: Sendable {
                 throw .unknownExpectation
             }
             self.expectsContinue = true
+        case 3 where HTTPSyntax.matches(bytes, name, "via"): self.request.isRelayed = true
         case 12 where HTTPSyntax.matches(bytes, name, "content-type"):
             self.request.contentType = value
         case 12 where HTTPSyntax.matches(bytes, name, "x-amz-target"):

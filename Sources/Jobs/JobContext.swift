@@ -1,3 +1,4 @@
+import Ciphers
 import EventLoop
 import Fleet
 import Glibc
@@ -22,6 +23,16 @@ public final class JobContext {
     private static let progressInterval: Nanoseconds = .milliseconds(100)
 
     public init(_ order: JSONValue) { self.order = order }
+
+    /// Of the vault; nil where that is not encrypted.
+    func keys() throws(JobFailure) -> Keychain? {
+        guard let path = self.order["storageKeys"]?.string else { return nil }
+        do throws(KeyError) {
+            return try Keychain(path: path)
+        } catch {
+            throw JobFailure("InternalServerError", error.message)
+        }
+    }
 
     // MARK: Time
 

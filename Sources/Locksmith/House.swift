@@ -32,7 +32,7 @@ struct House {
     ///
     /// - Throws: when one runs and does not answer.
     func knock() throws(ClusterError) -> JSONValue? {
-        guard self.state != nil, self.settings?.isOff != true else { return nil }
+        guard self.state != nil, self.settings?.hasDoor != false else { return nil }
         return try self.ask([:])
     }
 

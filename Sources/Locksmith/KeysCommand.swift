@@ -1,4 +1,5 @@
 import Access
+import Ciphers
 import Fleet
 import HTTP
 import Policies
@@ -117,6 +118,25 @@ struct KeysCommand {
         }
         try self.tellGateway()
         self.console.print("took away \(name == Keyring.root ? "the root's key" : name)\n")
+    }
+
+    func rotate() throws(ClusterError) {
+        guard self.house.settings?.atRest == .encrypted else {
+            throw ClusterError("the data are not encrypted", hint: House.hint("at-rest: encrypted"))
+        }
+        let path = self.house.directory.storageKeys
+        do throws(KeyError) {
+            // A file that is gone must not be begun anew: it would open none of the data.
+            _ = try Keychain(path: path)
+            try Keychain.addKey(to: path)
+            let id = String(try Keychain(path: path).current.id, radix: 16)
+            self.console.print(
+                "new files are encrypted under key \(id)\n"
+                    + "  earlier ones need the earlier keys: keep all of \(path)\n"
+            )
+        } catch {
+            throw ClusterError(error.message, hint: "")
+        }
     }
 
     func load(_ path: String) throws(ClusterError) {

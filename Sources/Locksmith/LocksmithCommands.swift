@@ -51,6 +51,10 @@ public enum LocksmithCommands {
         FILE: as docs/SECURITY.md describes it
         \(cluster)
         $ atoll keys load team.json # the same people in every run
+
+        keys rotate: have all files that are made from now on encrypted under a new key
+        \(cluster)
+        $ atoll keys rotate # where the topology says at-rest: encrypted
         """
 
     private static let policies = """
@@ -97,6 +101,7 @@ public enum LocksmithCommands {
             case "keys env": try keys.printCredentials(of: command.positional(0))
             case "keys remove": try keys.remove(command.positionals[0])
             case "keys load": try keys.load(command.positionals[0])
+            case "keys rotate": try keys.rotate()
             case "audit": try audit.list()
             case "policy suggest": try audit.suggest()
             default:

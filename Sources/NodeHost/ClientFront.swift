@@ -33,6 +33,8 @@ public final class ClientFront {
     private let onControl: (ControlRequest) -> Void
     private let endpoint: ServiceEndpoint
     private let hearing: () -> Hearing
+    /// A browser runs as the cluster's user, and would let a page go round the gateway's door.
+    @exclusivity(unchecked) var refusesPages = false
     /// Where requests are traced.
     @exclusivity(unchecked) var spans: RequestSpans?
 
@@ -158,6 +160,10 @@ public final class ClientFront {
                 ? nil : ContentEncoding.preferred(bytes, request.acceptEncoding),
             arrivedAt: client.pace.seenAt
         )
+        if self.refusesPages, request.mayBeOfPage(bytes) {
+            let text = "pages in a browser may not ask here\n"
+            return self.answer(id, status: 403, .text, Array(text.utf8))
+        }
         let isLambda =
             request.path.count > 1
             && TriggerPath.isLambda(String(decoding: bytes[request.path], as: UTF8.self))

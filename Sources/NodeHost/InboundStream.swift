@@ -1,10 +1,11 @@
 import EventLoop
 import NodeCore
 import Primitives
+import TLS
 
 /// One stream that another node dialled, cut into frames.
 final class InboundStream {
-    let connection: TCPConnection
+    private var stream: SecureStream
     private var reader: FrameReader
     private var isAnnounced = false
     /// A frame was dropped, so the stream may not go on once the link is whole again.
@@ -12,15 +13,22 @@ final class InboundStream {
     /// Nothing of this stream is delivered any more.
     var isClosed = false
 
-    init(connection: TCPConnection, hello: [UInt8]) {
-        self.connection = connection
+    init(connection: TCPConnection, hello: [UInt8], tls: TLSContext?) {
+        self.stream = SecureStream(connection)
+        if let tls { self.stream.beginTLS(tls) }
         self.reader = FrameReader(ownHello: hello)
     }
 
+    var connection: TCPConnection { self.stream.tcp }
     var sender: NodeID? { self.reader.sender }
     var formats: Formats? { self.reader.formats }
 
-    func append(_ bytes: UnsafeRawBufferPointer) { self.reader.append(bytes) }
+    /// False when they are not of somebody who has the cluster's key.
+    func append(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        self.stream.read(bytes) { self.reader.append($0) }
+    }
+
+    func write(_ bytes: [UInt8]) { self.stream.write { $0 += bytes } }
 
     /// To be called now and then: gives back room that is not needed any more.
     func rest() { self.reader.rest() }

@@ -1,3 +1,4 @@
+import Ciphers
 import Journaling
 import Primitives
 import RocksStore
@@ -22,13 +23,21 @@ struct NodeDisk {
         _ identity: StoreIdentity,
         create: Bool,
         isSynced: Bool,
+        keys: Keychain?,
         lastStart: UInt32? = nil
     ) throws(StoreError) {
-        let items = try RocksStore(path: path, identity: identity, create: create)
+        let items = try RocksStore(
+            path: path,
+            identity: identity,
+            create: create,
+            settings: .staggered(identity.node, keys: keys)
+        )
         let files = try JournalDirectory(path, isSynced: isSynced)
         self.items = items
         self.files = files
-        self.storage = try NodeStorage(files, items, owner: identity.description)
+        var segments: any SegmentFiles = files
+        if let keys { segments = EncryptedSegments(files, keys, isSynced: isSynced) }
+        self.storage = try NodeStorage(segments, items, owner: identity.description)
         self.isBlank = try items.flushedTurn() == 0
         self.path = path
         try self.raise(to: self.formats.written)

@@ -16,7 +16,8 @@ extension NodeHost {
         let region = self.topology.region(self.member.region).name
         return VaultWriter(
             folder: self.options.vault.map { "\($0)/\(region)" },
-            isSynced: self.isSynced
+            isSynced: self.isSynced,
+            keys: self.secrets.storage
         )
     }
 

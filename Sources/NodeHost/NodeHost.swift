@@ -1,3 +1,4 @@
+import Ciphers
 import EventLoop
 import Groups
 import HTTP
@@ -38,6 +39,7 @@ public final class NodeHost {
     let options: NodeOptions
     let member: Topology.Node
     let isSynced: Bool
+    let secrets: NodeKeys
     @exclusivity(unchecked) var turns: NodeLoop
     private(set) var disk: NodeDisk
     private(set) var applyLog: ApplyLog?
@@ -116,7 +118,9 @@ public final class NodeHost {
         self.wallClock = SkewedClock(member.clock)
         self.startedAt = self.loop.now
         self.probes = ProbeTable(startedAt: self.startedAt)
-        let opened = try Self.open(options, found, self.topology, member, now: self.loop.now)
+        self.secrets = try NodeKeys(options, self.topology.security)
+        let (keys, now) = (self.secrets.storage, self.loop.now)
+        let opened = try Self.open(options, found, self.topology, member, keys, now: now)
         self.disk = opened.disk
         self.turns = NodeLoop(opened.node)
     }
@@ -131,6 +135,7 @@ public final class NodeHost {
         _ found: NodeCharter,
         _ topology: Topology,
         _ member: Topology.Node,
+        _ keys: Keychain?,
         now: UInt64
     ) throws(NodeHostError) -> Opened {
         do throws(StoreError) {
@@ -156,6 +161,7 @@ public final class NodeHost {
                 Self.identity(options, found.charter, incarnation),
                 create: known == nil,
                 isSynced: topology.durability == .disk,
+                keys: keys,
                 lastStart: options.lastStart
             )
             let settings = NodeSettings(options, found.charter, topology, member, incarnation)
@@ -201,6 +207,9 @@ public final class NodeHost {
                 self.take(.pauseReplication(to: others))
                 self.take(.startedTogether)
             }
+            self.readKeys()
+            self.loop.acceptsOwnUserOnly = self.topology.security.inside == .closed
+            self.front.refusesPages = self.topology.security.inside == .closed
             try self.network.start()
             try self.front.listen(port: self.port(self.member.clientPort))
             self.loop.timer(
@@ -268,6 +277,7 @@ public final class NodeHost {
             loop: self.loop,
             selfID: self.member.id,
             clusterKey: key,
+            tls: self.secrets.peers,
             terms: FormatTerms(self.disk.formats) { [unowned self] format in
                 (try? self.disk.raise(to: format)) != nil
             },
@@ -314,6 +324,7 @@ public final class NodeHost {
                 NodeSettings(self.options, self.charter, self.topology, self.member, incarnation)
             )
         )
+        self.readKeys()
         self.peerLanes.grow(to: self.topology.nodes.count)
         self.network.follow(
             ports: self.peerPorts,
@@ -514,6 +525,7 @@ public final class NodeHost {
                 Self.identity(self.options, self.charter, incarnation),
                 create: true,
                 isSynced: self.isSynced,
+                keys: self.secrets.storage,
                 lastStart: self.options.lastStart
             )
             try disk.raise(to: self.disk.formats.written)

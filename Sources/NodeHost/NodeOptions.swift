@@ -29,6 +29,9 @@ public struct NodeOptions: Sendable {
     public var functions: String?
     /// Where archives and backups are kept.
     public var vault: String?
+    /// The files of the keys that `inside: closed` and `at-rest: encrypted` need.
+    public var clusterKey: String?
+    public var storageKeys: String?
     /// Data that count fewer starts and stops are a copy that was put back.
     public var lastStart: UInt32 = 0
     /// Names this binary in reports.

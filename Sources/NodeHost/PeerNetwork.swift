@@ -1,6 +1,7 @@
 public import EventLoop
 public import NodeCore
 public import Primitives
+public import TLS
 
 /// The streams between this node and all others: frames in, frames out, and the links' delays.
 ///
@@ -24,10 +25,15 @@ public final class PeerNetwork {
     static let restInterval: Nanoseconds = .seconds(10)
     /// Reasons to close a stream that are told, each once.
     static let reportsMax = 64
+    /// Streams that have not said whose they are, beyond one for each node; the oldest gives way.
+    static let strangersMax = 64
+    /// For a node that was dialled to prove that it has the key; then it is dialled again.
+    static let handshakePatience: Nanoseconds = .seconds(5)
 
     private let loop: EventLoop
     private let selfID: NodeID
     private let clusterKey: UInt64
+    private let tls: TLSContext?
     public private(set) var terms: FormatTerms
     /// How often a stream of a known sender was closed for what came on it, and why last.
     private(set) var refusals: (count: Int, last: String?) = (0, nil)
@@ -48,7 +54,9 @@ public final class PeerNetwork {
 
     /// One dialled stream.
     private struct Outgoing {
-        var connection: TCPConnection?
+        /// Nil until the other node has proved what it must.
+        var stream: SecureStream?
+        var connection: TCPConnection? { self.stream?.tcp }
         var isDialling = false
         var isCut = false
         var hasDropped = false
@@ -61,6 +69,7 @@ public final class PeerNetwork {
     ///   - selfID: this node.
     ///   - clusterKey: must be equal on both ends of a stream: nodes of different clusters on one
     ///     machine refuse each other.
+    ///   - tls: with it streams are encrypted, and only of those who have its key.
     ///   - terms: which formats this node has, and others must have.
     ///   - ports: the peer port of every node, by its id; 0 for one that is not there any more.
     ///   - names: what every node is called, by its id.
@@ -73,6 +82,7 @@ public final class PeerNetwork {
         loop: EventLoop,
         selfID: NodeID,
         clusterKey: UInt64,
+        tls: TLSContext? = nil,
         terms: FormatTerms = FormatTerms(),
         ports: [UInt16],
         names: [String],
@@ -95,6 +105,7 @@ public final class PeerNetwork {
             Link(settings, seed: UInt64(selfID.index) << 32 | UInt64(index))
         }
         self.clusterKey = clusterKey
+        self.tls = tls
         self.terms = terms
     }
 
@@ -159,7 +170,8 @@ public final class PeerNetwork {
     /// Queues a frame; without a stream it is dropped, as the core expects of a broken one.
     public func send(_ message: Message, to node: NodeID, sentAt: Instant) {
         let slot = Int(node.index)
-        guard let connection = self.outgoing[slot].connection else { return }
+        guard let stream = self.outgoing[slot].stream else { return }
+        let connection = stream.tcp
         // A kind that the node does not know would break the stream.
         if let first = message.firstFormat, first > self.format(with: node) ?? 0 { return }
         guard !self.outgoing[slot].isCut else {
@@ -177,7 +189,7 @@ public final class PeerNetwork {
         if connection.pendingBytes > Self.itemsBytesMax {
             message = message.withoutItems(of: self.selfID)
         }
-        connection.append { FrameFormat.append(message, sentAt: sentAt, to: &$0) }
+        stream.write { FrameFormat.append(message, sentAt: sentAt, to: &$0) }
     }
 
     private func dial(_ node: NodeID) {
@@ -186,33 +198,38 @@ public final class PeerNetwork {
         guard isFree, self.ports[slot] != 0, !self.isSuspended else { return }
         self.outgoing[slot].isDialling = true
         self.loop.connect(port: self.ports[slot]) { [unowned self] result in
-            self.outgoing[slot].isDialling = false
-            switch result {
-            // The port of a node that is gone may be another's by now.
-            case .success(let connection) where self.isSuspended || self.ports[slot] == 0:
-                connection.abort()
-            case .success(let connection): self.dialled(connection, node)
-            case .failure: self.dialLater(node)
+            guard case .success(let connection) = result else { return self.dialled(nil, node) }
+            guard let tls = self.tls else { return self.dialled(SecureStream(connection), node) }
+            self.loop.shakeHands(on: connection, tls, patience: Self.handshakePatience) {
+                [unowned self] in self.dialled($0, node)
             }
         }
     }
 
-    private func dialled(_ connection: TCPConnection, _ node: NodeID) {
+    private func dialled(_ stream: SecureStream?, _ node: NodeID) {
         let slot = Int(node.index)
-        self.outgoing[slot].connection = connection
+        self.outgoing[slot].isDialling = false
+        guard let stream else { return self.dialLater(node) }
+        let connection = stream.tcp
+        // The port of a node that is gone may be another's by now.
+        guard !self.isSuspended, self.ports[slot] != 0 else { return connection.abort() }
+        self.outgoing[slot].stream = stream
         self.outgoing[slot].hasDropped = false
         connection.retainedBytesMax = TCPConnection.busyRetainedBytes
         connection.onRead = { [unowned self] bytes in
-            let lacking = FrameFormat.answerSize - self.outgoing[slot].answer.count
-            self.outgoing[slot].answer += bytes.prefix(lacking)
+            let goesOn = stream.read(bytes) {
+                let lacking = FrameFormat.answerSize - self.outgoing[slot].answer.count
+                self.outgoing[slot].answer += $0.prefix(lacking)
+            }
+            if !goesOn { connection.abort() }
         }
         connection.onClose = { [unowned self] _ in
             self.outgoing[slot].answer = []
-            self.outgoing[slot].connection = nil
+            self.outgoing[slot].stream = nil
             self.changed(.disconnected(node))
             self.dialLater(node)
         }
-        connection.write(self.hello)
+        stream.write { $0 += self.hello }
         self.changed(.connected(node))
     }
 
@@ -224,7 +241,9 @@ public final class PeerNetwork {
 
     private func accept(_ connection: TCPConnection) {
         guard !self.isSuspended else { return connection.abort() }
-        let stream = InboundStream(connection: connection, hello: self.hello)
+        let strangers = self.incoming.filter { $0.sender == nil && !$0.isClosed }
+        if strangers.count >= self.ports.count + Self.strangersMax { self.close(strangers[0]) }
+        let stream = InboundStream(connection: connection, hello: self.hello, tls: self.tls)
         self.incoming.append(stream)
         connection.onRead = { [unowned self, unowned stream] bytes in
             self.read(bytes, from: stream)
@@ -236,7 +255,9 @@ public final class PeerNetwork {
 
     private func read(_ bytes: UnsafeRawBufferPointer, from stream: InboundStream) {
         guard !stream.isClosed else { return }
-        stream.append(bytes)
+        guard stream.append(bytes) else {
+            return self.refuse(stream, "it is not encrypted with the cluster's key")
+        }
         do throws(FrameError) {
             while let frame = try stream.next() {
                 if stream.announce() { self.announced(stream) }
@@ -279,7 +300,7 @@ public final class PeerNetwork {
             self.refuse(stream, reason)
             return false
         }
-        stream.connection.write(FrameFormat.answer(self.terms.own))
+        stream.write(FrameFormat.answer(self.terms.own))
         if self.terms.own != before { self.greetAgain() }
         return true
     }

@@ -1,4 +1,5 @@
 import Catalog
+import Ciphers
 import NodeCore
 import Placement
 import Primitives
@@ -20,13 +21,16 @@ public enum StoppedNode {
         public var tables: [(name: String, regions: [String], isStrong: Bool)]
     }
 
-    public static func catalog(in directory: String) throws(NodeHostError) -> Catalog {
+    public static func catalog(in directory: String, keysFile: String?) throws(NodeHostError)
+        -> Catalog
+    {
+        let keys = keysFile == nil ? nil : try NodeKeys.read(keysFile, "--storage-keys")
         do throws(StoreError) {
             guard let identity = try StoreIdentity.read(from: directory),
                 let charter = Charter(text: identity.charter),
                 let id = charter.id(ofNode: identity.node)
             else { throw .corrupt("\(directory) does not say what it was made with") }
-            var disk = try NodeDisk(directory, identity, create: false, isSynced: false)
+            var disk = try NodeDisk(directory, identity, create: false, isSynced: false, keys: keys)
             defer { disk.close() }
             let settings = NodeSettings(
                 id: NodeID(UInt16(id)),

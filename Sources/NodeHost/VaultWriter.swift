@@ -1,3 +1,4 @@
+import Ciphers
 import Glibc
 import Groups
 import Tables
@@ -10,6 +11,7 @@ struct VaultWriter {
     /// Nil for a node that was told of none.
     let folder: String?
     let isSynced: Bool
+    let keys: Keychain?
 
     static let absent = "the node was started without --vault"
 
@@ -26,17 +28,32 @@ struct VaultWriter {
         func failure() -> String { "cannot write \(path): \(String(cString: strerror(errno)))" }
         // A backup may have another name for what an earlier attempt has left there.
         if block.isFirst { unlink(path) }
-        let flags = O_WRONLY | O_APPEND | O_CLOEXEC | (block.isFirst ? O_CREAT | O_EXCL : 0)
+        let flags = O_RDWR | O_APPEND | O_CLOEXEC | (block.isFirst ? O_CREAT | O_EXCL : 0)
         let file = open(path, flags, 0o644)
         guard file >= 0 else { return failure() }
         defer { close(file) }
+        guard let bytes = self.bytes(of: block, for: file) else {
+            return "cannot write \(path): no key opens it"
+        }
         // What a write that is cut short leaves there.
         errno = ENOSPC
-        guard write(file, block.bytes, block.bytes.count) == block.bytes.count else {
-            return failure()
-        }
+        guard write(file, bytes, bytes.count) == bytes.count else { return failure() }
         guard self.isSynced else { return nil }
         return fdatasync(file) == 0 && (!block.isFirst || Self.sync(folder)) ? nil : failure()
+    }
+
+    /// As they are to lie at the file's end.
+    private func bytes(of block: ArchiveWrite, for file: Int32) -> [UInt8]? {
+        guard let keys = self.keys else { return block.bytes }
+        guard !block.isFirst else {
+            keys.refresh()
+            let cipher = FileCipher(keys)
+            return cipher.header + cipher.applied(to: block.bytes, at: 0)
+        }
+        var header = [UInt8](repeating: 0, count: FileCipher.headerBytes)
+        let offset = Int(lseek(file, 0, SEEK_END)) - header.count
+        guard offset >= 0, pread(file, &header, header.count, 0) == header.count else { return nil }
+        return (try? FileCipher(header: header, keys))?.applied(to: block.bytes, at: offset)
     }
 
     private static func sync(_ folder: String) -> Bool {

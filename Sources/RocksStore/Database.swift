@@ -13,6 +13,7 @@ final class Database {
     init(_ path: String, _ settings: RocksSettings, create: Bool) throws(StoreError) {
         let options = try RocksOptions(settings, create: create)
         let directory = "\(path)/db"
+        try DatabaseCipher.check(directory, settings.keys)
         let opened: OpaquePointer?
         do throws(StoreError) {
             opened = try attempt { rocksdb_open(options.all, directory, $0) }

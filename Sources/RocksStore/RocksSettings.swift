@@ -1,9 +1,10 @@
 import CRocksDB
+public import Ciphers
 import Primitives
 import Tables
 
 /// Memory and file limits of one node's database; the defaults suit thirty nodes on a laptop.
-public struct RocksSettings: Equatable, Sendable {
+public struct RocksSettings: Sendable {
     /// Blocks, indexes and filters of all tables.
     public var blockCacheBytes = 32 << 20
     /// One memtable; RocksDB writes to one, and may flush others.
@@ -15,13 +16,16 @@ public struct RocksSettings: Equatable, Sendable {
     /// RocksDB needs room to flush, to compact and to reopen, and fails less gracefully.
     public var freeBytesMin = 64 << 20
 
-    public init() {}
+    /// With them all files are encrypted.
+    public var keys: Keychain?
+
+    public init(keys: Keychain? = nil) { self.keys = keys }
 
     /// Settings of one of many nodes on a machine: memtables differ in size by up to a quarter, so
     /// that nodes with the same load do not all flush at the same moment and take each other's
     /// processors.
-    public static func staggered(_ node: String) -> RocksSettings {
-        var settings = RocksSettings()
+    public static func staggered(_ node: String, keys: Keychain? = nil) -> RocksSettings {
+        var settings = RocksSettings(keys: keys)
         let bits = XXHash64.hash(Array(node.utf8)) & 0xFFFF
         let spread = 0.75 + 0.5 * Double(bits) / 65_536
         settings.memtableBytes = Int(Double(settings.memtableBytes) * spread)
@@ -33,6 +37,7 @@ public struct RocksSettings: Equatable, Sendable {
 final class RocksOptions {
     let all: OpaquePointer
     let cache: OpaquePointer
+    private let cipher: DatabaseCipher?
 
     init(_ settings: RocksSettings, create: Bool) throws(StoreError) {
         let cacheOptions = rocksdb_lru_cache_options_create()
@@ -44,11 +49,13 @@ final class RocksOptions {
         }
         rocksdb_lru_cache_options_destroy(cacheOptions)
         self.cache = cache
-        self.all = try Self.options(
+        let all = try Self.options(
             Self.database(settings) + Self.items(settings),
             cache,
             create: create
         )
+        self.all = all
+        self.cipher = settings.keys.map { DatabaseCipher($0, for: all) }
     }
 
     deinit {

@@ -1,4 +1,5 @@
 import CRocksDB
+public import Ciphers
 public import Primitives
 public import Tables
 
@@ -20,9 +21,12 @@ extension RocksStore {
 public final class StoreCopy: ReadableStore {
     private let options: RocksOptions
     private let database: OpaquePointer
+    private let keys: Keychain?
 
-    public init(_ path: String) throws(StoreError) {
-        let options = try RocksOptions(RocksSettings(), create: false)
+    public init(_ path: String, keys: Keychain? = nil) throws(StoreError) {
+        try DatabaseCipher.check(path, keys)
+        self.keys = keys
+        let options = try RocksOptions(RocksSettings(keys: keys), create: false)
         let opened = try attempt { rocksdb_open_for_read_only(options.all, path, 0, $0) }
         guard let opened else { throw .io("\(path): RocksDB returned no database") }
         self.options = options
@@ -35,8 +39,10 @@ public final class StoreCopy: ReadableStore {
     ///
     /// A copy has all that its node had, and would keep other tables on the disk for as long as it
     /// is kept itself. Young tables, and those that have a little of both, stay.
-    public static func prune(_ path: String, to partitions: [PartitionID]) throws(StoreError) {
-        let options = try RocksOptions(RocksSettings(), create: false)
+    public static func prune(_ path: String, to partitions: [PartitionID], keys: Keychain? = nil)
+        throws(StoreError)
+    {
+        let options = try RocksOptions(RocksSettings(keys: keys), create: false)
         rocksdb_options_set_disable_auto_compactions(options.all, 1)
         let database = try attempt { rocksdb_open(options.all, path, $0) }
         defer { withExtendedLifetime(options) { rocksdb_close(database) } }
@@ -83,7 +89,7 @@ public final class StoreCopy: ReadableStore {
         }
         guard bytes <= bytesMax else { return false }
         try DataDirectory.make(path)
-        let database = try Database(path, RocksSettings(), create: true)
+        let database = try Database(path, RocksSettings(keys: self.keys), create: true)
         let options = rocksdb_writeoptions_create()
         defer { rocksdb_writeoptions_destroy(options) }
         rocksdb_writeoptions_disable_WAL(options, 1)

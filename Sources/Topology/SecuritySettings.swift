@@ -25,16 +25,36 @@ public struct SecuritySettings: Equatable, Sendable {
         case required
     }
 
-    static let keys = ["signatures", "policies", "audit", "tls", "clock-difference"]
+    /// What lies behind the endpoints: nodes, caches and the supervisor.
+    public enum Inside: String, CaseIterable, Sendable {
+        case open
+        /// Nodes know each other by a key, and ports and files are their user's alone.
+        case closed
+    }
+
+    public enum AtRest: String, CaseIterable, Sendable {
+        case plain, encrypted
+    }
+
+    static let keys = [
+        "signatures", "policies", "audit", "tls", "inside", "at-rest", "clock-difference",
+    ]
 
     public internal(set) var signatures = Signatures.ignored
     public internal(set) var policies = Policies.ignored
     public internal(set) var audit = Audit.off
     public internal(set) var tls = TLS.off
+    public internal(set) var inside = Inside.open
+    public internal(set) var atRest = AtRest.plain
     /// How far the date of a signature may be from the gateway's clock.
     public internal(set) var clockDifference: Nanoseconds = .seconds(900)
 
-    public var isOff: Bool { self.signatures == .ignored && self.audit == .off && self.tls == .off }
+    public var isOff: Bool { !self.hasDoor && self.inside == .open && self.atRest == .plain }
+
+    /// Whether somebody has to look at each request to an endpoint.
+    public var hasDoor: Bool {
+        self.signatures == .checked || self.audit != .off || self.tls != .off
+    }
 
     /// `signatures checked, audit control`.
     public var text: String {
@@ -43,6 +63,8 @@ public struct SecuritySettings: Equatable, Sendable {
         if self.policies == .enforced { parts.append("policies enforced") }
         if self.audit != .off { parts.append("audit \(self.audit.rawValue)") }
         if self.tls != .off { parts.append("tls \(self.tls.rawValue)") }
+        if self.inside == .closed { parts.append("inside closed") }
+        if self.atRest == .encrypted { parts.append("at-rest encrypted") }
         if self.clockDifference != Self().clockDifference {
             parts.append("clock-difference \(Quantity.text(nanoseconds: self.clockDifference))")
         }
@@ -72,6 +94,9 @@ extension TopologyReader {
         }
         settings.audit = self.choice(fields["audit"], of: "audit", Settings.Audit.self) ?? .off
         settings.tls = self.choice(fields["tls"], of: "tls", Settings.TLS.self) ?? .off
+        settings.inside = self.choice(fields["inside"], of: "inside", Settings.Inside.self) ?? .open
+        settings.atRest =
+            self.choice(fields["at-rest"], of: "at-rest", Settings.AtRest.self) ?? .plain
         settings.clockDifference =
             self.duration(fields["clock-difference"], of: "clock-difference", max: .seconds(86_400))
             ?? settings.clockDifference

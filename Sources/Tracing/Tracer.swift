@@ -108,6 +108,7 @@ public final class Tracer {
         var reply = CollectorReply()
         self.question = self.loop.ask(
             port: self.settings.port,
+            ofAnyUser: true,
             self.request(batch),
             patience: Self.patience,
             read: { reply.take(Array($0)) },

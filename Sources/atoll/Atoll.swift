@@ -105,9 +105,9 @@ extension DataReader {
     /// Reads the stores of this program's nodes.
     static let stores = DataReader(
         charter: { StoppedNode.charter(in: $0) },
-        catalog: { (directory) throws(ClusterError) in
+        catalog: { (directory, keysFile) throws(ClusterError) in
             do throws(NodeHostError) {
-                let found = try StoppedNode.catalog(in: directory)
+                let found = try StoppedNode.catalog(in: directory, keysFile: keysFile)
                 return (
                     found.version,
                     found.tables.map {

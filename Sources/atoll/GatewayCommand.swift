@@ -21,6 +21,7 @@ enum GatewayCommand {
             let (topology, first) = try files.read()
             var configuration = first
             configuration.traces = traces
+            configuration.isClosedInside = topology.security.inside == .closed
             if topology.security.tls != .off {
                 configuration.certificates = command.value("--certificates") ?? "tls"
             }
@@ -103,7 +104,7 @@ enum GatewayCommand {
                     return try HistoryRecorder(history, on: loop)
                 },
                 door: { (loop) throws(LoopError) in
-                    guard !security.isOff else { return nil }
+                    guard security.hasDoor else { return nil }
                     return try Doorkeeper(
                         security,
                         keysFile: command.value("--keys") ?? "keys.json",

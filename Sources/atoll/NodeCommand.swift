@@ -22,6 +22,8 @@ enum NodeCommand {
         options.charter = command.value("--charter")
         options.functions = command.value("--functions")
         options.vault = command.value("--vault")
+        options.clusterKey = command.value("--cluster-key")
+        options.storageKeys = command.value("--storage-keys")
         options.time = try command.timeScale()
         options.traces = try command.traces()
         options.lastStart = command.value("--last-start").flatMap { UInt32($0) } ?? 0

@@ -53,7 +53,7 @@ private final class StoppedCluster {
             renewed: renewed,
             DataReader(
                 charter: { paths[$0] == nil ? nil : charter },
-                catalog: { path in
+                catalog: { path, _ in
                     let region = charter.regions[paths[path]!.rank].name
                     // The second node of each region is behind.
                     let isBehind = path.hasSuffix("-b/data")

@@ -11,7 +11,7 @@ import Testing
             defer { server.close() }
             let here = "127.0.0.1:\(server.port)"
             let text = (lines + ["", ""]).joined(separator: "\r\n")
-                .replacing("HERE", with: here).replacing("TOKEN", with: server.doorkeeper.token)
+                .replacing("HERE", with: here).replacing("TOKEN", with: server.pageGuard.token)
             var parser = ResponseParser()
             var status: Int?
             await withCheckedContinuation { continuation in

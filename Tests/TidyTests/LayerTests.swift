@@ -10,7 +10,7 @@ import Testing
         "History", "Throttling", "Archive", "Caching",
         "Checkers", "Measures", "Simulation", "Pricing", "Interchange",
         "Protocols", "Monitoring", "Backups",
-        "Scaling", "FaultInjection", "DaxControl", "DaxWire", "Routing",
+        "Scaling", "FaultInjection", "DaxControl", "KeyService", "DaxWire", "Routing",
         "Signatures", "Policies", "Access", "Audit",
     ]
 
@@ -48,6 +48,7 @@ import Testing
         "Protocols": ["Primitives", "HTTP"],
         "Monitoring": ["Primitives", "HTTP", "Protocols"],
         "FaultInjection": ["Primitives", "HTTP", "Protocols"],
+        "KeyService": ["Primitives", "HTTP", "Protocols"],
         "DaxControl": ["Primitives", "HTTP", "Protocols"],
         "Backups": ["Primitives", "HTTP", "Protocols"],
         "Routing": ["Primitives", "HTTP"],
@@ -63,7 +64,7 @@ import Testing
         ],
         "Locksmith": [
             "Access", "Audit", "EventLoop", "Fleet", "HTTP", "Policies", "Primitives", "Topology",
-            "Glibc",
+            "Glibc", "Ciphers",
         ],
         "Pricing": ["HTTP", "Primitives"],
         "Interchange": ["Primitives", "DataModel", "Expressions", "HTTP", "Service"],
@@ -79,17 +80,20 @@ import Testing
         ],
         "EventLoop": ["CUV", "Glibc"],
         "Tracing": ["EventLoop", "HTTP", "Primitives", "Glibc"],
-        "TLS": ["CTLS", "Glibc"],
+        "TLS": ["CTLS", "EventLoop", "Glibc"],
+        "Ciphers": ["CCrypto", "Primitives", "Glibc", "Synchronization"],
         "Compression": ["CZlib", "CZstd", "HTTP"],
         "RocksStore": [
             "CRocksDB", "Primitives", "Tables", "Journaling", "Glibc", "Synchronization",
+            "CRocksCipher", "Ciphers",
         ],
         "Topology": ["CYAML", "HTTP", "Primitives", "Placement", "Routing", "Glibc"],
         "NodeHost": [
             "Primitives", "DataModel", "Placement", "Journaling", "Groups", "Service", "Catalog",
             "NodeCore", "Tables", "HTTP", "EventLoop", "RocksStore", "Topology", "Replication",
             "History", "Throttling",
-            "Compression", "Glibc", "Tracing", "Consensus", "Quorum",
+            "Compression", "Glibc", "Tracing", "Consensus", "Quorum", "KeyService", "TLS",
+            "Ciphers",
         ],
         "CacheHost": [
             "Primitives", "DataModel", "Replication", "HTTP", "Service", "Caching", "EventLoop",
@@ -111,9 +115,9 @@ import Testing
         "Buckets": ["CCrypto", "Primitives", "EventLoop", "HTTP", "Fleet", "Glibc"],
         "Views": ["HTTP", "Primitives"],
         "Fleet": [
-            "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views", "Glibc",
+            "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views", "Glibc", "Ciphers",
             "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
-            "Scaling", "FaultInjection", "Backups", "DaxControl", "Routing",
+            "Scaling", "FaultInjection", "Backups", "DaxControl", "KeyService", "Routing",
         ],
         "Snapshots": ["EventLoop", "HTTP", "Fleet", "Primitives", "Topology", "Glibc"],
         "Porter": [
@@ -122,7 +126,7 @@ import Testing
         ],
         "Jobs": [
             "Primitives", "DataModel", "Tables", "Archive", "RocksStore", "EventLoop", "HTTP",
-            "Service", "Fleet", "Interchange", "Buckets", "Compression", "Glibc",
+            "Service", "Fleet", "Interchange", "Buckets", "Compression", "Glibc", "Ciphers",
         ],
         "Terminal": ["EventLoop", "HTTP", "Views", "Fleet", "Glibc"],
         "Shell": [

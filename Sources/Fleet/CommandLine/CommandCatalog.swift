@@ -475,6 +475,8 @@ public enum CommandCatalog {
         --functions DIR: where functions of triggers are defined by name
         --together: all nodes were dead: elect at once, and replicate only when told to
         --vault DIR: where archives and backups are kept
+        --cluster-key FILE: by which nodes know each other, where the inside is closed
+        --storage-keys FILE: what its data are encrypted with, where the topology says so
         --last-start N: refuse data that count fewer starts and stops
         --die-with-parent: end when standard input closes
         \(offset)

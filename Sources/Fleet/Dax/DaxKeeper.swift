@@ -12,6 +12,7 @@ import Primitives
     struct Surroundings {
         /// For configurations and logs.
         let folder: String
+        let isClosedInside: Bool
         /// The binary to start; throws when the directory is not the cluster's any more.
         let program: () throws(ClusterError) -> String
         let hold: (DaxPlan.Node) -> ProcessEffect?
@@ -144,7 +145,8 @@ import Primitives
     /// Returns the path of the configuration.
     private func write(_ plan: DaxPlan) throws(ClusterError) -> String {
         let lists = self.folder(of: plan) + "/attribute-lists"
-        let bytes = plan.configuration(lists: lists).serialized()
+        let isClosed = self.surroundings.isClosedInside
+        let bytes = plan.configuration(lists: lists, isClosedInside: isClosed).serialized()
         let path = self.folder(of: plan) + "/configuration.json"
         do throws(FileError) {
             try Files.createDirectory(self.folder(of: plan))

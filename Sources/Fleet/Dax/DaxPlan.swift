@@ -84,7 +84,7 @@ public struct DaxPlan: Equatable, Sendable {
     }
 
     /// What `atoll dax-node` reads.
-    func configuration(lists: String) -> JSONValue {
+    func configuration(lists: String, isClosedInside: Bool) -> JSONValue {
         [
             "cluster": .string(self.name), "region": .string(self.region),
             "port": .integer(self.port), "database": .integer(self.database),
@@ -92,6 +92,7 @@ public struct DaxPlan: Equatable, Sendable {
             "itemLifetimeNs": .integer(self.settings.itemLifetime),
             "pageLifetimeNs": .integer(self.settings.pageLifetime),
             "bytesMax": .integer(self.settings.bytesMax), "lists": .string(lists),
+            "isClosedInside": .bool(isClosedInside),
         ]
     }
 }

@@ -5,6 +5,7 @@ extension Supervisor {
     func makeDaxKeeper() -> DaxKeeper {
         let surroundings = DaxKeeper.Surroundings(
             folder: self.directory.dax,
+            isClosedInside: self.locks.isClosedInside,
             program: { [unowned self] () throws(ClusterError) in
                 try self.prepareFiles()
                 return try self.programs.file(toStart: .own)

@@ -49,7 +49,7 @@ public enum ServerAnswer {
 @FleetLoop public final class HTTPServer {
     public typealias Handler = @FleetLoop (ControlRequest) async -> ServerAnswer
 
-    public let doorkeeper = Doorkeeper()
+    public let pageGuard = PageGuard()
     private let handler: Handler
     private var listener: TCPListener?
     private var writer: ResponseWriter
@@ -92,7 +92,7 @@ public enum ServerAnswer {
                     }
                     return
                 }
-                if let refusal = self.doorkeeper.refusal(request, parser.bytes) {
+                if let refusal = self.refusal(request, parser.bytes, on: tcp) {
                     self.answer(.control(refusal), to: request, on: tcp)
                     return advance()
                 }
@@ -114,6 +114,16 @@ public enum ServerAnswer {
             advance()
         }
         tcp.onClose = { _ in self.connections[ObjectIdentifier(tcp)] = nil }
+    }
+
+    /// Orders start programs and delete files, which other users of the machine must not have done.
+    private func refusal(_ request: HTTPRequest, _ bytes: [UInt8], on tcp: TCPConnection)
+        -> ControlAnswer?
+    {
+        guard request.method == .get || request.method == .head || tcp.caller != .stranger else {
+            return .error(403, "only the user who has started this cluster may change it")
+        }
+        return self.pageGuard.refusal(request, bytes)
     }
 
     private func answer(_ answer: ServerAnswer, to request: HTTPRequest, on tcp: TCPConnection) {

@@ -33,6 +33,7 @@ extension Supervisor {
         desk.add(ScalingHost(context, desk.monitoring, ask: ask))
         desk.add(FISHost(context, desk.monitoring, FaultBench(of: self)))
         desk.add(RecoveryClusterHost(self.routes))
+        desk.add(KeyHost(context, self, desk.backups))
         return desk
     }
 
@@ -49,6 +50,9 @@ extension Supervisor {
             let ports = self.members.filter { $0.region == region }.map(\.port)
             return JSONValue.Member(region, .array(ports.map { .integer($0) }))
         }
-        return ["nodes": .object(nodes), "gateway": .integer(self.ports.gateway)]
+        return [
+            "nodes": .object(nodes), "gateway": .integer(self.ports.gateway),
+            "storageKeys": self.locks.storageKeys.map { .string($0) } ?? .null,
+        ]
     }
 }

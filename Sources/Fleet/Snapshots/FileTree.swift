@@ -1,3 +1,4 @@
+import Ciphers
 import Glibc
 
 /// Copies of the files that make a cluster, as cheap as they can be.
@@ -59,13 +60,24 @@ public enum FileTree {
             let isOfNode = path.hasPrefix("nodes/")
             if isOfNode, name == "node.log" || name.hasPrefix("spare-") { continue }
             if path.hasPrefix("functions/"), !name.hasSuffix(".json") { continue }
-            if isOfNode || path.hasPrefix("vault/"), name.hasSuffix(".sst") {
+            if isOfNode || path.hasPrefix("vault/"), name.hasSuffix(".sst"),
+                !self.isEncrypted(source)
+            {
                 // One that is still being written is no part of its database yet.
                 guard Files.tail(source, limit: 8) == self.tableEnd else { continue }
                 if link(source, copy) == 0 { continue }
             }
             try self.copy(source, bytes: bytes, to: copy)
         }
+    }
+
+    /// Of such a table nobody can tell without its key whether it is finished.
+    private static func isEncrypted(_ path: String) -> Bool {
+        let file = open(path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return false }
+        defer { close(file) }
+        var header = [UInt8](repeating: 0, count: FileCipher.headerBytes)
+        return read(file, &header, header.count) == header.count && FileCipher.isHeader(header)
     }
 
     public static func copy(_ source: String, bytes: Int, to copy: String) throws(FileError) {

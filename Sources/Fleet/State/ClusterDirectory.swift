@@ -14,6 +14,7 @@ import Topology
 /// clocks              whose clock was off, and when
 /// supervisor.log      what a detached supervisor printed
 /// gateway.log
+/// keys.json, audit.jsonl, tls/, cluster.key, storage.keys   what `security` asks for
 /// functions/          commands that triggers call by name, and what they printed
 /// services/           alarms, scaling policies, templates of experiments, what backups there are
 /// dax/                configurations and logs of DAX nodes
@@ -46,6 +47,10 @@ public struct ClusterDirectory: Equatable, Sendable {
     /// Who may ask, by which keys and under which policies.
     public var keysFile: String { self.path + "/keys.json" }
     public var auditFile: String { self.path + "/audit.jsonl" }
+    /// By which nodes know each other; each start makes another.
+    public var clusterKey: String { self.path + "/cluster.key" }
+    /// What the data are encrypted with, and were.
+    public var storageKeys: String { self.path + "/storage.keys" }
     /// The endpoints' certificate with its key, and `ca.pem` for clients.
     public var certificates: String { self.path + "/tls" }
     public var conflictNumbers: String { self.path + "/conflicts" }

@@ -19,13 +19,17 @@ public struct DataReader: Sendable {
     /// A node's copy of its region's catalog.
     public typealias Catalog = (version: UInt64, tables: [Table])
 
+    /// With the file of keys, where the data are encrypted.
+    public typealias CatalogReader =
+        @Sendable (_ directory: String, _ keysFile: String?) throws(ClusterError) -> Catalog
+
     /// The charter that a directory was last served under; nil when it has none.
     public var charter: @Sendable (_ directory: String) -> Charter?
-    public var catalog: @Sendable (_ directory: String) throws(ClusterError) -> Catalog
+    public var catalog: CatalogReader
 
     public init(
         charter: @escaping @Sendable (_ directory: String) -> Charter?,
-        catalog: @escaping @Sendable (_ directory: String) throws(ClusterError) -> Catalog
+        catalog: @escaping CatalogReader
     ) {
         self.charter = charter
         self.catalog = catalog

@@ -10,7 +10,10 @@ extension Supervisor {
     /// What has its path now, if anything has, is somebody else's.
     var hasLostDirectory: Bool { self.options.lock.hasLost(self.directory) }
 
+    var locks: Locks { Locks(directory: self.directory, settings: self.topology.security) }
+
     func prepareDirectory() throws(ClusterError) {
+        self.warnOfChangedSecurity()
         do throws(FileError) {
             let admission = self.options.admission
             if admission.beginsAnew { try self.directory.discardData() }
@@ -22,6 +25,21 @@ extension Supervisor {
         } catch {
             throw ClusterError(error)
         }
+        try self.locks.prepare()
+    }
+
+    /// A start that names another file must not open closed data in silence.
+    private func warnOfChangedSecurity() {
+        guard !self.options.admission.beginsAnew,
+            let former = try? Topology.load(
+                nameOrPath: self.directory.topologyFile,
+                defaultName: self.options.cluster
+            ).security, !former.isOff, former != self.topology.security
+        else { return }
+        self.say(
+            self.style.yellow("warning: ") + "these data had security: \(former.text); "
+                + "from now on: \(self.topology.security.text)"
+        )
     }
 
     func saveCharter() throws(FileError) {

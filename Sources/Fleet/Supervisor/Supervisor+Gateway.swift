@@ -34,7 +34,7 @@ extension Supervisor {
             ]
             self.briefing.gatewayRevision = self.revision
             arguments += self.options.traces?.gatewayWords ?? []
-            if !self.topology.security.isOff {
+            if self.topology.security.hasDoor {
                 arguments += [
                     "--keys", self.directory.keysFile, "--audit", self.directory.auditFile,
                     "--certificates", self.directory.certificates,

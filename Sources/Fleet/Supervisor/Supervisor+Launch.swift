@@ -10,6 +10,7 @@ import Views
 extension Supervisor {
     func start() async throws(ClusterError) {
         try await self.checkPorts()
+        self.loop.acceptsOwnUserOnly = self.locks.isClosedInside && SocketOwner.isTold
         // Of two that start at once, one has this port; the other leaves the data alone.
         do throws(LoopError) {
             self.server = try HTTPServer(self.loop, port: self.ports.control) {
@@ -156,7 +157,7 @@ extension Supervisor {
                 arguments += ["--time", time.text]
             }
             node.revision = self.revision
-            arguments += self.recordingWords
+            arguments += self.recordingWords + self.locks.nodeWords
             // Of faults it hears once it answers.
             let clocks = [(node: node, effect: self.plan.baseClock(of: node.index))]
             self.wrongClocks.begin(clocks)

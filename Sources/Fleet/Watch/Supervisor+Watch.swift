@@ -133,7 +133,7 @@ extension Supervisor {
         let film = { self.camera.film(lastSeconds: min(seconds, 86_400)) }
         switch request.path {
         case "/":
-            let page = PageFiles.live(token: self.server?.doorkeeper.token ?? "")
+            let page = PageFiles.live(token: self.server?.pageGuard.token ?? "")
             return .file(page.html, .html, fields: page.headerLines)
         case "/v1/film": return .file(film(), .json)
         case "/v1/film/live":

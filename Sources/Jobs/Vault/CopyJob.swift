@@ -17,7 +17,7 @@ enum CopyJob {
         if let into = order["into"]?.string {
             defer { if !isOfDeleted { try? archive.folder.remove(copy: table.copy.id) } }
             try JobFailure.catchingFiles { () throws(FileError) in
-                try VaultFolder(into).link(table, of: archive.folder)
+                try VaultFolder(into, archive.folder.keys).link(table, of: archive.folder)
             }
         } else {
             try archive.keep(table.copy)

@@ -15,7 +15,7 @@ struct LiveArchive {
 
     /// Of an order, or of its source.
     init(_ order: JSONValue, _ context: JobContext) throws(JobFailure) {
-        self.folder = VaultFolder(try order.required("folder", \.string))
+        self.folder = VaultFolder(try order.required("folder", \.string), try context.keys())
         self.id = try order.required("archive", \.uint64)
         self.region = try order.required("region", \.string)
         self.context = context
@@ -112,7 +112,7 @@ struct LiveArchive {
         }
         var stores: [(name: String, store: any ReadableStore)] = []
         for name in chosen.compactMap({ nodes[$0].json["node"]?.string }) {
-            stores.append((name, try Self.narrow(path + "/" + name, to: wanted)))
+            stores.append((name, try self.narrow(path + "/" + name, to: wanted)))
         }
         copy = try JobFailure.catching { () throws(ArchiveError) in
             try TableCopy(id, of: wanted, schema, archive: self.id, in: stores)
@@ -125,19 +125,19 @@ struct LiveArchive {
     private static let extractBytesMax = 8 << 20
 
     /// Opens a copy of a node's store, with as little of other tables as is cheap to leave out.
-    private static func narrow(
+    private func narrow(
         _ path: String,
         to partitions: [PartitionID]
     ) throws(JobFailure) -> StoreCopy {
         func catching<Value>(_ work: () throws(StoreError) -> Value) throws(JobFailure) -> Value {
             do { return try work() } catch { throw JobFailure(ArchiveError(error)) }
         }
-        let own = path + ".own"
+        let (own, keys) = (path + ".own", self.folder.keys)
         let isExtracted = try catching { () throws(StoreError) in
-            try StoreCopy.prune(path, to: partitions)
+            try StoreCopy.prune(path, to: partitions, keys: keys)
             let linked = Files.names(in: path).reduce(0) { $0 + Files.size(path + "/" + $1) }
             let bytesMax = min(Self.extractBytesMax, (linked - (1 << 20)) / 2)
-            return try StoreCopy(path).extract(partitions, bytesMax: bytesMax, to: own)
+            return try StoreCopy(path, keys: keys).extract(partitions, bytesMax: bytesMax, to: own)
         }
         try JobFailure.catchingFiles { () throws(FileError) in
             guard isExtracted else { return }
@@ -145,6 +145,6 @@ struct LiveArchive {
             try Files.move(own + "/db", to: path)
             try Files.remove(own)
         }
-        return try catching { () throws(StoreError) in try StoreCopy(path) }
+        return try catching { () throws(StoreError) in try StoreCopy(path, keys: keys) }
     }
 }

@@ -23,7 +23,7 @@ public struct TableAtMoment {
         var moment = WallTime(nanoseconds: try source.required("moment", \.uint64))
         let takesEarlier = source["orEarlier"] == true
         let isLive = source["archive"]?.uint64 != nil
-        self.folder = VaultFolder(try source.required("folder", \.string))
+        self.folder = VaultFolder(try source.required("folder", \.string), try context.keys())
         var timeline = try self.folder.timeline()
         var trouble: String?
         if isLive {

@@ -1,4 +1,5 @@
 import Archive
+import Ciphers
 import Fleet
 import Glibc
 import Primitives
@@ -16,13 +17,20 @@ import Tables
 /// ```
 final class VaultFolder: Vault {
     let path: String
+    let keys: Keychain?
     /// What was read last: blocks are read one after the other, and most are short.
     private var chunk: (file: ArchiveFile, range: Range<Int>, bytes: [UInt8])?
     private var opened: (path: String, store: StoreCopy)?
 
     private static let chunkBytes = 64 << 10
 
-    init(_ path: String) { self.path = path }
+    init(_ path: String, _ keys: Keychain?) {
+        self.path = path
+        self.keys = keys
+    }
+
+    /// What a log begins with before its blocks.
+    private var lead: Int { self.keys == nil ? 0 : FileCipher.headerBytes }
 
     func path(of file: ArchiveFile) -> String { "\(self.path)/log/\(file.text)" }
     func path(ofCopy id: UInt64) -> String { "\(self.path)/copies/\(id)" }
@@ -52,7 +60,7 @@ final class VaultFolder: Vault {
 
     func logs() -> [(file: ArchiveFile, bytes: Int)] {
         Files.names(in: self.path + "/log").compactMap { ArchiveFile($0) }
-            .map { ($0, Files.size(self.path(of: $0))) }
+            .map { ($0, max(0, Files.size(self.path(of: $0)) - self.lead)) }
     }
 
     func read(_ file: ArchiveFile, _ range: Range<Int>) throws(ArchiveError) -> [UInt8] {
@@ -62,18 +70,35 @@ final class VaultFolder: Vault {
             if descriptor < 0, errno == ENOENT { return [] }
             defer { close(descriptor) }
             var bytes = [UInt8](repeating: 0, count: max(range.count, Self.chunkBytes))
-            let count =
-                descriptor < 0 ? -1 : pread(descriptor, &bytes, bytes.count, range.lowerBound)
+            let start = self.lead + range.lowerBound
+            let count = descriptor < 0 ? -1 : pread(descriptor, &bytes, bytes.count, start)
             guard count >= 0 else {
                 throw .io("cannot read \(path): \(String(cString: strerror(errno)))")
             }
             bytes.removeLast(bytes.count - count)
+            if let keys = self.keys, count > 0 {
+                bytes = try Self.cipher(of: path, descriptor, keys)
+                    .applied(to: bytes, at: range.lowerBound)
+            }
             self.chunk = (file, range.lowerBound..<range.lowerBound + count, bytes)
         }
         guard let chunk = self.chunk else { return [] }
         return Array(
             chunk.bytes.dropFirst(range.lowerBound - chunk.range.lowerBound).prefix(range.count)
         )
+    }
+
+    private static func cipher(of path: String, _ file: Int32, _ keys: Keychain)
+        throws(ArchiveError) -> FileCipher
+    {
+        var header = [UInt8](repeating: 0, count: FileCipher.headerBytes)
+        _ = pread(file, &header, header.count, 0)
+        do throws(KeyError) {
+            if let cipher = try FileCipher(header: header, keys) { return cipher }
+        } catch {
+            throw .io("\(path) is \(error.message)")
+        }
+        throw .damaged("\(path) does not name its key")
     }
 
     func copies() -> [[UInt8]] {
@@ -85,7 +110,7 @@ final class VaultFolder: Vault {
         let path = self.path(ofCopy: copy) + "/" + name
         if let opened = self.opened, opened.path == path { return opened.store }
         do throws(StoreError) {
-            let store = try StoreCopy(path)
+            let store = try StoreCopy(path, keys: self.keys)
             self.opened = (path, store)
             return store
         } catch {

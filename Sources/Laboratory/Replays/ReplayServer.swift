@@ -10,7 +10,7 @@ enum ReplayServer {
         defer { stop.release() }
         let result = try FleetLoop.run { loop -> Result<Void, ClusterError> in
             do throws(LoopError) {
-                let nonce = Doorkeeper().token
+                let nonce = PageGuard().token
                 let server = try HTTPServer(loop, port: 0) { self.answer($0, film, nonce: nonce) }
                 console.print("watch  http://127.0.0.1:\(server.port)\n")
                 while !stop.haveCome { await loop.sleep(milliseconds: 100) }

@@ -13,7 +13,7 @@ import Topology
         let directory: ClusterDirectory
         let ask: ScalingHost.Ask
         let tables: () -> TableTopology
-        /// The members of every order that say where nodes and gateway are.
+        /// The members of every order that say where nodes, gateway and keys are.
         let ports: () -> JSONValue
         /// The file that jobs are run by.
         let program: () throws(ClusterError) -> String
@@ -27,6 +27,8 @@ import Topology
     private let runner: JobRunner
     /// Nil once it has stopped.
     private var state: Backups?
+    /// What KMS has, as its host says.
+    var keys = KeyBook()
 
     init(_ context: ServiceContext, _ cluster: Surroundings) {
         self.context = context
@@ -57,6 +59,7 @@ import Topology
         settings.delay = tables.controlPlaneDelay
         settings.bytesMax = tables.backupLimit
         settings.exportPeriod = tables.exportPeriod
+        settings.keys = self.keys
         return settings
     }
 
@@ -69,7 +72,12 @@ import Topology
             let failure = ServiceFailure("SerializationException", "The request cannot be read.")
             return ServiceReply(failure, .json10)
         }
-        var call = BackupCall(request.operation, input, in: request.region, at: self.context.now)
+        let call = BackupCall(request.operation, input, in: request.region, at: self.context.now)
+        return await self.answer(call)
+    }
+
+    func answer(_ call: BackupCall) async -> ServiceReply {
+        var call = call
         self.hearProgress()
         while let step = self.change({ $0.step(&call, at: $1) }) {
             switch step {

@@ -5,7 +5,7 @@ import HTTP
 /// A page of somebody else may run in a browser on this machine. It cannot read answers, cannot
 /// send ``ControlRequest/isControl``'s header without asking first, and does not know the token.
 /// A name that was made to lead here (DNS rebinding) is no name of this machine.
-public struct Doorkeeper: Sendable {
+public struct PageGuard: Sendable {
     /// What the page sends with whatever changes something.
     public let token: String
 
@@ -21,7 +21,7 @@ public struct Doorkeeper: Sendable {
     /// Why a request is not answered; nil when it is.
     func refusal(_ request: HTTPRequest, _ bytes: [UInt8]) -> ControlAnswer? {
         let host = String(decoding: bytes[request.host], as: UTF8.self)
-        guard !request.hasHost || Self.isHere(host) else {
+        guard request.namesLoopback(bytes) else {
             return .error(421, "\(host) is no name of this machine; use 127.0.0.1")
         }
         let isFromBrowser = !request.origin.isEmpty
@@ -46,11 +46,5 @@ public struct Doorkeeper: Sendable {
             return .error(403, "this page is of an earlier start", hint: "Load it again.")
         }
         return nil
-    }
-
-    /// Loopback's names, at any port: it may have been forwarded.
-    private static func isHere(_ host: String) -> Bool {
-        let name = host.hasPrefix("[") ? host.prefix { $0 != "]" } + "]" : host.prefix { $0 != ":" }
-        return ["127.0.0.1", "localhost", "[::1]"].contains(name.lowercased())
     }
 }

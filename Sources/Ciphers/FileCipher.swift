@@ -1,0 +1,62 @@
+import CCrypto
+import Primitives
+
+/// AES-256 in counter mode for one file, under a key of its own: any part can be read alone.
+///
+/// ```
+/// "atollenc" | id of the master key u32 | salt 16 | checksum u32 | what is encrypted
+/// ```
+///
+/// It hides, and proves nothing: what lies in the file has checksums of its own.
+public struct FileCipher: Sendable {
+    public static let headerBytes = 32
+    private static let magic = Array("atollenc".utf8)
+
+    /// What the file begins with.
+    public let header: [UInt8]
+    private let key: [UInt8]
+
+    /// For a new file.
+    public init(_ keys: Keychain) {
+        let master = keys.current
+        let fields = Self.magic + master.id.bigEndianBytes + randomBytes(16)
+        self.header = fields + CRC32.checksum(fields).bigEndianBytes
+        self.key = master.derived(for: self.header)
+    }
+
+    /// Nil when the bytes are no whole header.
+    ///
+    /// - Throws: when its key is not there, which is no damage of the file.
+    public init?(header: [UInt8], _ keys: Keychain) throws(KeyError) {
+        guard Self.isHeader(header) else { return nil }
+        self.header = header
+        self.key = try keys.key(header[8..<12].reduce(0) { $0 << 8 | UInt32($1) })
+            .derived(for: header)
+    }
+
+    public static func isHeader(_ bytes: [UInt8]) -> Bool {
+        bytes.count == self.headerBytes && bytes.starts(with: self.magic)
+            && bytes[28...].elementsEqual(CRC32.checksum(Array(bytes[..<28])).bigEndianBytes)
+    }
+
+    /// Encrypts or decrypts what lies so far behind the header; any thread may.
+    public func apply(to bytes: UnsafeMutableRawBufferPointer, at offset: Int) {
+        guard let start = bytes.baseAddress?.assumingMemoryBound(to: UInt8.self) else { return }
+        let context = EVP_CIPHER_CTX_new()
+        defer { EVP_CIPHER_CTX_free(context) }
+        let counter = UInt64(0).bigEndianBytes + UInt64(offset / 16).bigEndianBytes
+        let zeros = [UInt8](repeating: 0, count: 16)
+        var (skipped, count) = (zeros, Int32(0))
+        let isDone =
+            EVP_EncryptInit_ex(context, EVP_aes_256_ctr(), nil, self.key, counter) == 1
+            && EVP_EncryptUpdate(context, &skipped, &count, zeros, Int32(offset % 16)) == 1
+            && EVP_EncryptUpdate(context, start, &count, start, Int32(bytes.count)) == 1
+        precondition(isDone, "OpenSSL has no AES")
+    }
+
+    public func applied(to bytes: consuming [UInt8], at offset: Int) -> [UInt8] {
+        var bytes = bytes
+        bytes.withUnsafeMutableBytes { self.apply(to: $0, at: offset) }
+        return bytes
+    }
+}

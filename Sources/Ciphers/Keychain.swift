@@ -1,0 +1,107 @@
+import CCrypto
+import Glibc
+import Synchronization
+
+/// Why keys cannot be had, with the way out.
+public struct KeyError: Error, Equatable, Sendable {
+    public let message: String
+}
+
+/// A secret of 256 bits that encrypts nothing itself: each use has a key derived from it.
+public struct MasterKey: Sendable {
+    private let secret: [UInt8]
+    /// Stands beside all that was encrypted under it.
+    public private(set) var id: UInt32 = 0
+
+    init(_ secret: [UInt8]) {
+        self.secret = secret
+        self.id = self.derived(for: Array("id".utf8)).prefix(4).reduce(0) { $0 << 8 | UInt32($1) }
+    }
+
+    public func derived(for purpose: [UInt8]) -> [UInt8] {
+        var key = [UInt8](repeating: 0, count: 32)
+        let made = HMAC(EVP_sha256(), self.secret, 32, purpose, purpose.count, &key, nil)
+        precondition(made != nil, "OpenSSL has no HMAC")
+        return key
+    }
+}
+
+/// A file of master keys, 64 hexadecimal digits a line: the last encrypts, all decrypt.
+public final class Keychain: Sendable {
+    public let path: String
+    private let keys: Mutex<[MasterKey]>
+
+    private static let fileBytesMax = 1 << 20
+
+    public init(path: String) throws(KeyError) {
+        self.path = path
+        self.keys = Mutex(try Self.read(path))
+    }
+
+    public var current: MasterKey { self.keys.withLock { $0[$0.count - 1] } }
+
+    /// Looks into the file again for one that it does not know.
+    public func key(_ id: UInt32) throws(KeyError) -> MasterKey {
+        func find() -> MasterKey? { self.keys.withLock { $0.last { $0.id == id } } }
+        if let key = find() { return key }
+        self.refresh()
+        if let key = find() { return key }
+        throw KeyError(
+            message: "encrypted with key \(String(id, radix: 16)), which \(self.path) does not "
+                + "have; add the lines of the file that the data were written with"
+        )
+    }
+
+    /// Takes up keys that were added; forgets none, whatever has become of the file.
+    public func refresh() {
+        guard let found = try? Self.read(self.path) else { return }
+        let ids = Set(found.map(\.id))
+        self.keys.withLock { $0 = $0.filter { !ids.contains($0.id) } + found }
+    }
+
+    /// Makes the file, or gives it a new last key; returns once that is on disk.
+    public static func addKey(to path: String) throws(KeyError) {
+        let digits = randomBytes(32).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }
+        // Appended in one call: of two at once neither is lost.
+        let line = "\n" + digits.joined() + "\n"
+        let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
+        let parent = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
+        let folder = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        defer { for descriptor in [file, folder] where descriptor >= 0 { close(descriptor) } }
+        guard file >= 0, write(file, line, line.utf8.count) == line.utf8.count, fsync(file) == 0,
+            fsync(folder) == 0
+        else { throw Self.failure("write", path) }
+    }
+
+    private static func read(_ path: String) throws(KeyError) -> [MasterKey] {
+        let file = open(path, O_RDONLY | O_CLOEXEC)
+        var status = stat()
+        defer { if file >= 0 { close(file) } }
+        guard file >= 0, fstat(file, &status) == 0 else { throw Self.failure("read", path) }
+        guard status.st_mode & 0o077 == 0 else {
+            throw KeyError(message: "other users may use \(path); close it: chmod 600 \(path)")
+        }
+        var bytes = [UInt8](repeating: 0, count: min(Int(status.st_size), Self.fileBytesMax))
+        let count = Glibc.read(file, &bytes, bytes.count)
+        let lines = bytes.prefix(max(0, count)).split { $0 <= 0x20 }
+        let secrets = lines.filter { $0.count == 64 }.map { line in
+            stride(from: line.startIndex, to: line.endIndex, by: 2).compactMap {
+                UInt8(String(decoding: line[$0..<$0 + 2], as: UTF8.self), radix: 16)
+            }
+        }
+        guard !lines.isEmpty, secrets.count(where: { $0.count == 32 }) == lines.count else {
+            throw KeyError(message: "\(path) is not a key a line, each of 64 hexadecimal digits")
+        }
+        return secrets.map(MasterKey.init)
+    }
+
+    private static func failure(_ action: String, _ path: String) -> KeyError {
+        KeyError(message: "cannot \(action) \(path): \(String(cString: strerror(errno)))")
+    }
+}
+
+func randomBytes(_ count: Int) -> [UInt8] { (0..<count).map { _ in .random(in: 0 ... .max) } }
+
+extension FixedWidthInteger {
+    var bigEndianBytes: [UInt8] { withUnsafeBytes(of: self.bigEndian) { Array($0) } }
+}

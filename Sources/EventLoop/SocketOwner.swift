@@ -1,0 +1,89 @@
+import CUV
+import Glibc
+
+/// Whose process has the other end of a connection on this machine, by the kernel's word.
+///
+/// It is what `SO_PEERCRED` tells of a Unix socket, and what `ss --extended` prints.
+public enum SocketOwner: Sendable {
+    /// The user of this process.
+    case own
+    case root
+    /// Another user or another machine; or nobody, since the socket was closed.
+    case stranger
+    /// The kernel does not tell.
+    case unknown
+
+    /// Whether the kernel tells at all: some sandboxes do not.
+    public static var isTold: Bool { SocketQuery(local: .init(), remote: .init()).ask() != nil }
+
+    init(local: sockaddr_in, remote: sockaddr_in, wasDialled: Bool) {
+        var found = SocketQuery(local: remote, remote: local).ask()
+        // Until a connection is accepted it is nobody's, and waits for whoever listens.
+        if wasDialled, found?.idiag_inode == 0 {
+            found = SocketQuery(local: remote, remote: .init()).ask()
+        }
+        guard let found else {
+            self = .unknown
+            return
+        }
+        // A closed socket is said to be root's; for one that is gone the kernel may find a listener.
+        let isListener = Int(found.idiag_state) == TCP_LISTEN
+        if found.idiag_inode == 0 || isListener && !wasDialled {
+            self = .stranger
+        } else {
+            self = found.idiag_uid == geteuid() ? .own : found.idiag_uid == 0 ? .root : .stranger
+        }
+    }
+}
+
+/// A question to `sock_diag(7)` about one socket, laid out as the kernel reads it.
+private struct SocketQuery {
+    private var header = nlmsghdr()
+    private var request = inet_diag_req_v2()
+
+    init(local: sockaddr_in, remote: sockaddr_in) {
+        self.header.nlmsg_len = UInt32(MemoryLayout<Self>.size)
+        self.header.nlmsg_type = UInt16(SOCK_DIAG_BY_FAMILY)
+        self.header.nlmsg_flags = UInt16(NLM_F_REQUEST)
+        self.request.sdiag_family = UInt8(AF_INET)
+        self.request.sdiag_protocol = UInt8(IPPROTO_TCP)
+        self.request.idiag_states = .max
+        self.request.id.idiag_sport = local.sin_port
+        self.request.id.idiag_dport = remote.sin_port
+        self.request.id.idiag_src.0 = local.sin_addr.s_addr
+        self.request.id.idiag_dst.0 = remote.sin_addr.s_addr
+        self.request.id.idiag_cookie = (.max, .max)
+    }
+
+    /// All zeros when there is no such socket, or no descriptor to ask with; nil when the kernel
+    /// has no such service.
+    func ask() -> inet_diag_msg? {
+        let kind = Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue)
+        let kernel = socket(AF_NETLINK, kind, NETLINK_SOCK_DIAG)
+        guard kernel >= 0 else {
+            return [EMFILE, ENFILE, ENOMEM, ENOBUFS].contains(errno) ? inet_diag_msg() : nil
+        }
+        defer { close(kernel) }
+        var answer = (header: nlmsghdr(), socket: inet_diag_msg())
+        // The answer is there when `send` returns.
+        guard withUnsafeBytes(of: self, { send(kernel, $0.baseAddress, $0.count, 0) }) > 0,
+            withUnsafeMutableBytes(
+                of: &answer,
+                { recv(kernel, $0.baseAddress, $0.count, Int32(MSG_DONTWAIT)) }
+            ) > 0
+        else { return nil }
+        return answer.header.nlmsg_type == SOCK_DIAG_BY_FAMILY ? answer.socket : inet_diag_msg()
+    }
+}
+
+extension TCPConnection {
+    /// Who has connected; asks the kernel each time.
+    public var caller: SocketOwner { self.ownerOfPeer(wasDialled: false) }
+
+    func ownerOfPeer(wasDialled: Bool) -> SocketOwner {
+        guard let local = self.address(by: uv_tcp_getsockname),
+            let remote = self.address(by: uv_tcp_getpeername), ListenAddress(remote).isLoopback
+        else { return .stranger }
+        return SocketOwner(local: local, remote: remote, wasDialled: wasDialled)
+    }
+}

@@ -1,0 +1,61 @@
+import Ciphers
+import EventLoop
+import Glibc
+import Topology
+
+/// What a cluster's directory needs for the `security` of what lies behind its endpoints.
+struct Locks {
+    let directory: ClusterDirectory
+    let settings: SecuritySettings
+
+    var isClosedInside: Bool { self.settings.inside == .closed }
+
+    /// Nil while nothing is encrypted.
+    var storageKeys: String? {
+        self.settings.atRest == .encrypted ? self.directory.storageKeys : nil
+    }
+
+    /// What a node is started with.
+    var nodeWords: [String] {
+        (self.isClosedInside ? ["--cluster-key", self.directory.clusterKey] : [])
+            + (self.storageKeys.map { ["--storage-keys", $0] } ?? [])
+    }
+
+    /// Makes what is missing, before any process of the cluster runs.
+    func prepare() throws(ClusterError) {
+        if self.isClosedInside { try self.closeInside() }
+        guard let path = self.storageKeys, Files.isGone(path) else { return }
+        // A new key would open none of the data, and stand where the right one is to be put.
+        let nodes = Files.names(in: self.directory.nodesDirectory)
+        guard !nodes.contains(where: self.directory.holdsData) else {
+            throw ClusterError(
+                "the topology says at-rest: encrypted, and there are data without \(path)",
+                hint: "If they are encrypted, copy that file there from the cluster that wrote "
+                    + "them; if not, leave at-rest out, or begin with empty tables: --fresh"
+            )
+        }
+        try self.addKey(to: path)
+    }
+
+    private func closeInside() throws(ClusterError) {
+        guard SocketOwner.isTold else {
+            throw ClusterError(
+                "inside: closed needs a kernel that tells whose a socket is (sock_diag)",
+                hint: "Leave it out of the topology here."
+            )
+        }
+        guard chmod(self.directory.path, 0o700) == 0 else {
+            throw ClusterError(FileError("close to other users", self.directory.path))
+        }
+        unlink(self.directory.clusterKey)
+        try self.addKey(to: self.directory.clusterKey)
+    }
+
+    private func addKey(to path: String) throws(ClusterError) {
+        do throws(KeyError) {
+            try Keychain.addKey(to: path)
+        } catch {
+            throw ClusterError(error.message, hint: "")
+        }
+    }
+}
