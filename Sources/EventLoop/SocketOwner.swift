@@ -26,7 +26,7 @@ public enum SocketOwner: Sendable {
             self = .unknown
             return
         }
-        // A closed socket is said to be root's; for one that is gone the kernel may find a listener.
+        // A closed socket is said to be root's; for one that is gone a listener may be found.
         let isListener = Int(found.idiag_state) == TCP_LISTEN
         if found.idiag_inode == 0 || isListener && !wasDialled {
             self = .stranger

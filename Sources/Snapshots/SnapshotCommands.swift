@@ -49,10 +49,8 @@ public struct SnapshotCommands {
         try self.store.prepare()
         // What others may not read in the cluster's directory they shall not read in its copies.
         let topology = ClusterDirectory(cluster: cluster.name).topologyFile
-        if (try? Topology.load(nameOrPath: topology, defaultName: "atoll"))?.security.inside != .open
-        {
-            umask(0o077)
-        }
+        let running = try? Topology.load(nameOrPath: topology, defaultName: "atoll")
+        if running?.security.inside == .closed { umask(0o077) }
         guard access(Files.directory(of: file.path), W_OK) == 0 else {
             throw ClusterError(file: FileError("write", file.path))
         }

@@ -11,7 +11,7 @@ final class TLSSession {
     /// More room for output than this is given back: thousands of clients may be idle.
     private static let retainedBytesMax = 4 << 10
 
-    /// The side that `dials` has output at once. Nil when there is no memory for it.
+    /// The side that `dials` has output at once; nil when there is no memory for it.
     init?(_ context: TLSContext, dials: Bool) {
         guard let ssl = SSL_new(context.pointer) else { return nil }
         self.context = context
