@@ -147,3 +147,17 @@ def test_another_key_is_no_damage(closed):
     keys.write_text(right)
     closed.start()
     assert count(closed, table) == 1
+
+
+def test_nodes_that_are_killed_or_wiped_come_back():
+    cluster = ClosedCluster("{inside: closed, at-rest: encrypted}", nodes=3)
+    try:
+        table = cluster.new_table()
+        first, second, third = (node["name"] for node in cluster.nodes())
+        for number, fault in enumerate([[first], [second, "--wipe"], [third]]):
+            put(cluster, table, number)
+            cluster.fault("restart", *fault)
+        assert count(cluster, table) == 3
+        assert telling(cluster) == []
+    finally:
+        cluster.close()
