@@ -13,8 +13,21 @@ public enum SocketOwner: Sendable {
     /// The kernel does not tell.
     case unknown
 
-    /// Whether the kernel tells at all: some sandboxes do not.
-    public static var isTold: Bool { SocketQuery(local: .init(), remote: .init()).ask() != nil }
+    /// Whether the kernel tells at all: one without `tcp_diag` finds no socket.
+    public static var isTold: Bool {
+        let probe = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        // Without a descriptor nothing is known, and a stranger must not gain by that.
+        guard probe >= 0 else { return true }
+        defer { close(probe) }
+        var (address, size) = (sockaddr_in(), socklen_t(MemoryLayout<sockaddr_in>.size))
+        guard withLoopback(0, { bind(probe, $0, size) }) == 0, listen(probe, 1) == 0 else {
+            return true
+        }
+        _ = withUnsafeMutablePointer(to: &address) {
+            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(probe, $0, &size) }
+        }
+        return SocketQuery(local: address, remote: .init()).ask()?.idiag_inode ?? 0 != 0
+    }
 
     init(local: sockaddr_in, remote: sockaddr_in, wasDialled: Bool) {
         var found = SocketQuery(local: remote, remote: local).ask()
@@ -22,7 +35,7 @@ public enum SocketOwner: Sendable {
         if wasDialled, found?.idiag_inode == 0 {
             found = SocketQuery(local: remote, remote: .init()).ask()
         }
-        guard let found else {
+        guard let found, found.idiag_inode != 0 || Self.isTold else {
             self = .unknown
             return
         }
