@@ -310,6 +310,21 @@ let package = Package(
             path: "Tests/TestSupport",
             swiftSettings: settings
         ),
+        // What the fuzzers do with an input.
+        .target(
+            name: "Fuzzing",
+            dependencies: [
+                "Primitives", "DataModel", "Expressions", "PartiQL", "HTTP", "Service", "NodeCore",
+                "Tables", "Journaling", "Protocols", "Monitoring", "Scaling",
+                "FaultInjection", "DaxControl", "DaxWire", "Caching", "Interchange", "Routing",
+                "Signatures", "Policies", "Access", "History", "Compression", "Topology",
+                "Catalog", "Placement", "Consensus",
+            ],
+            path: "Tests/Fuzzing",
+            exclude: ["Seeds", "Finds"],
+            swiftSettings: testSettings
+        ),
+        tests("FuzzingTests", ["Fuzzing", "Service"]),
         tests("PrimitivesTests", ["Primitives"]),
         tests("EventLoopTests", ["EventLoop", "TestSupport"]),
         tests(
@@ -406,3 +421,43 @@ let package = Package(
         ),
     ]
 )
+
+// For `scripts/fuzz`. The sanitizers' checks make optimising slow, so it is done for size, and by
+// LLVM alone where a parser is a small part of its target.
+if Context.environment["ATOLL_FUZZ"] != nil {
+    let large = cold.union([
+        "NodeCore", "Groups", "Catalog", "Monitoring", "Scaling", "Topology", "Consensus", "Quorum",
+        "Placement", "Throttling", "Caching", "Tables", "Fuzzing",
+    ])
+    for target in package.targets where target.swiftSettings != nil {
+        target.swiftSettings = large.contains(target.name) ? plain : compact
+    }
+    package.targets.append(
+        .executableTarget(
+            name: "Fuzzer",
+            dependencies: ["Fuzzing", "HTTP", "Primitives"],
+            path: "Tests/Fuzzer",
+            swiftSettings: plain + [.enableExperimentalFeature("Extern")]
+        )
+    )
+}
+
+// For `scripts/test sanitizers`: all tests are linked into one program, so to build a few of them
+// the package must have no others. Without the optimiser unsafe buffers check their bounds, too.
+if let chosen = Context.environment["ATOLL_TEST_TARGETS"] {
+    func needed(by name: String) -> Set<String> {
+        let target = package.targets.first { $0.name == name }
+        return (target?.dependencies ?? []).reduce(into: [name]) { names, dependency in
+            guard case .byNameItem(let other, _) = dependency, !names.contains(other) else {
+                return
+            }
+            names.formUnion(needed(by: other))
+        }
+    }
+    let kept = Set(chosen.split(separator: " ").flatMap { needed(by: String($0)) })
+    package.targets.removeAll { !kept.contains($0.name) }
+    package.products = []
+    for target in package.targets where target.swiftSettings != nil {
+        target.swiftSettings = testSettings
+    }
+}

@@ -1,0 +1,74 @@
+import Access
+import HTTP
+import Policies
+import Primitives
+import Signatures
+
+/// Whose request it is, and whether they may.
+extension Harness {
+    static let doors: [Harness] = [
+        Harness("signature", "Signatures") { input in
+            var (parser, headers) = (RequestParser(), HeaderLines())
+            var verifier = Verifier()
+            parser.append(input)
+            let (request, bytes, now) = (try need(parser.next()), parser.bytes, Things.now)
+            headers.read(request, bytes)
+            let claim = try Claim(request, bytes, headers)
+            let terms = SignatureTerms(
+                region: "us-east-1",
+                service: "dynamodb",
+                clockDifference: .seconds(900)
+            )
+            try claim.check(terms, now: now)
+            let token = string(input).contains("Security-Token") ? "to/ken+=" : nil
+            let secret = Secret("wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", token: token)
+            try verifier.verify(claim, by: secret, of: request, bytes, headers, now: now)
+            hold("only what the seeds ask is signed") {
+                ["{}", ""].contains(string(bytes[request.body]))
+                    && ["DynamoDB_20120810.ListTables", ""].contains(
+                        string(bytes[request.operation])
+                    )
+            }
+        },
+        // The policy, and beside its members those of the request's context under "Context".
+        Harness("policy", "Policies") { input in
+            var document = try JSONValue(parsing: input)
+            let context = FixedContext(
+                (document["Context"]?.members ?? []).map {
+                    ($0.name, ($0.value.array ?? [$0.value]).compactMap(\.string))
+                }
+            )
+            if document.members != nil { document["Context"] = nil }
+            let own = try? Policy(document, name: "own", kind: .identity)
+            let table = try? Policy(document, name: "table", kind: .resource)
+            _ = try need(own ?? table)
+            let ann = Principal.user("ann", account: "111122223333")
+            let question = Question(
+                action: "dynamodb:GetItem",
+                resource: "arn:aws:dynamodb:us-east-1:111122223333:table/Things",
+                resourceAccount: "111122223333"
+            )
+            let may = Permissions(identity: own.map { [$0] } ?? [], boundary: own)
+            let decision = Evaluation.decide(
+                question,
+                for: ann,
+                may,
+                resourcePolicy: table,
+                context: context
+            )
+            hold("who is refused is told") {
+                decision.isAllowed == (decision.refusal(of: ann, question) == nil)
+            }
+            _ = Evaluation.explain(question, for: ann, may, resourcePolicy: table, context: context)
+                .map(\.reason)
+        },
+        Harness("keys", "Access Policies") { input in
+            let keyring = try Keyring(JSONValue(parsing: input))
+            let hearing = try Things.hearing("Scan", bytes(#"{"TableName":"Things"}"#))
+            for identity in keyring.keys.map(\.identity) + keyring.roles {
+                _ = hearing.refusal(of: identity)
+                holdIsJSON(hearing.explanation(for: identity).serialized())
+            }
+        },
+    ]
+}

@@ -1,0 +1,125 @@
+import Consensus
+import DataModel
+import History
+import Interchange
+import Journaling
+import Primitives
+import Tables
+import Topology
+
+/// Files that people bring, and Atoll's own after somebody or something has changed them.
+extension Harness {
+    static let files: [Harness] = [
+        Harness("import-json", "Interchange") { try Self.records($0, .json) },
+        Harness("import-ion", "Interchange") { try Self.records($0, .ion) },
+        Harness("import-csv", "Interchange") {
+            let keys = [("n", ScalarKeyType.number), ("b", .binary)].map {
+                KeyAttribute(name: bytes($0), type: $1)
+            }
+            try Self.records($0, .csv(delimiter: 0x2C, header: nil, keys: keys))
+        },
+        Harness("topology", "Topology") { input in
+            _ = try? YAMLParser.document(in: input, .template)
+            _ = try Topology(yaml: input, path: "some.yaml", defaultName: "some")
+        },
+        Harness("history", "History") { input in
+            let written = try History(parsing: input).encoded()
+            hold("it is read as it was written") {
+                try History(parsing: written).encoded() == written
+            }
+        },
+        // A log entry, as the archive reads it: every kind may stand behind a date.
+        Harness("log-entry", "Primitives", golden: ["entries"]) { input in
+            var body = ByteWriter()
+            body.varint(1)
+            body.block(Self.date + input)
+            try Self.block(header: Self.header, body: body.bytes)
+        },
+        // The header's length, the header and the body: whoever changes them can sum them again.
+        Harness("archive-block", "Primitives") { input in
+            _ = ArchiveBlock(input)
+            let (length, rest) = (Int(try need(input.first)), input.dropFirst())
+            try Self.block(header: Array(rest.prefix(length)), body: Array(rest.dropFirst(length)))
+        },
+        // The journal trusts what its checksums cover, so the input is damage and no forgery.
+        Harness("journal", "Primitives") { input in
+            let files = MemoryFiles()
+            for (number, segment) in zip(UInt64(1)..., Self.damaged(by: input))
+            where !segment.isEmpty {
+                files.create(number, bytes: segment.count)
+                try segment.withUnsafeBytes { try files.write(number, at: 0, $0) }
+            }
+            let journal = try NodeStorage(files, MemoryStore(), owner: "me").journal
+            for index in 1...UInt64(6)
+            where journal.term(PartitionID(4), at: LogIndex(index)) != nil {
+                let read = try journal.entries(
+                    PartitionID(4),
+                    LogIndex(index),
+                    through: LogIndex(index),
+                    bytesMax: .max
+                )
+                hold("what is read was written") {
+                    read?.map(\.payload) == [Array(repeating: UInt8(index), count: 100)]
+                }
+            }
+        },
+    ]
+
+    private static func records(_ input: [UInt8], _ format: InputFormat) throws {
+        let records = try howeverCut(input) { (pieces, found: inout [InputRecord]) in
+            var reader = ItemReader(format)
+            for piece in pieces + [nil] {
+                if let piece { reader.append(piece) } else { reader.finish() }
+                while let record = try reader.next() { found.append(record) }
+            }
+        }
+        for case .put(let put) in records {
+            self.holdIsSound(put.item)
+            for (export, format) in [(ExportFormat.json, InputFormat.json), (.ion, .ion)] {
+                var (file, reader) = ([UInt8](), ItemReader(format))
+                export.append(put.item, to: &file)
+                reader.append(file)
+                reader.finish()
+                hold("an export can be imported") { try reader.next() == .put(PutRecord(put.item)) }
+            }
+        }
+    }
+
+    private static let archive = Self.samples("archive")
+    private static let date = Array(Self.archive[1].prefix(9))
+    private static let header = Array(Self.archive[3][8...].prefix(Int(Self.archive[3][0])))
+
+    private static func block(header: [UInt8], body: [UInt8]) throws {
+        var writer = ByteWriter()
+        writer.u32(UInt32(header.count))
+        writer.u32(UInt32(body.count))
+        writer.raw(header)
+        writer.u32(CRC32.checksum(writer.bytes))
+        writer.raw(body)
+        writer.u32(CRC32.checksum(body))
+        try need(ArchiveBlock(writer.bytes)).changes(after: 0) { _ = $0.item }
+    }
+
+    private static let segments = Self.samples("segments")
+
+    /// Each eight bytes say what to do to which segment: from where, to where, and how much.
+    private static func damaged(by input: [UInt8]) -> [[UInt8]] {
+        var (segments, orders) = (self.segments, ByteReader(input))
+        while let order = try? Int(orders.u8()), let which = try? Int(orders.u8()),
+            let from = try? Int(orders.u16()), let to = try? Int(orders.u16()),
+            let count = try? Int(orders.u16())
+        {
+            let (source, target) = (
+                self.segments[which / 16 % segments.count], which % segments.count
+            )
+            let kept = segments[target].prefix(to % 4_096)
+            let patch =
+                order % 2 == 0
+                ? Array(source.dropFirst(from % 4_096).prefix(count % 4_096))
+                : Array(repeating: UInt8(from % 256), count: count % 256)
+            let rest = order & 2 == 0 ? segments[target].dropFirst(kept.count + patch.count) : []
+            segments[target] = Array(kept) + patch + rest
+        }
+        return segments
+    }
+}

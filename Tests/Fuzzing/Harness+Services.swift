@@ -1,0 +1,115 @@
+import DaxControl
+import FaultInjection
+import HTTP
+import Monitoring
+import Primitives
+import Protocols
+import Scaling
+
+/// The services beside DynamoDB: their protocols, and calls one after the other, a line each.
+extension Harness {
+    static let services: [Harness] = [
+        Harness("cbor", "Protocols") { input in
+            let call = ServiceCall(region: "r", path: "/service/S/operation/O", body: input)
+            try? Self.echo(call)
+            var reader = CBORReader(input[...])
+            let written = try reader.next().encoded
+            reader = CBORReader(written[...])
+            hold("it is read as it was written") { try reader.next().encoded == written }
+        },
+        Harness("query-form", "Protocols Monitoring") { input in
+            let call = ServiceCall(region: "r", body: input)
+            try Self.echo(call)
+            let (talk, now) = (Conversation(call, CloudWatch.model), Things.now)
+            var watch = CloudWatch(region: "us-east-1")
+            _ = try watch.perform(talk.operation, need(talk.input), at: now)
+        },
+        Harness("cloudwatch", "Monitoring") { input in
+            var (watch, boards) = (CloudWatch(region: "us-east-1"), Dashboards())
+            try Self.calls(input) { name, body, now in
+                let json = try JSONValue(parsing: body)
+                defer { _ = watch.advance(to: now) }
+                return try boards.perform(name, json, at: now) ?? watch.perform(name, json, at: now)
+            }
+            var next = CloudWatch(region: "us-east-1")
+            hold("what was taken outlives a restart") {
+                next.restore(watch.definitions, at: Things.now).isEmpty
+            }
+        },
+        Harness("scaling", "Scaling") { input in
+            var watch = CloudWatch(region: "us-east-1")
+            var scaling = AutoScaling(region: "us-east-1", seed: 1)
+            let table = TableSight([.init(reads: 5, writes: 10)], isActive: true)
+            let key = ScalingKey(table: "Things", isOfWrites: true).json
+            scaling.see("Things", as: table, &watch, at: Things.now)
+            try Self.calls(input) { name, body, now in
+                let json = try JSONValue(parsing: body).adding(key)
+                let output = try scaling.answer(name, json, &watch, at: now) { _ in
+                    bytes("TZif2\nGMT0BST,M3.5.0/1,M10.5.0\n")
+                }
+                _ = watch.advance(to: now)
+                scaling.advance(to: now, &watch)
+                scaling.see("Things", as: table, &watch, at: now)
+                return output
+            }
+            scaling.restore(scaling.saved, at: Things.now)
+        },
+        // A line is `METHOD /target {body}`; "$ID" is the last template's or experiment's.
+        Harness("fis", "FaultInjection") { input in
+            var service = FaultInjector(region: "us-east-1", seed: 1, at: Things.now)
+            var id = ""
+            try Self.calls(input) { method, rest, now in
+                let (target, body) = word(of: rest.replacing(bytes("$ID"), with: bytes(id)))
+                let path = target.utf8.prefix { $0 != UInt8(ascii: "?") }
+                let query = ServiceCall.Parameter.list(bytes(target).dropFirst(path.count + 1))
+                let call = ServiceCall(
+                    region: "us-east-1",
+                    method: method,
+                    path: string(path),
+                    query: query,
+                    body: body
+                )
+                let reply = service.answer(call, at: now)
+                id = reply.json?.members?.first?.value["id"]?.string ?? id
+                for case .survey(let experiment, _) in service.advance(to: now, alarms: [:]) {
+                    var found = Inventory(
+                        region: "us-east-1",
+                        among: ["us-east-1", "eu-west-1"],
+                        zones: ["us-east-1a"]
+                    )
+                    found.globalTables = [("Things", [.init("Drill", "yes")])]
+                    service.take(found, for: experiment, at: now)
+                }
+                return try need(reply.status == 200 ? reply.json : nil)
+            }
+            _ = FaultInjector(region: "us-east-1", seed: 1, saved: service.saved, at: Things.now)
+        },
+        Harness("dax-control", "DaxControl") { input in
+            var (service, sight) = (DaxService(region: "us-east-1"), DaxSight(firstPort: 8_300))
+            (sight.freeSlot, sight.zones, sight.serving["shop"]) = (13, ["a", "b"], [0, 1, 2])
+            try Self.calls(input) { try service.answer($0, JSONValue(parsing: $1), sight, at: $2) }
+            hold("what was taken outlives a restart") {
+                DaxService(region: "us-east-1", saved: service.saved).orders.count
+                    == service.orders.count
+            }
+        },
+    ]
+
+    /// Answers a call with its own input, which takes any value through the writer too.
+    private static func echo(_ call: ServiceCall) throws {
+        let talk = Conversation(call, CloudWatch.model)
+        _ = talk.reply(try need(talk.input), id: "1")
+    }
+
+    /// Each line is asked a minute after the one before, until one is refused.
+    private static func calls(
+        _ input: [UInt8],
+        _ ask: (_ word: String, _ rest: [UInt8], WallTime) throws -> JSONValue
+    ) throws {
+        for (minute, line) in zip(UInt64(0)..<12, input.split(separator: 0x0A)) {
+            let (name, rest) = word(of: line)
+            let now = WallTime(nanoseconds: Things.now.nanoseconds + .seconds(60 * minute))
+            holdIsJSON(try ask(name, rest, now).serialized())
+        }
+    }
+}

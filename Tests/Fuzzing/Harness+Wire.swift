@@ -1,0 +1,186 @@
+import Caching
+import Catalog
+import Compression
+import DaxWire
+import HTTP
+import NodeCore
+import Placement
+import Primitives
+import Routing
+import Service
+
+/// What comes out of sockets, before anybody knows what it asks.
+extension Harness {
+    static let wire: [Harness] = [
+        Harness("http-request", "HTTP") { input in
+            try howeverCut(input) { (pieces, found: inout [[UInt8]]) in
+                var parser = RequestParser()
+                for piece in pieces {
+                    parser.append(piece)
+                    while let request = try parser.next() {
+                        let bytes = parser.bytes
+                        found += [Array(bytes[request.target]), Array(bytes[request.body])]
+                        _ = ContentEncoding.preferred(bytes, request.acceptEncoding)
+                        _ = PercentCoding.decoded(bytes[request.query])
+                        _ = try? TriggerPath.request(request, bytes)
+                        // Else a request could be smuggled past the gateway in another one.
+                        hold("a node sees the one request that the gateway saw") {
+                            var (relayed, node) = ([UInt8](), RequestParser(limits: Self.roomy))
+                            parser.appendRelayed(request, to: &relayed)
+                            node.append(relayed)
+                            let seen = try need(node.next())
+                            return node.bytes[seen.body] == bytes[request.body] && !seen.isControl
+                                && node.bytes[seen.operation] == bytes[request.operation]
+                                && node.pendingBytes == 0
+                        }
+                    }
+                }
+            }
+        },
+        Harness("http-response", "HTTP") { input in
+            try howeverCut(input) { (pieces, found: inout [[UInt8]]) in
+                var parser = ResponseParser()
+                for piece in pieces {
+                    parser.append(piece)
+                    while let response = try parser.next() {
+                        var relayed: [UInt8] = []
+                        parser.appendRelayed(response, keepsAlive: true, to: &relayed)
+                        found.append(relayed)
+                    }
+                }
+                if let last = parser.last() { found.append(Array(parser.bytes[last.body])) }
+            }
+        },
+        Harness("json", "HTTP") { input in
+            let value = try? JSONValue(parsing: input)
+            input.withUnsafeBufferPointer {
+                var reader = JSONReader($0)
+                let isSkipped = (try? reader.skip()) != nil && (try? reader.finish()) != nil
+                hold("what can be read can be skipped") { value == nil || isSkipped }
+            }
+            for text in try [need(value).serialized(), bytes(need(value).pretty())] {
+                hold("it is read as it was written") { try JSONValue(parsing: text) == value }
+            }
+        },
+        Harness("compression", "Compression") { input in
+            let limit = 1 << 18
+            let body =
+                (try? Inflater.gzip(input[...], limit: limit))
+                ?? (try? Inflater.deflate(input[...], limit: limit))
+            let (file, size) = (
+                Decompressor(input.first == 0x1F ? .gzip : .zstd), 1 + input.count / 3
+            )
+            var read: [UInt8] = []
+            for start in stride(from: 0, to: input.count, by: size) {
+                file.append(Array(input[start...].prefix(size)))
+                while read.count <= limit, let piece = try? file.next() { read += piece }
+            }
+            guard let body else { return try file.finish() }
+            hold("a file is read like a body") { input.first != 0x1F || read == body }
+        },
+        Harness("dns", "Routing") { input in
+            let regions = [RoutedRegion(name: "a", rank: 0, roundTrips: [:])]
+            var router = Router(RoutingSettings(), regions: regions, seed: 1, now: .zero)
+            _ = DNSQuery.recordCount(in: input)
+            let reply = try need(router.reply(to: input, from: "a"))
+            hold("a reply fits, and names its question") {
+                reply.count <= 512 && reply[..<2] == input[..<2]
+            }
+            hold("no reply is replied to") { router.reply(to: reply, from: "a") == nil }
+        },
+        Harness("dax", "DaxWire") { input in
+            let messages = try howeverCut(input) { (pieces, found: inout [[UInt8]]) in
+                var (framer, rest) = (DaxFramer(), [UInt8]())
+                for piece in pieces {
+                    rest += piece
+                    while let message = try rest.withUnsafeBytes({ try framer.next(in: $0) }) {
+                        switch message {
+                        case .request(let length):
+                            found.append(Array(rest[..<length]))
+                            rest.removeFirst(length)
+                        case .unanswered(let length): rest.removeFirst(length)
+                        }
+                    }
+                }
+            }
+            let lists = AttributeLists()
+            for message in messages {
+                try message.withUnsafeBytes {
+                    _ = try? DaxRequest.tables(in: $0)
+                    let request = try DaxRequest.read($0, lists) { _ in Things.schema }
+                    guard case .call(let call) = request else { return }
+                    var answer: [UInt8] = []
+                    call.answer(.success(.getItem(.init(item: Things.item))), lists, to: &answer)
+                }
+            }
+        },
+        Harness("peer-frame", "Primitives") { input in
+            let hello = FrameFormat.hello(from: NodeID(0), clusterKey: 1)
+            try howeverCut(input) { (pieces, found: inout [ReceivedFrame]) in
+                var reader = FrameReader(ownHello: hello)
+                for piece in pieces {
+                    piece.withUnsafeBytes { reader.append($0) }
+                    while let frame = try reader.next() { found.append(frame) }
+                }
+            }
+        },
+        Harness("peer-message", "Primitives", golden: ["messages"]) { input in
+            func again(_ bytes: [UInt8]) throws -> [UInt8] {
+                let message = try Message(decoding: bytes, in: bytes.indices)
+                _ = message.fault(from: NodeID(1), in: Self.layout, wall: Things.now)
+                var writer = ByteWriter()
+                message.encode(into: &writer)
+                return writer.bytes
+            }
+            let written = try again(input)
+            hold("it is read as it was written") { try again(written) == written }
+        },
+        Harness("cache-message", "Primitives") { input in
+            let written = try CacheMessage(decoding: input, in: input.indices).encoded
+            hold("it is read as it was written") {
+                try CacheMessage(decoding: written, in: written.indices).encoded == written
+            }
+        },
+        Harness(
+            "catalog",
+            "Primitives",
+            golden: ["catalog", "shared-writes"]
+                + ["catalog", "backup", "strong", "denial"].map { $0 + "-commands" }
+        ) { input in
+            if let written = try? CatalogCommand(decoding: input).encoded {
+                hold("it is read as it was written") {
+                    try CatalogCommand(decoding: written).encoded == written
+                }
+            } else if (try? EntryBody(decoding: input)) == nil {
+                let members = (0..<5).map {
+                    RingMember(node: NodeID($0), name: "node-\($0)", zone: "\($0 % 3)")
+                }
+                var catalog = Catalog(
+                    region: RegionID(1),
+                    ring: HashRing(members),
+                    replicationFactor: 3
+                )
+                try catalog.restore(input)
+            }
+        },
+    ]
+
+    /// A relay adds a header or two.
+    private static let roomy = {
+        var limits = HTTPLimits()
+        limits.headersMax += 2
+        return limits
+    }()
+
+    private static let layout = ClusterLayout(
+        regions: ["a", "b", "c"],
+        members: (0..<9).map {
+            .init(
+                id: NodeID($0),
+                name: "n\($0)",
+                region: RegionID(UInt8($0 / 3)),
+                zone: "\($0 % 3)"
+            )
+        }
+    )
+}
