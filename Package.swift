@@ -223,7 +223,10 @@ let package = Package(
         ),
         module(
             "Gateway",
-            ["EventLoop", "HTTP", "Compression", "Tracing", "Primitives", "Routing", "TLS"]
+            [
+                "EventLoop", "HTTP", "Compression", "Tracing", "Primitives", "Routing", "TLS",
+                "Signatures",
+            ]
         ),
         module(
             "Recorder",
@@ -236,7 +239,7 @@ let package = Package(
             "Doorkeeper",
             [
                 "Gateway", "EventLoop", "HTTP", "Primitives", "Service", "Topology", "Signatures",
-                "Policies", "Access", "Audit",
+                "Policies", "Access", "Audit", "Protocols", "Monitoring", "FaultInjection",
             ]
         ),
         module("Views", ["HTTP", "Primitives"], files: "Page"),

@@ -1,4 +1,5 @@
 # One region behind closed doors: signatures are checked, IAM policies enforced, all calls written down.
+# Other users of this machine cannot go round the door.
 # docs/SECURITY.md shows what to do with it; docs/TOPOLOGY.md lists every key.
 
 regions:
@@ -8,3 +9,4 @@ security:
   signatures: checked
   policies: enforced
   audit: all
+  inside: closed

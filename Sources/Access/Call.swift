@@ -3,7 +3,8 @@ public import Service
 
 /// A request, read for what it must be allowed.
 public struct Call {
-    public let operation: ServiceOperation
+    /// Nil for a call of another service.
+    let operation: ServiceOperation?
     let region: String
     /// Never empty; all must be allowed.
     let needs: [Need]
@@ -36,6 +37,17 @@ public struct Call {
         }
         self.needs = try ControlNeeds(operation: operation, body: self.body, region: region).all()
     }
+
+    /// A call of a service beside DynamoDB; without an ARN its action is needed on `*`.
+    public init(action: String, on arn: String?, region: String) {
+        self.operation = nil
+        self.region = region
+        self.needs = [Need(action, arn.map { .named($0) } ?? .account)]
+        self.body = .null
+    }
+
+    /// The operation's; of another service, the action.
+    var name: String { self.operation?.name ?? self.needs[0].action }
 
     /// The table that each need is about, if any: a ``Hearing`` takes their facts in this order.
     public var places: [TablePlace?] { self.needs.map(\.place) }

@@ -123,7 +123,7 @@ public final class Hearing {
         }
         return [
             "principal": .string(identity.principal.arn),
-            "operation": .string(self.call.operation.name), "region": .string(self.call.region),
+            "operation": .string(self.call.name), "region": .string(self.call.region),
             "allowed": .bool(refusal == nil),
             "refusal": refusal.map { .string($0.message) } ?? .null,
             "needs": .array(needs),

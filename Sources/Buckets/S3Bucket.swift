@@ -125,7 +125,11 @@ struct S3Bucket: Bucket {
     private func exchange(_ request: [UInt8]) -> (status: Int, body: [UInt8])? {
         let timeout = Self.timeoutMilliseconds
         guard
-            let socket = try? BlockingSocket(port: self.endpoint.port, timeoutMilliseconds: timeout)
+            let socket = try? BlockingSocket(
+                port: self.endpoint.port,
+                timeoutMilliseconds: timeout,
+                ofAnyUser: true
+            )
         else { return nil }
         // A server may refuse before it has read all, and its answer says why.
         try? socket.send(request, timeoutMilliseconds: timeout)

@@ -14,7 +14,7 @@ public enum CacheProcess {
         do throws(LoopError) {
             let loop = try EventLoop()
             loop.acceptsOwnUserOnly = configuration.isClosedInside
-            loop.dialsOwnUserOnly = configuration.isClosedInside
+            if configuration.isClosedInside { Dialling.keepToOwnUser() }
             if diesWithParent { try loop.dieWithParent { loop.stop() } }
             try loop.onSignal(SIGTERM) { loop.stop() }
             try loop.onSignal(SIGINT) { loop.stop() }

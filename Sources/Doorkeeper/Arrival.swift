@@ -4,6 +4,7 @@ import Gateway
 import HTTP
 import Policies
 import Primitives
+import Protocols
 import Service
 
 /// Whose request it is.
@@ -32,7 +33,8 @@ extension Visit {
     /// One of DynamoDB's operations is carried out by another service, and is still DynamoDB's.
     fileprivate var otherService: String? {
         guard let service = self.service else { return nil }
-        return Registry.operation(target: self.bytes[self.request.operation]) == nil ? service : nil
+        let target = self.bytes[self.request.operation]
+        return target.starts(with: "DynamoDB_".utf8) ? nil : service
     }
 
     /// The service that it must be signed for: the one that it would reach, whatever it says.
@@ -48,6 +50,8 @@ final class Arrival {
     private let operation: ServiceOperation?
     /// The body as a node would read it, once ``call()`` has.
     @exclusivity(unchecked) private var body: (bytes: [UInt8], range: Range<Int>)?
+    /// A request of another service, once ``call()`` has read it.
+    @exclusivity(unchecked) private var other: OtherCall?
 
     /// Those on items come first, and are found sooner than a hash is made.
     private static let ofClients = Registry.all.map { ObjectIdentifier($0) }
@@ -64,6 +68,7 @@ final class Arrival {
 
     private static func operation(of visit: Visit) -> ServiceOperation? {
         var request = visit.request
+        guard visit.otherService == nil else { return nil }
         guard visit.isLambda else {
             guard request.method == .post else { return nil }
             return Registry.operation(target: visit.bytes[request.operation])
@@ -81,10 +86,16 @@ final class Arrival {
     /// Their keys, tags or policies.
     var mayChangeTables: Bool { self.operation.map { !$0.isOnData && !$0.onlyReads } ?? false }
 
-    /// Nil for a request of another service.
-    func call() throws(ServiceError) -> Call? {
+    func call() throws(ServiceError) -> Call {
         let visit = self.visit
-        guard visit.otherService == nil else { return nil }
+        if let service = visit.otherService {
+            guard let relayed = visit.relayed else {
+                throw ServiceError(.serialization, "The body is too large, or cannot be inflated.")
+            }
+            let other = OtherCall(relayed, of: service, region: visit.region)
+            self.other = other
+            return try other.needed()
+        }
         let parts =
             visit.isLambda ? try TriggerPath.request(visit.request, visit.bytes) : visit.operation
         guard let operation = self.operation else {
@@ -95,12 +106,28 @@ final class Arrival {
         return try Call(operation, body: parts.body, in: parts.bytes, region: visit.region)
     }
 
+    func refuse(_ refusal: ServiceError) {
+        guard let reply = self.other?.reply(refusal) else {
+            return self.visit.refuse(
+                status: refusal.kind.status,
+                type: refusal.kind.typeName,
+                body: ResponseEncoder.encode(refusal)
+            )
+        }
+        let headers = reply.headers.map { ($0.name, $0.value) }
+        self.visit.refuse(
+            status: reply.status,
+            headers: headers + [("Content-Type", reply.contentType)],
+            body: reply.body
+        )
+    }
+
     // MARK: The trail
 
     func event(_ hearing: Hearing?) -> AuditEvent {
         var event = AuditEvent(
             service: self.visit.signingName,
-            name: self.operation?.name ?? self.nameAsSent,
+            name: self.operation?.name ?? self.other?.name ?? self.nameAsSent,
             region: self.visit.region,
             time: self.circumstances.now
         )

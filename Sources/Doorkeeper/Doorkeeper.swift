@@ -79,9 +79,22 @@ public final class Doorkeeper: Door {
     }
 
     private func caller(of visit: Visit, now: WallTime) throws(SignatureFault) -> Caller {
-        let (request, bytes) = (visit.request, visit.bytes)
         if self.isOfAtoll(visit) { return .atoll }
         guard self.settings.signatures == .checked else { return .unknown }
+        guard let sent = visit.chunked else {
+            return try self.signer(of: visit.request, visit.bytes, visit, now: now)
+        }
+        self.headers.read(sent.request, sent.bytes)
+        defer { self.headers.read(visit.request, visit.bytes) }
+        return try self.signer(of: sent.request, sent.bytes, visit, now: now)
+    }
+
+    private func signer(
+        of request: HTTPRequest,
+        _ bytes: [UInt8],
+        _ visit: Visit,
+        now: WallTime
+    ) throws(SignatureFault) -> Caller {
         let claim = try Claim(request, bytes, self.headers)
         let terms = SignatureTerms(
             region: visit.isProxied ? nil : visit.region,
@@ -133,9 +146,7 @@ public final class Doorkeeper: Door {
         guard isJudged || self.isRecorded(arrival) else { return self.end(arrival) }
         let call: Call
         do throws(ServiceError) {
-            // Of the services beside DynamoDB policies know nothing here.
-            guard let read = try arrival.call() else { return self.end(arrival) }
-            call = read
+            call = try arrival.call()
         } catch {
             return self.end(arrival, refusal: isJudged ? error : nil)
         }
@@ -184,11 +195,7 @@ public final class Doorkeeper: Door {
             }
         }
         guard let refusal else { return arrival.visit.proceed() }
-        arrival.visit.refuse(
-            status: refusal.kind.status,
-            type: refusal.kind.typeName,
-            body: ResponseEncoder.encode(refusal)
-        )
+        arrival.refuse(refusal)
     }
 
     // MARK: The gateway's calls

@@ -7,7 +7,9 @@ public final class BlockingSocket {
     private let port: UInt16
 
     /// Connects to 127.0.0.1; every timeout is in milliseconds.
-    public init(port: UInt16, timeoutMilliseconds: Int) throws(LoopError) {
+    ///
+    /// With `ofAnyUser` ``Dialling/keepToOwnUser()`` does not count.
+    public init(port: UInt16, timeoutMilliseconds: Int, ofAnyUser: Bool = false) throws(LoopError) {
         self.port = port
         let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC | O_NONBLOCK, 0)
         if descriptor < 0 { throw systemError("make a socket") }
@@ -24,13 +26,28 @@ public final class BlockingSocket {
         let status = withLoopback(port) {
             Glibc.connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
         }
-        if status == 0 { return }
-        guard errno == EINPROGRESS else { throw systemError(action) }
+        guard status == 0 || errno == EINPROGRESS else { throw systemError(action) }
         try self.wait(for: POLLOUT, timeoutMilliseconds, action)
         var failure: Int32 = 0
         var length = socklen_t(MemoryLayout<Int32>.size)
         getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &failure, &length)
         if failure != 0 { throw LoopError(-failure, while: action) }
+        guard ofAnyUser || !Dialling.isKeptToOwnUser || self.ownerOfPeer == .own else {
+            throw LoopError(-EACCES, while: action)
+        }
+    }
+
+    private var ownerOfPeer: SocketOwner {
+        var (local, size) = (sockaddr_in(), socklen_t(MemoryLayout<sockaddr_in>.size))
+        _ = withUnsafeMutablePointer(to: &local) {
+            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+                getsockname(self.descriptor, $0, &size)
+            }
+        }
+        // Both ends have the loopback address.
+        var remote = local
+        remote.sin_port = self.port.bigEndian
+        return SocketOwner(local: local, remote: remote, wasDialled: true)
     }
 
     deinit { Glibc.close(self.descriptor) }

@@ -44,9 +44,6 @@ public final class EventLoop {
         set { self.state.acceptsOwnUserOnly = newValue }
     }
 
-    /// A port that another user has, while its rightful process is down, cannot be connected to.
-    public var dialsOwnUserOnly = false
-
     /// Runs until ``stop()``, or until nothing is left that could ever call back.
     public func run() { uv_run(self.state.loop, UV_RUN_DEFAULT) }
 

@@ -14,7 +14,7 @@ extension EventLoop {
     /// - Parameters:
     ///   - port: who is asked.
     ///   - address: where, of this machine's.
-    ///   - ofAnyUser: ``dialsOwnUserOnly`` does not count.
+    ///   - ofAnyUser: ``Dialling/keepToOwnUser()`` does not count.
     ///   - question: all that is sent.
     ///   - patience: for connection and answer together, in nanoseconds.
     ///   - read: takes what arrives, until it says that the answer is whole.

@@ -174,7 +174,7 @@ extension EventLoop {
 
     /// Connects to a local port; `done` is called from the loop and sets the callbacks.
     ///
-    /// With `ofAnyUser` ``dialsOwnUserOnly`` does not count.
+    /// With `ofAnyUser` ``Dialling/keepToOwnUser()`` does not count.
     public func connect(
         port: UInt16,
         at address: ListenAddress = .loopback,
@@ -188,7 +188,7 @@ extension EventLoop {
             self.timer(afterNanoseconds: 0) { done(.failure(error)) }
             return
         }
-        let wantsOwnUser = self.dialsOwnUserOnly && !ofAnyUser
+        let wantsOwnUser = Dialling.isKeptToOwnUser && !ofAnyUser
         ConnectRequest(connection, address, port, wantsOwnUser: wantsOwnUser, done).submit()
     }
 }

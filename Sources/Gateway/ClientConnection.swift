@@ -1,6 +1,7 @@
 import Compression
 import EventLoop
 import HTTP
+import Signatures
 import TLS
 import Tracing
 
@@ -33,6 +34,8 @@ final class ClientConnection {
     private(set) var pace: ClientPace
     private var state = State.idle
     private var request: HTTPRequest?
+    /// The request under way as it has come, if that was in signed chunks.
+    @exclusivity(unchecked) private(set) var chunked: (request: HTTPRequest, bytes: [UInt8])?
     private var isAdvancing = false
     /// The region that the request under way is for.
     private(set) var region: Region?
@@ -163,7 +166,13 @@ final class ClientConnection {
         self.answer(status: status, type, body, isError: status >= 400)
     }
 
-    private func answer(status: Int, _ type: ContentType, _ body: [UInt8], isError: Bool) {
+    func answer(
+        status: Int,
+        _ type: ContentType,
+        _ body: [UInt8],
+        fields: [UInt8] = [],
+        isError: Bool
+    ) {
         let onEnd = self.onEnd.take()
         guard self.state == .busy else {
             onEnd?(VisitAnswer(status: status, body: body[...], requestID: []))
@@ -176,7 +185,7 @@ final class ClientConnection {
         var id: ArraySlice<UInt8> = []
         self.stream.write { out in
             let start = out.count
-            self.gateway.writer.append(head, body: body, to: &out)
+            self.gateway.writer.append(head, body: body, fields: fields, to: &out)
             if onEnd != nil { id = Self.requestID(of: Array(out[start...])) }
         }
         onEnd?(VisitAnswer(status: status, body: body[...], requestID: id))
@@ -217,6 +226,7 @@ final class ClientConnection {
     }
 
     private func finish() {
+        self.chunked = nil
         self.region = nil
         self.pace.seen(now: self.gateway.loop.now)
         guard self.keepsAlive else {
@@ -274,6 +284,7 @@ final class ClientConnection {
                     break
                 }
                 self.request = request
+                if !request.contentEncoding.isEmpty { try self.joinChunks(of: request) }
                 self.pace.taken()
             } catch {
                 self.state = .closed
@@ -286,7 +297,7 @@ final class ClientConnection {
             self.askedAt = self.gateway.loop.now
             self.route()
         }
-        self.held.bytes = self.parser.bytes.count
+        self.held.bytes = self.parser.bytes.count + (self.chunked?.bytes.count ?? 0)
         if isIncomplete, self.isTooMuch { return self.refuseUnfinished() }
         let isAhead = self.parser.pendingBytes > self.gateway.limits.pipelinedBytesMax
         if isIncomplete || !isAhead {
@@ -294,6 +305,16 @@ final class ClientConnection {
         } else {
             self.tcp.pauseReading()
         }
+    }
+
+    /// Puts the request in one piece in its place: only the door cares how it has come.
+    private func joinChunks(of request: HTTPRequest) throws(HTTPError) {
+        let bytes = self.parser.bytes
+        guard let body = ChunkedBody(request, bytes) else { return }
+        var parser = RequestParser()
+        parser.append(body.joined(request, bytes) + bytes.suffix(self.parser.pendingBytes))
+        guard let joined = try parser.next() else { return }
+        (self.parser, self.request, self.chunked) = (parser, joined, (request, bytes))
     }
 
     private var isTooMuch: Bool {

@@ -71,6 +71,17 @@ public struct Visit {
         self.client.operation
     }
 
+    /// What ``service`` would be asked; nil for what is too large for that, or cannot be inflated.
+    public var relayed: RelayedCall? {
+        let bytesMax = self.regions.gateway.limits.serviceCallBytesMax
+        return RelayedCall(self.request, self.bytes).flatMap {
+            $0.body.count <= bytesMax ? $0 : nil
+        }
+    }
+
+    /// The request as it was sent and signed, where its body has come in signed chunks.
+    public var chunked: (request: HTTPRequest, bytes: [UInt8])? { self.client.chunked }
+
     /// `onEnd` hears once what is answered; nil when the client has gone and nobody was asked.
     public func watch(_ onEnd: @escaping (VisitAnswer?) -> Void) {
         guard !self.client.isClosed else { return onEnd(nil) }
@@ -87,5 +98,11 @@ public struct Visit {
     public func refuse(status: Int, type: String, body: [UInt8]) {
         let name = String(type.split(separator: "#").last ?? "")
         self.client.refuse(status: status, name: name, body: body)
+    }
+
+    /// Refuses in the protocol of another service; `headers` name the type of the body.
+    public func refuse(status: Int, headers: [(name: String, value: String)], body: [UInt8]) {
+        let fields = headers.map { "\r\n\($0.name): \($0.value)" }.joined()
+        self.client.answer(status: status, .none, body, fields: Array(fields.utf8), isError: false)
     }
 }

@@ -52,7 +52,7 @@ public final class Gateway {
         self.loop = loop
         self.configuration = configuration
         self.isClosedInside = configuration.isClosedInside
-        loop.dialsOwnUserOnly = configuration.isClosedInside
+        if configuration.isClosedInside { Dialling.keepToOwnUser() }
         self.limits = configuration.limits
         self.port = configuration.port
         self.address = configuration.address

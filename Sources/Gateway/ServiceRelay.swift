@@ -1,4 +1,3 @@
-import Compression
 import EventLoop
 import HTTP
 
@@ -88,23 +87,20 @@ final class ServiceRelay {
         guard self.underWay < self.limits.serviceCallsMax else {
             return client.answer(.unavailable("Too many requests of \(service) are under way."))
         }
-        let (sent, coding) = (bytes[request.body], bytes[request.contentEncoding])
-        guard let body = coding.isEmpty ? Array(sent) : try? Inflater.request(sent, coding: coding)
-        else { return client.answer(.refused(400, "The body cannot be inflated.")) }
-        guard body.count <= self.limits.serviceCallBytesMax else {
+        guard let call = RelayedCall(request, bytes) else {
+            return client.answer(.refused(400, "The body cannot be inflated."))
+        }
+        guard call.body.count <= self.limits.serviceCallBytesMax else {
             let most = self.limits.serviceCallBytesMax
             return client.answer(.refused(413, "A request has \(most) bytes at most."))
         }
-        func text(_ bytes: ArraySlice<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
         let parts = [
-            ("service", service), ("region", region),
-            ("method", text(bytes[request.head].prefix { $0 != 0x20 })),
-            ("path", text(bytes[request.path])), ("query", text(bytes[request.query])),
-            ("target", text(bytes[request.operation])),
+            ("service", service), ("region", region), ("method", call.method),
+            ("path", call.path), ("query", call.query), ("target", call.target),
         ]
         let query = parts.map { $0 + "=" + PercentCoding.encoded($1) }.joined(separator: "&")
         let question = HTTPRequestBuilder.control("POST", "/v1/service?" + query, host: "127.0.0.1")
-        self.ask(question.bytes(body: body), for: client)
+        self.ask(question.bytes(body: call.body), for: client)
     }
 
     private func ask(_ question: [UInt8], for client: ClientConnection) {

@@ -22,7 +22,10 @@ public final class JobContext {
     private static let answerMilliseconds = 10_000
     private static let progressInterval: Nanoseconds = .milliseconds(100)
 
-    public init(_ order: JSONValue) { self.order = order }
+    public init(_ order: JSONValue) {
+        self.order = order
+        if order["isClosedInside"] == true { Dialling.keepToOwnUser() }
+    }
 
     /// Of the vault; nil where that is not encrypted.
     func keys() throws(JobFailure) -> Keychain? {

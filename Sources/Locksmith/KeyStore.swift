@@ -61,20 +61,4 @@ struct KeyStore {
     private var failure: ClusterError {
         ClusterError("cannot write \(self.path): \(String(cString: strerror(errno)))", hint: "")
     }
-
-    /// `AKIA…` for a user, `ASIA…` for a session, and a secret.
-    static func newKey(_ prefix: String) -> JSONValue {
-        [
-            "key": .string(prefix + self.random(16, of: "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567")),
-            "secret": .string(self.random(40)),
-        ]
-    }
-
-    /// From the system's generator, which is made for secrets.
-    static func random(
-        _ count: Int,
-        of letters: String = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-    ) -> String {
-        String((0..<count).compactMap { _ in letters.randomElement() })
-    }
 }

@@ -88,7 +88,7 @@ struct KeysCommand {
             dropped = ["boundary", "account", "tags", "context"].filter {
                 members[name]?[$0] != nil && grants[$0] == nil
             }
-            var key = isRole ? [:] : KeyStore.newKey("AKIA")
+            var key = isRole ? [:] : NewKey.json("AKIA")
             for part in ["key", "secret"] { key[part] = members[name]?[part] ?? key[part] }
             members[name] = key.adding(grants)
             file[group] = members
@@ -161,7 +161,7 @@ struct KeysCommand {
                 id = session["key"]
                 return
             }
-            if name == Keyring.root { file["root"] = file["root"] ?? KeyStore.newKey("AKIA") }
+            if name == Keyring.root { file["root"] = file["root"] ?? NewKey.json("AKIA") }
             id = (name == Keyring.root ? file["root"] : file["users"]?[name])?["key"]
             let ofRoles = ["--session", "--for", "--policy", "--context"].first(
                 where: self.command.has
@@ -211,9 +211,9 @@ struct KeysCommand {
         }
         let name = self.command.value("--session") ?? Keyring.sessionName
         var session = (["role": .string(role), "name": .string(name)] as JSONValue).adding(
-            KeyStore.newKey("ASIA")
+            NewKey.json("ASIA")
         )
-        session["token"] = .string(KeyStore.random(64))
+        session["token"] = .string(NewKey.random(64))
         session["expires"] = .integer(self.now + span / 1_000_000_000)
         session["context"] = try self.pairs("--context")
         if self.command.has("--policy") { session["policies"] = try self.policies() }

@@ -23,7 +23,7 @@ final class FunctionCaller {
         _ loop: EventLoop,
         kinesis: UInt16?,
         directory: String?,
-        environment: [String],
+        environment: @escaping () -> [String],
         mayBegin: @escaping (UInt64) -> Bool,
         answered: @escaping (UInt64, FunctionAnswer) -> Void
     ) {
@@ -35,7 +35,7 @@ final class FunctionCaller {
             FunctionCommands(
                 loop,
                 $0,
-                environment: environment,
+                environment: environment(),
                 mayBegin: mayBegin,
                 answered: answered
             )

@@ -57,7 +57,7 @@ public final class FunctionCommands {
 
     private let loop: EventLoop
     private let files: FunctionFiles
-    private let environment: [String]
+    private let environment: () -> [String]
     /// False while the call's partition may have another leader.
     private let mayBegin: (UInt64) -> Bool
     private let answered: (UInt64, FunctionAnswer) -> Void
@@ -68,7 +68,7 @@ public final class FunctionCommands {
     public init(
         _ loop: EventLoop,
         _ files: FunctionFiles,
-        environment: [String],
+        environment: @autoclosure @escaping () -> [String],
         mayBegin: @escaping (UInt64) -> Bool,
         answered: @escaping (UInt64, FunctionAnswer) -> Void
     ) {
@@ -126,7 +126,7 @@ public final class FunctionCommands {
         var command = ChildProcess.Command(
             order.words[0],
             Array(order.words.dropFirst()),
-            environment: self.environment + ["PATH=\(order.path)"],
+            environment: self.environment() + ["PATH=\(order.path)"],
             directory: order.directory
         )
         command.input = input.descriptor

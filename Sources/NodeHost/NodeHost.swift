@@ -254,20 +254,28 @@ public final class NodeHost {
     }
 
     private func makeFunctions() -> FunctionCaller {
-        let region = self.topology.region(self.member.region)
-        return FunctionCaller(
+        FunctionCaller(
             self.loop,
             kinesis: self.topology.tables.kinesisPort,
             directory: self.options.functions,
-            // Whoever defined the function says where its programs are.
-            environment: ClientEnvironment.current.without("PATH")
-                .setting(["AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name])
-                .pointing(to: self.port(region.port), region: region.name).lines,
+            environment: { [unowned self] in self.functionEnvironment },
             mayBegin: { [unowned self] call in
                 self.turns.mayBegin(call: call, now: Instant(nanoseconds: self.loop.now))
             },
             answered: { [unowned self] call, answer in self.take(.answered(call, answer)) }
         )
+    }
+
+    /// Made anew for each call: keys change while a node runs.
+    private var functionEnvironment: [String] {
+        let region = self.topology.region(self.member.region)
+        // The folder of functions lies in the cluster's directory.
+        let directory = (self.options.functions ?? "") + "/.."
+        let door = Admittance(self.topology.security, directory: directory, read: fileBytes)
+        // Whoever defined the function says where its programs are.
+        return door.granted(to: .current).without("PATH")
+            .setting(["AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name])
+            .pointing(to: door.address(self.port(region.port)), region: region.name).lines
     }
 
     private func makeNetwork() -> PeerNetwork {

@@ -16,6 +16,7 @@ public struct Verifier: ~Copyable {
         _ headers: HeaderLines,
         now: WallTime
     ) throws(SignatureFault) {
+        let chunked = ChunkedBody(request, bytes)
         let isSigned = claim.bytes.withUnsafeBytes { claimed in
             self.text.clear()
             self.addTarget(of: request, bytes, isPresigned: claim.isPresigned)
@@ -24,7 +25,11 @@ public struct Verifier: ~Copyable {
                 return false
             }
             // Whatever `x-amz-content-sha256` says: only S3 lets a body go unsigned.
-            self.text.add(SHA256.of(bytes[request.body]))
+            if chunked == nil {
+                self.text.add(SHA256.of(bytes[request.body]))
+            } else {
+                self.text.add("STREAMING-AWS4-HMAC-SHA256-PAYLOAD")
+            }
             var canonical = SHA256()
             canonical.add(self.text.bytes)
 
@@ -40,7 +45,33 @@ public struct Verifier: ~Copyable {
                 .withDigits { areSame($0, claim.bytes[claim.signature]) }
         }
         guard isSigned else { throw .mismatch }
+        if let chunked { try self.verify(chunked, bytes, after: claim, by: secret) }
         try secret.check(token: claim.bytes[claim.token], now: now)
+    }
+
+    /// Each signature covers its chunk and the signature before it, so none can be moved or cut.
+    private mutating func verify(
+        _ body: ChunkedBody,
+        _ bytes: [UInt8],
+        after claim: Claim,
+        by secret: Secret
+    ) throws(SignatureFault) {
+        let scope = claim.bytes[claim.credential].drop { $0 != UInt8(ascii: "/") }.dropFirst()
+        var former = claim.bytes[claim.signature]
+        for chunk in body.chunks {
+            self.text.clear()
+            self.text.add("AWS4-HMAC-SHA256-PAYLOAD\n")
+            for line in [claim.bytes[claim.date], scope, former] {
+                line.withUnsafeBytes { self.text.add($0) }
+                self.text.add("\n")
+            }
+            self.text.add(SHA256.of([]))
+            self.text.add("\n")
+            self.text.add(SHA256.of(bytes[chunk.data]))
+            former = bytes[chunk.signature]
+            let signature = secret.signature(of: self.text.bytes, scope: scope)
+            guard signature.withDigits({ areSame($0, former) }) else { throw .mismatch }
+        }
     }
 
     /// The lines of method, path and query.

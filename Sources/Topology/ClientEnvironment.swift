@@ -38,16 +38,13 @@ public struct ClientEnvironment: Sendable {
 
     /// What any AWS SDK needs to ask a cluster, and nothing that its other services would follow.
     ///
-    /// Credentials and a region that are there stay.
-    public func pointing(to port: UInt16, region: String) -> ClientEnvironment {
-        let address = "http://127.0.0.1:\(port)"
+    /// Credentials and a region that are there stay. So does KMS: the cluster's encrypts nothing.
+    public func pointing(to address: String, region: String) -> ClientEnvironment {
         var result = self.setting([
             "AWS_ENDPOINT_URL_DYNAMODB": address, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": address,
             "AWS_ENDPOINT_URL_LAMBDA": address, "AWS_ENDPOINT_URL_CLOUDWATCH": address,
             "AWS_ENDPOINT_URL_APPLICATION_AUTO_SCALING": address, "AWS_ENDPOINT_URL_FIS": address,
             "AWS_ENDPOINT_URL_DAX": address,
-            // Who names a KMS needs one that encrypts.
-            "AWS_ENDPOINT_URL_KMS": self["AWS_ENDPOINT_URL_KMS"] ?? address,
         ])
         if self["AWS_ACCESS_KEY_ID"] == nil, self["AWS_PROFILE"] == nil {
             result = result.setting([

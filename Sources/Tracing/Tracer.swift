@@ -154,7 +154,11 @@ public final class Tracer {
         func left() -> Int { Int((deadline - min(deadline, self.loop.now)) / 1_000_000) }
         var reply = CollectorReply()
         guard left() > 0 else { return reply }
-        let socket = try BlockingSocket(port: self.settings.port, timeoutMilliseconds: left())
+        let socket = try BlockingSocket(
+            port: self.settings.port,
+            timeoutMilliseconds: left(),
+            ofAnyUser: true
+        )
         try socket.send(self.request(batch), timeoutMilliseconds: left())
         while left() > 0, !reply.take(try socket.receive(timeoutMilliseconds: left())) {}
         return reply

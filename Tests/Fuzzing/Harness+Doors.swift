@@ -23,8 +23,15 @@ extension Harness {
             let token = string(input).contains("Security-Token") ? "to/ken+=" : nil
             let secret = Secret("wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", token: token)
             try verifier.verify(claim, by: secret, of: request, bytes, headers, now: now)
+            var body = string(bytes[request.body])
+            if let chunks = ChunkedBody(request, bytes) {
+                var again = RequestParser()
+                again.append(chunks.joined(request, bytes))
+                let joined = try need(again.next())
+                body = string(again.bytes[joined.body])
+            }
             hold("only what the seeds ask is signed") {
-                ["{}", ""].contains(string(bytes[request.body]))
+                ["{}", ""].contains(body)
                     && ["DynamoDB_20120810.ListTables", ""].contains(
                         string(bytes[request.operation])
                     )

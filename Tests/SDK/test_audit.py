@@ -93,6 +93,9 @@ def test_what_other_processes_answer_is_recorded_too(cluster, table):
         record = record_of(cluster, getattr(root.client(service=service), method))
         assert (record["eventSource"], record["eventName"]) == (f"{source}.amazonaws.com", name)
         assert record["userIdentity"]["type"] == "Root" and record["readOnly"]
+    record = record_of(cluster, cluster.user().client(service="fis").list_experiments)
+    assert (record["eventName"], record["errorCode"]) == ("ListExperiments", "AccessDenied")
+    assert record["additionalEventData"]["needs"] == [{"action": "fis:ListExperiments", "resource": "*"}]
     cluster.atoll("sql", f'SELECT * FROM "{table}"')
     last = records(cluster, "--operation", "ExecuteStatement")[-1]
     assert last["userIdentity"] == {"type": "AWSService", "invokedBy": "atoll"}

@@ -1,5 +1,6 @@
 """What lies behind the endpoints: other users, peers without the key, pages, and the disk."""
 import http.client
+import json
 import os
 import socket
 import stat
@@ -8,7 +9,7 @@ import subprocess
 import pytest
 
 from closed import EU, US, ClosedCluster
-from conftest import wait_until
+from conftest import BINARY, wait_until
 
 NOBODY = 65534
 LIST = {"X-Amz-Target": "DynamoDB_20120810.ListTables", "Content-Type": "application/x-amz-json-1.0"}
@@ -24,12 +25,12 @@ def closed():
     cluster.close()
 
 
-def socket_of(user):
-    """A socket belongs to whoever has made it. Only root can be another user."""
+def socket_of(user, make=socket.socket):
+    """A socket belongs to whoever has made or accepted it. Only root can be another user."""
     own = os.geteuid()
     os.seteuid(user)
     try:
-        return socket.socket()
+        return make()
     finally:
         os.seteuid(own)
 
@@ -82,6 +83,48 @@ def test_ports_and_files_are_their_users_alone(closed):
     assert stat.S_IMODE(closed.cluster_directory.stat().st_mode) == 0o700
     if os.geteuid() == 0:
         assert [ask(*question, user=NOBODY) for question in questions] == [None, None, 400, 404]
+
+
+def heard(squatter, user):
+    """What the next who connects says, before they go or wait for an answer."""
+    connection, _ = socket_of(user, squatter.accept)
+    with connection:
+        connection.settimeout(20)
+        try:
+            return connection.recv(4096)
+        except ConnectionResetError:
+            return b""
+
+
+def test_who_takes_a_port_is_told_nothing(closed, tmp_path):
+    """Only root can be the other user; the cluster's own user is talked to."""
+    is_other = os.geteuid() == 0
+    user = NOBODY if is_other else os.geteuid()
+    node = closed.nodes()[-1]
+    killed = closed.fault("kill", node["name"])
+    with socket_of(user) as squatter:
+        squatter.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        squatter.bind(("127.0.0.1", node["port"]))
+        squatter.listen()
+        squatter.settimeout(20)
+        # The gateway and the supervisor ask it how it is.
+        closed.atoll("status", check=False)
+        if is_other:
+            assert [heard(squatter, user) for _ in range(4)] == [b""] * 4
+    closed.heal(killed)
+    # A command, for which the state names that user's port as the supervisor's.
+    with socket_of(user) as squatter:
+        squatter.bind(("127.0.0.1", 0))
+        squatter.listen()
+        squatter.settimeout(20)
+        copy = tmp_path / closed.cluster_directory.name
+        copy.mkdir()
+        (copy / "cluster.key").touch()
+        (copy / "cluster.json").write_text(json.dumps(
+            {**closed.state, "directory": str(copy), "controlPort": squatter.getsockname()[1]}))
+        with subprocess.Popen([BINARY, "faults"], env={"ATOLL_DIR": str(tmp_path)}) as command:
+            assert (heard(squatter, user) == b"") == is_other
+        assert command.returncode == 1
 
 
 def test_a_page_reaches_no_node_but_through_the_door(closed):

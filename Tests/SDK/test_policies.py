@@ -7,6 +7,9 @@ import http.client
 import json
 
 import pytest
+from botocore.auth import SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 
 from closed import (
@@ -580,6 +583,66 @@ def test_a_region_without_a_majority_still_enforces():
 
 
 # atoll policy explain
+
+
+@pytest.mark.parametrize("service, method, action", [
+    ("kms", "list_keys", "kms:ListKeys"), ("fis", "list_experiments", "fis:ListExperiments"),
+    ("cloudwatch", "describe_alarms", "cloudwatch:DescribeAlarms"),
+    ("dax", "describe_clusters", "dax:DescribeClusters"),
+    ("application-autoscaling", "describe_scalable_targets",
+     "application-autoscaling:DescribeScalableTargets"),
+    ("route53-recovery-cluster", "list_routing_controls",
+     "route53-recovery-cluster:ListRoutingControls"),
+])
+def test_the_other_services_have_their_actions(cluster, service, method, action):
+    user = cluster.user({"Effect": "Allow", "NotAction": action, "Resource": "*"})
+    call = getattr(user.client(service=service), method)
+    arguments = {"ServiceNamespace": "dynamodb"} if "scaling" in service else {}
+    code, message = error_of(call, **arguments)
+    assert code == ("AccessDenied" if service == "cloudwatch" else DENIED)
+    assert f"not authorized to perform: {action} on resource: * " in message
+    assert cluster.json("policy", "explain", check=False)["refusal"] == message
+    cluster.grant(user.name, {"Effect": "Allow", "Action": action, "Resource": "*"})
+    assert may(call, **arguments)
+
+
+def test_a_kms_key_is_a_resource_however_it_is_named(cluster):
+    kms = cluster.root.client(service="kms")
+    own, other = (kms.create_key()["KeyMetadata"] for _ in range(2))
+    user = cluster.user({"Effect": "Allow", "Action": "kms:*", "Resource": own["Arn"]})
+    disable = user.client(service="kms").disable_key
+    assert [may(disable, KeyId=key[name]) for key in (own, other) for name in ("KeyId", "Arn")] == [
+        True, True, False, False]
+    assert kms.describe_key(KeyId=other["Arn"])["KeyMetadata"]["Enabled"]
+
+
+def test_another_service_does_what_was_judged(cluster):
+    user = cluster.user(
+        {"Effect": "Allow", "Action": "*", "Resource": "*"},
+        {"Effect": "Deny", "Resource": "*",
+         "Action": ["kms:CreateKey", "cloudwatch:DeleteAlarms", "fis:StartExperiment"]})
+
+    def ask(service, path="/", target=None, body=b"{}"):
+        request = AWSRequest("POST", cluster.endpoint + path, {}, body)
+        if target:
+            request.headers["X-Amz-Target"] = target
+        SigV4Auth(Credentials(user.id, user.secret), service, US).add_auth(request)
+        connection = http.client.HTTPConnection("127.0.0.1", cluster.state["gatewayPort"])
+        with contextlib.closing(connection):
+            headers = {name: value.encode() for name, value in request.headers.items()}
+            connection.request("POST", path, body, headers)
+            answer = connection.getresponse()
+            return answer.status, answer.getheader("Content-Type"), answer.read()
+
+    status, kind, body = ask("monitoring", "/service/S/operation/Delete%41larms", "S.ListMetrics", b"")
+    assert (status, kind) == (403, "application/cbor") and b"cloudwatch:DeleteAlarms" in body
+    status, kind, body = ask("monitoring", body=b"Action=DeleteAlarms&Action=ListMetrics")
+    assert (status, kind) == (403, "text/xml") and b"<Code>AccessDenied</Code>" in body
+    assert ask("fis", "/experiments/", "S.ListExperiments")[0] == 403
+    assert b"UnknownOperation" in ask("fis", "/nothing")[2]
+    assert b"kms:CreateKey" in ask("kms", target="TrentService.ListKeys.CreateKey")[2]
+    assert b"UnknownOperation" in ask("kms", target="TrentService.Create\N{KELVIN SIGN}ey")[2]
+    assert b"kms:CreateKey" in ask("kms", target="TrentService.CreateKey", body=b'{"KeyId": "a"}')[2]
 
 
 def test_the_latest_refusal_is_explained(cluster, scores):

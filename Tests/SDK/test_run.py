@@ -152,6 +152,28 @@ def test_a_program_of_ones_own(place):
     assert again.returncode == 0 and "held: all 3 expectations held" in again.stdout
 
 
+ADMITTED = """
+import boto3, os
+client = boto3.client("dynamodb")
+client.put_item(TableName="shop", Item={"pk": {"S": "in"}})
+assert client.meta.endpoint_url.startswith("https://") and "AWS_ENDPOINT_URL_KMS" not in os.environ
+assert os.environ["AWS_ACCESS_KEY_ID"] == open("root").read().strip()
+"""
+
+
+def test_a_program_passes_closed_doors_and_keeps_its_kms(place):
+    (place / "admitted.py").write_text(ADMITTED)
+    (place / "closed.yaml").write_text(
+        "regions: [us-east-1]\nsecurity: {policies: enforced, tls: required, inside: closed}\n")
+    _, report = run(place, """
+        topology: closed.yaml
+        tables: [shop.json]
+        setup: 'test "$AWS_ENDPOINT_URL_KMS" = "$AWS_ENDPOINT_URL_DYNAMODB" && printenv AWS_ACCESS_KEY_ID > root'
+        program: python3 admitted.py
+        """)
+    assert (report["traffic"]["ended"], report["traffic"]["requests"]) == ("exit 0", 1)
+
+
 INCREMENTS = """
 import boto3, json, signal, subprocess, sys
 clients = [boto3.client("dynamodb", region_name=name) for name in ("us-east-1", "eu-west-1")]

@@ -54,7 +54,7 @@ class Signed:
     """A request that botocore has signed, and that a test may change before it is sent."""
 
     def __init__(self, key, operation="ListTables", body=b"{}", headers=(), region=US,
-                 service="dynamodb", minutes=0, expires=None):
+                 service="dynamodb", minutes=0, expires=None, payload=None):
         self.port, self.body = key.cluster.state["gatewayPort"], body
         request = AWSRequest("POST", key.cluster.endpoint + "/", {
             "Host": f"127.0.0.1:{self.port}", "Content-Type": "application/x-amz-json-1.0",
@@ -62,12 +62,14 @@ class Signed:
         terms = (Credentials(key.id, key.secret, key.token), service, region)
         signer = SigV4Auth(*terms) if expires is None else SigV4QueryAuth(*terms, expires)
         # Given a body, the signer of URLs would move it into the query.
-        signer.payload = lambda _: hashlib.sha256(body).hexdigest()
+        signer.payload = lambda _: payload or hashlib.sha256(body).hexdigest()
         then = datetime.datetime.now(datetime.UTC) + datetime.timedelta(minutes=minutes)
         with mock.patch("botocore.auth.get_current_datetime", return_value=then):
             signer.add_auth(request)
         self.path = request.url.removeprefix(key.cluster.endpoint)
         self.headers = dict(request.headers)
+        self.sign = lambda text: signer.signature(text, request)
+        self.scope = signer.credential_scope(request)
 
     def bytes(self, chunk=None):
         headers, body = {**self.headers, "Content-Length": len(self.body)}, self.body
@@ -193,6 +195,40 @@ def test_a_body_may_come_in_chunks(cluster, table):
     assert refusal(request.send(chunk=7)) == MISMATCH
 
 
+def in_signed_chunks(key, body, coding="aws-chunked"):
+    """A PutItem, and the chunks of its body."""
+    payload = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD"
+    headers = {"Content-Encoding": coding, "X-Amz-Content-SHA256": payload}
+    request = Signed(key, "PutItem", b"", headers, payload=payload)
+    signature, chunks = request.headers["Authorization"][-64:], []
+    for part in (body[:20], body[20:], b""):
+        signature = request.sign("\n".join([
+            "AWS4-HMAC-SHA256-PAYLOAD", request.headers["X-Amz-Date"], request.scope, signature,
+            hashlib.sha256().hexdigest(), hashlib.sha256(part).hexdigest()]))
+        chunks.append(b"%x;chunk-signature=%s\r\n%s\r\n" % (len(part), signature.encode(), part))
+    request.body = b"".join(chunks)
+    return request, chunks
+
+
+def test_each_chunk_may_have_its_signature(cluster, table):
+    user = cluster.user(
+        allow("PutItem", "*", {"ForAllValues:StringLike": {"dynamodb:LeadingKeys": ["chain*"]}}))
+    request, (first, second, last) = in_signed_chunks(user, put(table, "chain1"))
+    packed, _ = in_signed_chunks(user, gzip.compress(put(table, "chain2")), "aws-chunked,gzip")
+    other, _ = in_signed_chunks(user, put(table, "other"))
+    with rawhttp.Connection(request.port) as connection:
+        connection.send(
+            request.bytes(), packed.bytes(chunk=7), other.bytes(), Signed(cluster.root).bytes())
+        assert [connection.answer().error for _ in range(4)] == [
+            None, None, "AccessDeniedException", None]
+    assert [cluster.get(table, US, key) for key in ("chain1", "chain2")] == [
+        {"pk": "chain1"}, {"pk": "chain2"}]
+    changed = second.replace(b"chain1", b"chain3")
+    for chunks in ([first, changed, last], [second, first, last], [first, last], [first, second]):
+        request.body = b"".join(chunks)
+        assert refusal(request.send()) == MISMATCH
+
+
 def test_a_compressed_body_is_signed_as_sent_and_judged_as_meant(cluster, table):
     user = cluster.user(
         allow("PutItem", "*", {"ForAllValues:StringEquals": {"dynamodb:LeadingKeys": ["packed"]}}))
@@ -264,12 +300,14 @@ def test_commands_on_items_need_no_key(cluster):
     assert cluster.json("status")["gateway"]["state"] == "ready"
 
 
-def test_a_trigger_reads_its_stream(cluster, tmp_path):
+def test_a_trigger_reads_its_stream_and_its_function_has_a_key(cluster, tmp_path):
     table, calls = cluster.new_table(**STREAMED), tmp_path / "calls"
-    (tmp_path / "function.sh").write_text(f"cat >> {calls}\n")
+    (tmp_path / "function.sh").write_text(
+        f"echo $AWS_ACCESS_KEY_ID $AWS_SECRET_ACCESS_KEY >> {calls}; cat >> {calls}\n")
     cluster.atoll("trigger", "add", table, "--from-start", "--exec", f"sh {tmp_path}/function.sh")
     cluster.put(table, US, "noticed")
     wait_until(lambda: calls.exists() and "noticed" in calls.read_text(), 20, "the call")
+    assert calls.read_text().startswith(f"{cluster.root.id} {cluster.root.secret}\n")
     cluster.atoll("trigger", "remove", "function")
 
 

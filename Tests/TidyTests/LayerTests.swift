@@ -60,7 +60,7 @@ import Testing
         "Audit": ["Primitives", "HTTP"],
         "Doorkeeper": [
             "Gateway", "EventLoop", "HTTP", "Primitives", "Service", "Topology", "Signatures",
-            "Policies", "Access", "Audit", "Glibc",
+            "Policies", "Access", "Audit", "Glibc", "Protocols", "Monitoring", "FaultInjection",
         ],
         "Locksmith": [
             "Access", "Audit", "EventLoop", "Fleet", "HTTP", "Policies", "Primitives", "Topology",
@@ -78,7 +78,7 @@ import Testing
             "Journaling", "Groups", "Service", "Catalog", "NodeCore", "HTTP", "History", "Checkers",
             "Archive", "Caching", "Routing",
         ],
-        "EventLoop": ["CUV", "Glibc"],
+        "EventLoop": ["CUV", "Glibc", "Synchronization"],
         "Tracing": ["EventLoop", "HTTP", "Primitives", "Glibc"],
         "TLS": ["CTLS", "EventLoop", "Glibc"],
         "Ciphers": ["CCrypto", "Primitives", "Glibc", "Synchronization"],
@@ -101,6 +101,7 @@ import Testing
         ],
         "Gateway": [
             "EventLoop", "HTTP", "Compression", "Glibc", "Tracing", "Primitives", "Routing", "TLS",
+            "Signatures",
         ],
         "Recorder": [
             "Gateway", "EventLoop", "HTTP", "DataModel", "Service", "PartiQL", "NodeCore",

@@ -2,7 +2,7 @@ import HTTP
 public import Primitives
 public import Protocols
 
-/// Which operation a call means, and those that only tell what Atoll knows.
+/// Who carries out each operation, and those that only tell what Atoll knows.
 extension FaultInjector {
     public mutating func answer(_ call: ServiceCall, at now: WallTime) -> ServiceReply {
         do throws(ServiceFailure) {
@@ -16,41 +16,36 @@ extension FaultInjector {
         of call: ServiceCall,
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
-        var path = call.segments
-        // Some SDKs leave the slash in an ARN as it is.
-        if path.first == "tags", path.count > 2 {
-            path = ["tags", path.dropFirst().joined(separator: "/")]
-        }
-        let id = path.count > 1 ? path[1] : ""
-        if path.count > 1 { path[1] = "*" }
+        let route = FISRoute(call)
+        let id = route.id
         let body = try Members(call.json, "The request")
-        switch (call.method, path.joined(separator: "/")) {
-        case ("POST", "experimentTemplates"): return try self.createTemplate(body, at: now)
-        case ("GET", "experimentTemplates"): return try self.listTemplates(call)
-        case ("GET", "experimentTemplates/*"): return try self.getTemplate(id)
-        case ("PATCH", "experimentTemplates/*"): return try self.updateTemplate(id, body, at: now)
-        case ("DELETE", "experimentTemplates/*"): return try self.deleteTemplate(id)
-        case ("POST", "experiments"): return try self.startExperiment(body, at: now)
-        case ("GET", "experiments"): return try self.listExperiments(call)
-        case ("GET", "experiments/*"): return try self.getExperiment(id)
-        case ("DELETE", "experiments/*"): return try self.stopExperiment(id, at: now)
-        case ("GET", "experiments/*/resolvedTargets"): return try self.resolvedTargets(id, call)
-        case ("GET", "safetyLevers/*"): return try self.getLever(id)
-        case ("PATCH", "safetyLevers/*/state"): return try self.updateLever(id, body, at: now)
-        case ("GET", "tags/*"): return ["tags": try self.retag(id) { _ in }]
-        case ("POST", "tags/*"):
+        switch route.operation {
+        case .createTemplate: return try self.createTemplate(body, at: now)
+        case .listTemplates: return try self.listTemplates(call)
+        case .getTemplate: return try self.getTemplate(id)
+        case .updateTemplate: return try self.updateTemplate(id, body, at: now)
+        case .deleteTemplate: return try self.deleteTemplate(id)
+        case .startExperiment: return try self.startExperiment(body, at: now)
+        case .listExperiments: return try self.listExperiments(call)
+        case .getExperiment: return try self.getExperiment(id)
+        case .stopExperiment: return try self.stopExperiment(id, at: now)
+        case .resolvedTargets: return try self.resolvedTargets(id, call)
+        case .getLever: return try self.getLever(id)
+        case .updateLever: return try self.updateLever(id, body, at: now)
+        case .listTags: return ["tags": try self.retag(id) { _ in }]
+        case .tag:
             let added = try body.tags().members ?? []
             _ = try self.retag(id) { for tag in added { $0[tag.name] = tag.value } }
             return [:]
-        case ("DELETE", "tags/*"):
+        case .untag:
             _ = try self.retag(id) { for key in call.values("tagKeys") { $0[key] = nil } }
             return [:]
-        case ("GET", "actions"), ("GET", "actions/*"): return try self.actions(id, call)
-        case ("GET", "targetResourceTypes"), ("GET", "targetResourceTypes/*"):
+        case .listActions, .getAction: return try self.actions(id, call)
+        case .listResourceTypes, .getResourceType:
             return try self.resourceTypes(id, call)
-        case _ where path.contains("targetAccountConfigurations"):
+        case nil where call.segments.contains("targetAccountConfigurations"):
             throw .invalid("Atoll has one account, which every experiment targets.")
-        default:
+        case nil:
             let message = "FIS has no operation \(call.method) \(call.path.prefix(100))."
             throw ServiceFailure("UnknownOperationException", message, status: 404)
         }

@@ -53,6 +53,7 @@ import HTTP
         self.underWay.append(address)
         self.loop.ask(
             port: address.port,
+            ofAnyUser: true,
             request.bytes(body: letter.message.serialized()),
             patience: Self.patience,
             read: { bytes in

@@ -53,6 +53,7 @@ extension Supervisor {
         return [
             "nodes": .object(nodes), "gateway": .integer(self.ports.gateway),
             "storageKeys": self.locks.storageKeys.map { .string($0) } ?? .null,
+            "isClosedInside": .bool(self.locks.isClosedInside),
         ]
     }
 }

@@ -164,6 +164,12 @@ extension ClusterDirectory {
 
     /// The cluster that a command means: the named one, or the only one that runs here.
     public static func running(named name: String?) throws(ClusterError) -> ClusterState {
+        let state = try self.find(named: name)
+        state.mindItsInside()
+        return state
+    }
+
+    private static func find(named name: String?) throws(ClusterError) -> ClusterState {
         if let name {
             try self.checkStarted([name])
             guard let state = ClusterState.read(from: ClusterDirectory(cluster: name)) else {

@@ -1,7 +1,17 @@
 import Ciphers
 import EventLoop
 import Glibc
+import HTTP
 import Topology
+
+extension ClusterState {
+    /// Before a command asks the cluster: where its inside is closed, no other user is talked to.
+    public func mindItsInside() {
+        // Each start leaves that file only there.
+        guard Files.exists(ClusterDirectory(path: self.directory).clusterKey) else { return }
+        Dialling.keepToOwnUser()
+    }
+}
 
 /// What a cluster's directory needs for the `security` of what lies behind its endpoints.
 struct Locks {
@@ -23,7 +33,9 @@ struct Locks {
 
     /// Makes what is missing, before any process of the cluster runs.
     func prepare() throws(ClusterError) {
+        unlink(self.directory.clusterKey)
         if self.isClosedInside { try self.closeInside() }
+        if self.settings.signatures == .checked { try self.beginKeys() }
         guard let path = self.storageKeys, Files.isGone(path) else { return }
         // A new key would open none of the data, and stand where the right one is to be put.
         let nodes = Files.names(in: self.directory.nodesDirectory)
@@ -47,8 +59,25 @@ struct Locks {
         guard chmod(self.directory.path, 0o700) == 0 else {
             throw ClusterError(FileError("close to other users", self.directory.path))
         }
-        unlink(self.directory.clusterKey)
         try self.addKey(to: self.directory.clusterKey)
+        Dialling.keepToOwnUser()
+    }
+
+    /// With the root's, for the programs that Atoll starts; a file that is there stays as it is.
+    private func beginKeys() throws(ClusterError) {
+        let path = self.directory.keysFile
+        let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        guard file >= 0 else {
+            if errno == EEXIST { return }
+            throw ClusterError(FileError("make", path))
+        }
+        defer { close(file) }
+        let keys: JSONValue = ["root": NewKey.json("AKIA")]
+        guard Files.write(Array((keys.pretty() + "\n").utf8), to: file), fsync(file) == 0 else {
+            let error = FileError("write", path)
+            unlink(path)
+            throw ClusterError(error)
+        }
     }
 
     private func addKey(to path: String) throws(ClusterError) {

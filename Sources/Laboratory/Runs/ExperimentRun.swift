@@ -152,25 +152,9 @@ import Topology
 
     // MARK: Before
 
-    private var environment: ClientEnvironment {
-        let environment = ClientEnvironment.current.pointing(
-            to: self.cluster.state.gatewayPort,
-            region: self.plan.topology.region(self.plan.topology.defaultRegion).name
-        )
-        // Commands of the program mean this cluster, in whichever folder they begin.
-        let place = self.cluster.isOwn ? self.directory.cluster : ClusterDirectory.root
-        let folder = Files.directory(of: UpCommand.program)
-        return environment.setting(["ATOLL_DIR": place])
-            .setting([Runbook.variable: Files.absolute(self.directory.tablesInUse)])
-            .setting(["PATH": "\(environment["PATH"] ?? ""):\(folder)"])
-    }
-
-    /// That of the program, whose calls of DynamoDB go through a global endpoint if there is one.
-    private var clientEnvironment: ClientEnvironment {
-        guard self.plan.isRouted, let port = self.cluster.state.globalPort else {
-            return self.environment
-        }
-        return self.environment.setting(["AWS_ENDPOINT_URL_DYNAMODB": "http://127.0.0.1:\(port)"])
+    /// Made anew for each command: the setup may have changed keys.
+    private var environment: RunEnvironment {
+        RunEnvironment(self.plan, self.cluster, self.directory)
     }
 
     private func prepare() async throws(ClusterError) {
@@ -178,6 +162,11 @@ import Topology
             throw ClusterError(
                 "the experiment has a global endpoint, and \(self.cluster.state.name) has none",
                 hint: "Leave out --cluster, or start it with one: atoll up --global-endpoint on"
+            )
+        }
+        if self.environment.isKeyLacking {
+            self.progress.say(
+                "programs ask as the root: the environment has no key of this cluster"
             )
         }
         try self.runbook.use([])
@@ -239,7 +228,7 @@ import Topology
             [line],
             isLine: true,
             in: self.plan.directory,
-            isClient ? self.clientEnvironment : self.environment,
+            isClient ? self.environment.program : self.environment.commands,
             output: self.progress.programOutput,
             on: self.loop
         )
@@ -257,7 +246,7 @@ import Topology
                 words,
                 isLine: false,
                 in: Files.currentDirectory,
-                self.clientEnvironment,
+                self.environment.program,
                 output: self.progress.programOutput,
                 on: self.loop
             )

@@ -23,6 +23,7 @@ import Topology
         on loop: EventLoop,
         _ process: ChildProcess? = nil
     ) {
+        state.mindItsInside()
         self.state = state
         self.records =
             [recording.clients] + state.nodes.map { recording.part(of: $0.name) }
