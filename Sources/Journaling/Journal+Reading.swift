@@ -53,7 +53,10 @@ extension Journal {
             let start = Int(places[position])
             var end = position + 1
             let reach = start + min(self.settings.readBytes, max(bytesMax - bytes, 512))
-            while end < places.count, Int(places[end]) < reach { end += 1 }
+            // Places rise, unless they have been damaged.
+            while end < places.count, Int(places[end]) < reach, places[end] > places[end - 1] {
+                end += 1
+            }
             let last = Int(places[end - 1])
             let window = try self.files.read(
                 run.segment,

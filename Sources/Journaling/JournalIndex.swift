@@ -153,7 +153,7 @@ extension GroupFacts {
         self = Self.trusted { () throws(DecodingError) in try GroupFacts(decoding: bytes) }
     }
 
-    /// Of what passed its checksum.
+    /// Of what was just written, or was found to make sense.
     private static func trusted<Value>(_ read: () throws(DecodingError) -> Value) -> Value {
         do throws(DecodingError) {
             return try read()

@@ -132,7 +132,8 @@ struct Recovery {
         let start = seal.contents.lowerBound
         let bytes = try self.files.read(segment.number, at: start, count: seal.contents.count)
         guard bytes.count == seal.contents.count,
-            XXHash64.hash(bytes) == seal.contentsChecksum
+            XXHash64.hash(bytes) == seal.contentsChecksum,
+            bytes.withUnsafeBytes({ Record.makeSense($0, 0..<$0.count, asContents: true) })
         else { return false }
         self.turn = seal.lastTurn
         self.index.segments.open(
@@ -158,6 +159,8 @@ struct Recovery {
             Segment(segment.number, firstTurn: segment.firstTurn, bytes: end)
         )
         while let block = self.nextBlock(bytes, at: end, of: segment.number) {
+            guard bytes.withUnsafeBytes({ Record.makeSense($0, block.records, asContents: false) })
+            else { throw Self.damage(segment.number, "what begins at byte \(end) makes no sense") }
             let length = block.records.upperBound - end
             bytes.withUnsafeBytes { raw in
                 if end == SegmentHead.blocksStart, knowsAll { self.keepNamed(raw, block.records) }

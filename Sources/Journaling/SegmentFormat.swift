@@ -25,9 +25,9 @@ struct SegmentHead {
     }
 
     init?(_ bytes: [UInt8]) {
-        guard let fields = Fields.read(bytes, at: 0, count: 4), fields[0] == Self.magic else {
-            return nil
-        }
+        guard let fields = Fields.read(bytes, at: 0, count: 4), fields[0] == Self.magic,
+            fields[1] <= Record.numberMax, (1...Record.numberMax).contains(fields[3])
+        else { return nil }
         self.init(number: fields[1], owner: fields[2], firstTurn: fields[3])
     }
 
@@ -66,10 +66,11 @@ struct SegmentSeal {
 
     init?(_ bytes: [UInt8], of number: UInt64) {
         guard let fields = Fields.read(bytes, at: Self.offset, count: 6), fields[0] == number,
-            let start = Int(exactly: fields[1]), let end = Int(exactly: fields[2]), start <= end
+            let start = UInt32(exactly: fields[1]), let end = UInt32(exactly: fields[2]),
+            start <= end, fields[3] <= Record.numberMax, fields[4] <= Record.numberMax
         else { return nil }
         self.init(
-            contents: start..<end,
+            contents: Int(start)..<Int(end),
             lastTurn: fields[3],
             entries: fields[4],
             contentsChecksum: fields[5]

@@ -57,7 +57,7 @@ struct SegmentTable {
         let place = self.all.count - 1
         self.all[place].bytes += bytes
         self.all[place].lastTurn = lastTurn
-        self.all[place].entries = entries
+        self.all[place].entries = max(entries, self.all[place].living)
         self.all[place].isFull = true
     }
 
