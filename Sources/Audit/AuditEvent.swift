@@ -75,7 +75,9 @@ public struct AuditEvent: Sendable {
         ]
         if isFailure { record = record.adding(self.failure(status, answer)) }
         let bytes = self.parameters.serialized().count
-        let fits = bytes <= (isFailure ? Self.failedBytesMax : Self.partBytesMax)
+        let fits =
+            bytes <= (isFailure ? Self.failedBytesMax : Self.partBytesMax)
+            && Self.depth(of: self.parameters) < JSONReader.depthMax
         return record.adding([
             "requestParameters": fits ? self.parameters : Parameters.omitted(bytes: bytes),
             "responseElements": tellsAnswer ? answer.map(Parameters.ofControl) ?? .null : .null,
@@ -93,6 +95,12 @@ public struct AuditEvent: Sendable {
             "managementEvent": .bool(!self.isOnData), "recipientAccountId": .string(OwnAccount.id),
             "eventCategory": self.isOnData ? "Data" : "Management",
         ])
+    }
+
+    /// A record is one deeper than its parameters, and one that is too deep could not be read.
+    private static func depth(of json: JSONValue) -> Int {
+        guard let inner = json.array ?? json.members?.map(\.value) else { return 0 }
+        return 1 + inner.reduce(0) { max($0, self.depth(of: $1)) }
     }
 
     private func failure(_ status: Int?, _ answer: JSONValue?) -> JSONValue {
