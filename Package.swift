@@ -321,7 +321,8 @@ let package = Package(
                 "Tables", "Journaling", "Protocols", "Monitoring", "Scaling",
                 "FaultInjection", "DaxControl", "DaxWire", "Caching", "Interchange", "Routing",
                 "Signatures", "Policies", "Access", "History", "Compression", "Topology",
-                "Catalog", "Placement", "Consensus",
+                "Catalog", "Placement", "Consensus", "KeyService", "Audit", "Tracing", "Fleet",
+                "Buckets", "Snapshots", "Porter", "Laboratory",
             ],
             path: "Tests/Fuzzing",
             exclude: ["Seeds", "Finds"],
@@ -432,8 +433,15 @@ if Context.environment["ATOLL_FUZZ"] != nil {
         "NodeCore", "Groups", "Catalog", "Monitoring", "Scaling", "Topology", "Consensus", "Quorum",
         "Placement", "Throttling", "Caching", "Tables", "Fuzzing",
     ])
+    // Not at all where it is a tiny part, or where the target is only linked.
+    let huge: Set = [
+        "Fleet", "Laboratory", "Simulation", "Checkers", "Measures", "Views", "Pricing", "Backups",
+        "Porter", "EventLoop",
+    ]
     for target in package.targets where target.swiftSettings != nil {
-        target.swiftSettings = large.contains(target.name) ? plain : compact
+        let name = target.name
+        target.swiftSettings =
+            huge.contains(name) ? testSettings : large.contains(name) ? plain : compact
     }
     package.targets.append(
         .executableTarget(

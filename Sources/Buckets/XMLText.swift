@@ -1,16 +1,16 @@
 /// As much of XML as S3's listings and errors need: elements without attributes, by their names.
-struct XMLText {
+public struct XMLText {
     private static let entities: [String: UInt32] = [
         "amp": 0x26, "lt": 0x3C, "gt": 0x3E, "quot": 0x22, "apos": 0x27,
     ]
 
     let bytes: ArraySlice<UInt8>
 
-    init(_ bytes: [UInt8]) { self.bytes = bytes[...] }
+    public init(_ bytes: [UInt8]) { self.bytes = bytes[...] }
     private init(part: ArraySlice<UInt8>) { self.bytes = part }
 
     /// What the elements of a name hold.
-    func all(_ name: String) -> [XMLText] {
+    public func all(_ name: String) -> [XMLText] {
         var found: [XMLText] = []
         var rest = self.bytes
         while let open = rest.firstRange(of: "<\(name)>".utf8),
@@ -23,7 +23,7 @@ struct XMLText {
     }
 
     /// The text of the first of them.
-    func text(_ name: String) -> String? {
+    public func text(_ name: String) -> String? {
         guard let bytes = self.all(name).first?.bytes else { return nil }
         let parts = bytes.split(separator: UInt8(ascii: "&"), omittingEmptySubsequences: false)
         var text = Array(parts[0])

@@ -1,4 +1,4 @@
-import Fleet
+public import Fleet
 import Glibc
 import HTTP
 import Primitives
@@ -8,7 +8,7 @@ import Topology
 ///
 /// It may be a stranger's. No other file is made than those that it lists, and it lists none
 /// outside the parts of a cluster.
-struct Manifest {
+public struct Manifest {
     struct File {
         var path: String
         var bytes: Int
@@ -33,7 +33,11 @@ struct Manifest {
     var savedAt: UInt64 { self.json["savedNs"]?.uint64 ?? 0 }
     /// Each with its `title` and its `request`.
     var faults: [JSONValue] { self.json.list("faults") }
-    var bytes: Int { self.files.reduce(0) { $0 + ($1.sameAs == nil ? $1.bytes : 0) } }
+    public var bytes: Int { self.files.reduce(0) { $0 + ($1.sameAs == nil ? $1.bytes : 0) } }
+    /// All that it names.
+    public var paths: [String] {
+        self.folders + self.files.map(\.path) + self.files.compactMap(\.sameAs)
+    }
 
     /// Of a copy of a cluster.
     init(of root: String, faults: [JSONValue]) throws(ClusterError) {
@@ -78,7 +82,7 @@ struct Manifest {
     }
 
     /// Reads the line; `name` is what errors call the snapshot.
-    init(_ line: [UInt8], of name: String) throws(ClusterError) {
+    public init(_ line: [UInt8], of name: String) throws(ClusterError) {
         guard let json = try? JSONValue(parsing: line), let layout = json["atollSnapshot"]?.int
         else { throw .foreign(name) }
         guard layout == Self.layout else {
@@ -97,8 +101,7 @@ struct Manifest {
                 sameAs: file["sameAs"]?.string
             )
         }
-        let paths = self.folders + self.files.map(\.path) + self.files.compactMap(\.sameAs)
-        if let path = paths.first(where: { !Self.isOfCluster($0) }) {
+        if let path = self.paths.first(where: { !Self.isOfCluster($0) }) {
             let shown = CellText.line(String(path.prefix(200)))
             throw .damaged(name, "it names \"\(shown)\", which is no part of a cluster")
         }
@@ -109,7 +112,7 @@ struct Manifest {
     }
 
     /// Refuses data that the nodes of this binary would refuse.
-    func checkFormat(of name: String) throws(ClusterError) {
+    public func checkFormat(of name: String) throws(ClusterError) {
         let format = self.json["format"]?.int ?? 0
         guard !Formats.own.reads(format) else { return }
         let other = format > Int(Formats.own.newest) ? "a newer" : "an older"

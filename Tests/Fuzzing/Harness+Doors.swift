@@ -1,4 +1,5 @@
 import Access
+import Audit
 import HTTP
 import Policies
 import Primitives
@@ -77,5 +78,30 @@ extension Harness {
                 holdIsJSON(hearing.explanation(for: identity).serialized())
             }
         },
+        // A line is a record of a trail, or else a request, and its own error, that becomes one.
+        Harness("audit", "Audit") { input in
+            var least = LeastPolicy()
+            for line in input.split(separator: 0x0A) {
+                let record = try TrailRecord(line) ?? Self.recorded(line)
+                _ = (record.isOf("ann"), record.isOfAtoll, record.tables, record.error)
+                least.add(record)
+            }
+            holdIsJSON(least.document.serialized())
+        },
     ]
+
+    private static func recorded(_ body: ArraySlice<UInt8>) throws -> TrailRecord {
+        let json = try JSONValue(parsing: Array(body))
+        var event = AuditEvent(service: "dynamodb", name: "Some", region: "r", time: Things.now)
+        event.isOnData = body.count % 2 == 0
+        event.parameters =
+            event.isOnData ? Parameters.ofData(json) { _ in ["pk"] } : Parameters.ofControl(json)
+        event.needs = [("dynamodb:Some", "arn:table/" + (json["TableName"]?.string ?? ""))]
+        let status = body.count % 3 == 0 ? 400 : 200
+        let answer = status == 200 ? bytes("{}")[...] : body
+        let line = event.record(id: "1", status: status, body: answer, requestID: "2").serialized()
+        let record = TrailRecord(line[...])
+        hold("no request hides from the trail's reader") { record != nil && !line.contains(0x0A) }
+        return try need(record)
+    }
 }

@@ -41,7 +41,17 @@ extension Harness {
             let (length, rest) = (Int(try need(input.first)), input.dropFirst())
             try Self.block(header: Array(rest.prefix(length)), body: Array(rest.dropFirst(length)))
         },
-        // The journal trusts what its checksums cover, so the input is damage and no forgery.
+        // Up to which turn the items are on disk, then what ``ForgedJournal`` makes segments of.
+        Harness("journal-forgery", "Primitives") { input in
+            var reader = ByteReader(input)
+            let items = MemoryStore()
+            try items.commit(turn: UInt64(reader.u8()))
+            var settings = JournalSettings()
+            (settings.garbageBytesMin, settings.flushCheckBytes) = (0, 0)
+            let files = try ForgedJournal(&reader).files
+            for _ in 0..<2 { try Self.use(NodeStorage(files, items, owner: "me", settings)) }
+        },
+        // Damage to segments that a journal has written.
         Harness("journal", "Primitives") { input in
             let files = MemoryFiles()
             for (number, segment) in zip(UInt64(1)..., Self.damaged(by: input))
@@ -98,6 +108,25 @@ extension Harness {
         writer.raw(body)
         writer.u32(CRC32.checksum(body))
         try need(ArchiveBlock(writer.bytes)).changes(after: 0) { _ = $0.item }
+    }
+
+    /// Reads every log, and goes on writing until entries are moved.
+    private static func use(_ storage: NodeStorage) throws {
+        let journal = storage.journal
+        for group in journal.groups {
+            let facts = try need(journal.facts(of: group))
+            let (first, last) = (facts.base.index.value + 1, facts.last.index.value)
+            let read = try journal.entries(
+                group,
+                LogIndex(first),
+                through: LogIndex(last),
+                bytesMax: .max
+            )
+            hold("a log that is taken is whole") { first + UInt64(read?.count ?? 0) == last + 1 }
+            let next = Entry(term: facts.term, index: LogIndex(last + 1), kind: .noop, payload: [])
+            journal.append([next], to: group)
+        }
+        for _ in 0..<3 { try storage.commit(sync: false) }
     }
 
     private static let segments = Self.samples("segments")

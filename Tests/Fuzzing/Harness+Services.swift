@@ -1,6 +1,7 @@
 import DaxControl
 import FaultInjection
 import HTTP
+import KeyService
 import Monitoring
 import Primitives
 import Protocols
@@ -83,6 +84,22 @@ extension Harness {
                 return try need(reply.status == 200 ? reply.json : nil)
             }
             _ = FaultInjector(region: "us-east-1", seed: 1, saved: service.saved, at: Things.now)
+        },
+        // "$ID" is the last key's; time is so fast that deletions come true.
+        Harness("kms", "KeyService") { input in
+            var (keys, id) = (RegionKeys(region: "us-east-1"), "")
+            let time = try need(TimeScale(factor: 1_000 * UInt64(1 + input.count % 16)))
+            try Self.calls(input) { name, rest, now in
+                let json = try JSONValue(parsing: rest.replacing(bytes("$ID"), with: bytes(id)))
+                let output = try keys.answer(name, json, time, at: now)
+                id = output["KeyMetadata"]?["KeyId"]?.string ?? id
+                _ = (keys.overdue(time, at: now), KeyBook([keys]))
+                return output
+            }
+            hold("what was taken outlives a restart") {
+                try RegionKeys.all(saved: JSONValue(parsing: RegionKeys.saved([keys]).serialized()))
+                    == [keys]
+            }
         },
         Harness("dax-control", "DaxControl") { input in
             var (service, sight) = (DaxService(region: "us-east-1"), DaxSight(firstPort: 8_300))

@@ -8,6 +8,7 @@ import Placement
 import Primitives
 import Routing
 import Service
+import Tracing
 
 /// What comes out of sockets, before anybody knows what it asks.
 extension Harness {
@@ -49,6 +50,14 @@ extension Harness {
                     }
                 }
                 if let last = parser.last() { found.append(Array(parser.bytes[last.body])) }
+            }
+        },
+        Harness("trace-header", "Tracing") { input in
+            _ = OTLP.rejected(in: input)
+            let parent = try need(TraceHeader(among: input[...])).parent
+            let passed = bytes("traceparent: " + parent.traceparent)
+            hold("it is read as it was written") {
+                parent.span == 0 || TraceHeader(among: passed[...])?.parent == parent
             }
         },
         Harness("json", "HTTP") { input in
@@ -152,14 +161,7 @@ extension Harness {
                     try CatalogCommand(decoding: written).encoded == written
                 }
             } else if (try? EntryBody(decoding: input)) == nil {
-                let members = (0..<5).map {
-                    RingMember(node: NodeID($0), name: "node-\($0)", zone: "\($0 % 3)")
-                }
-                var catalog = Catalog(
-                    region: RegionID(1),
-                    ring: HashRing(members),
-                    replicationFactor: 3
-                )
+                var catalog = Catalog(region: RegionID(1), ring: Self.ring, replicationFactor: 3)
                 try catalog.restore(input)
             }
         },
@@ -171,6 +173,10 @@ extension Harness {
         limits.headersMax += 2
         return limits
     }()
+
+    private static let ring = HashRing(
+        (0..<5).map { RingMember(node: NodeID($0), name: "node-\($0)", zone: "\($0 % 3)") }
+    )
 
     private static let layout = ClusterLayout(
         regions: ["a", "b", "c"],

@@ -4,13 +4,15 @@ import HTTP
 /// One way in from the outside: bytes go to a parser, and what comes out is held to its promises.
 package struct Harness: Sendable {
     package let name: String
-    /// The targets whose string literals make the fuzzer's dictionary.
+    /// The folders of `Sources` whose string literals make the fuzzer's dictionary.
     package let targets: String
     /// Throws if the input is refused, which is fine; a broken promise stops the process.
     package let run: @Sendable ([UInt8]) throws -> Void
     private let golden: [String]
 
-    package static let all = Self.wire + Self.requests + Self.doors + Self.services + Self.files
+    package static let all = Array(
+        [Self.wire, Self.requests, Self.doors, Self.services, Self.files, Self.commands].joined()
+    )
 
     /// The samples of the `golden` files of `Tests/Formats` are seeds too.
     init(

@@ -1,0 +1,110 @@
+import Buckets
+import Fleet
+import Foundation
+import HTTP
+import Laboratory
+import Porter
+import Primitives
+import Snapshots
+import Topology
+
+/// What commands and the supervisor read: files that may be a stranger's, orders, and answers.
+extension Harness {
+    static let commands: [Harness] = [
+        // `tar` only prints the members of a snapshot; their names and sizes are from here.
+        Harness("snapshot", "Snapshots") { input in
+            let manifest = try Manifest(input, of: "some")
+            try? manifest.checkFormat(of: "some")
+            hold("no file is made outside the cluster") {
+                manifest.bytes >= 0
+                    && manifest.paths.map(bytes).allSatisfy {
+                        $0.first != 0x2F && !$0.contains(0)
+                            && !$0.split(separator: 0x2F).contains([0x2E, 0x2E])
+                    }
+            }
+        },
+        // `FORMAT content`; any other word leaves the format to be found out.
+        Harness("dump", "Porter") { input in
+            let (name, content) = word(of: input)
+            try Self.withFile(content) { path in
+                let file = try Input(path)
+                let source = try (FileFormat(rawValue: name) ?? FileFormat(of: file)).source(file)
+                let mapping = try Proposal(source).mapping(table: "Things")
+                _ = try? Mapping(yaml: bytes(mapping.yaml), path: "some.yaml", for: source)
+                try Self.convert(source, by: mapping)
+            }
+        },
+        Harness("mapping", "Porter") { input in
+            try Self.withFile(bytes(Self.shop)) { path in
+                let source = try FileFormat.postgres.source(Input(path))
+                try Self.convert(source, by: Mapping(yaml: input, path: "some.yaml", for: source))
+            }
+        },
+        Harness("table-file", "Laboratory/TableFiles") { input in
+            try Self.withFile(input) {
+                _ = try TableFile.read($0, .init(regions: ["us-east-1", "eu-west-1"]))
+            }
+        },
+        Harness("experiment", "Laboratory/Plans Fleet/Faults Measures") { input in
+            _ = try PlanReader.plan(input, path: "/nowhere/some.yaml")
+        },
+        Harness("s3-answer", "Buckets") { input in
+            let page = XMLText(input)
+            let keys = page.all("Contents").compactMap { $0.text("Key") }
+            let text = try need(keys.first ?? page.text("Message"))
+            hold("no text is longer than its answer") { text.unicodeScalars.count <= input.count }
+        },
+        // Bodies of `POST /v1/faults`, a line each: they are in force together.
+        Harness("fault", "Fleet/Faults") { input in
+            let topology = try need(Self.cluster)
+            var plan = FaultPlan(topology)
+            for (id, line) in zip(1...8, input.split(separator: 0x0A)) {
+                let json = try JSONValue(parsing: Array(line))
+                let fault = try FaultRegistry.fault(FaultArguments(topology: topology, json: json))
+                fault.enter(id, into: &plan)
+            }
+            for node in topology.nodes.indices {
+                _ = (plan.clock(of: node), plan.links.inbound(to: node))
+            }
+            for region in topology.regions.indices {
+                _ = (plan.endpoint(of: region), plan.pausedTables(of: region))
+            }
+            for id in 1...8 { plan.remove(fault: id) }
+            hold("what is healed leaves nothing") { plan.inForce == nil }
+        },
+    ]
+
+    private static let cluster = try? Topology(
+        yaml: bytes(
+            "{regions: [us-east-1, eu-west-1], dax: {nodes: 2}, global-endpoint: {ttl: 5s}}"
+        ),
+        path: "some.yaml"
+    )
+
+    private static let shop = """
+        CREATE TABLE users (id integer PRIMARY KEY, name text, photo bytea);
+        CREATE TABLE orders (id integer PRIMARY KEY, buyer integer REFERENCES users, facts json);
+        INSERT INTO users VALUES (1, 'Ann', '\\x01'), (-2, '', NULL);
+        INSERT INTO orders VALUES (7, 1, '{"a": [1.5]}'), (8, NULL, 'no');
+        """
+
+    private static func convert(_ source: any Source, by mapping: Mapping) throws {
+        let converter = Converter(mapping, for: source)
+        try source.read { row in
+            if converter.takes(row.relation), let made = try? converter.item(of: row, number: 1) {
+                self.holdIsSound(made.item)
+            }
+            return true
+        }
+    }
+
+    /// The file has no name but this path, so nothing is left of it after a crash.
+    private static func withFile(_ content: [UInt8], _ read: (String) throws -> Void) throws {
+        let file = try need(tmpfile())
+        defer { fclose(file) }
+        hold("there is room for a file") {
+            write(fileno(file), content, content.count) == content.count
+        }
+        try read("/proc/self/fd/\(fileno(file))")
+    }
+}
