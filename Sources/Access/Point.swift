@@ -52,7 +52,7 @@ struct Point: RequestContext {
     // MARK: Context
 
     func values(of key: ContextKey) -> [String]? {
-        if key.name.hasPrefix("dynamodb:") {
+        if key.isOfDynamoDB {
             return self.need.use?.values(of: key.name, self.table)
         }
         if let values = self.identity?.context.values(of: key) { return values }
@@ -141,6 +141,11 @@ struct Point: RequestContext {
         )
         return told
     }
+}
+
+extension ContextKey {
+    /// Only the request answers it, whatever the file of keys has.
+    var isOfDynamoDB: Bool { self.name.hasPrefix("dynamodb:") }
 }
 
 extension Decision.Reference {

@@ -10,9 +10,14 @@ public struct Shortlists {
     private struct Pair: Hashable {
         let identity: ObjectIdentifier
         let table: ObjectIdentifier
+
+        init(_ identity: Identity, _ table: TableFacts) {
+            self.identity = ObjectIdentifier(identity)
+            self.table = ObjectIdentifier(table)
+        }
     }
 
-    private final class Entry {
+    final class Entry {
         let identity: Identity
         let table: TableFacts
         let action: String
@@ -20,6 +25,8 @@ public struct Shortlists {
         let shortlist: Shortlist
         /// Of the same pair; a table has few indexes, and items have few actions.
         let next: Entry?
+        /// Its conditions have asked for more than a ``Glance`` sees.
+        @exclusivity(unchecked) var needsHearing = false
 
         init(_ point: Point, _ identity: Identity, _ table: TableFacts, next: Entry?) {
             self.identity = identity
@@ -50,21 +57,27 @@ public struct Shortlists {
         self.second = now.epochSecond
     }
 
-    mutating func shortlist(of point: Point, for identity: Identity) -> Shortlist {
-        let need = point.need
-        let index = need.use?.index
-        // `==` takes the sign for kelvin for a K, and patterns do not.
-        guard need.use != nil, let table = point.table,
-            index?.utf8.allSatisfy({ $0 < 0x80 }) != false
-        else { return point.shortlist(for: identity) }
-        let pair = Pair(identity: ObjectIdentifier(identity), table: ObjectIdentifier(table))
-        var next = self.entries[pair]
+    func entry(of identity: Identity, _ table: TableFacts, _ action: String, index: String?)
+        -> Entry?
+    {
+        var next = self.entries[Pair(identity, table)]
         while let entry = next {
-            if entry.action == need.action, entry.index == index { return entry.shortlist }
+            if entry.action == action, entry.index == index { return entry }
             next = entry.next
         }
+        return nil
+    }
+
+    mutating func shortlist(of point: Point, for identity: Identity) -> Shortlist {
+        guard let use = point.need.use, let table = point.table else {
+            return point.shortlist(for: identity)
+        }
+        if let entry = self.entry(of: identity, table, point.need.action, index: use.index) {
+            return entry.shortlist
+        }
         // Names that somebody makes up are not kept.
-        guard table.keys(of: index) != nil else { return point.shortlist(for: identity) }
+        guard table.keys(of: use.index) != nil else { return point.shortlist(for: identity) }
+        let pair = Pair(identity, table)
         let entry = Entry(point, identity, table, next: self.entries[pair])
         self.entries[pair] = entry
         self.weight += Self.entryWeight + entry.shortlist.steps

@@ -67,6 +67,9 @@ public final class Doorkeeper: Door {
             return visit.proceed()
         }
         if case .atoll = caller, visit.isRouteCheck { return visit.proceed() }
+        if case .holder(let holder) = caller, self.allowsAtAGlance(visit, of: holder.identity) {
+            return visit.proceed()
+        }
         self.hear(Arrival(visit, of: caller, self.circumstances(visit, now: now)))
     }
 
@@ -140,6 +143,19 @@ public final class Doorkeeper: Door {
     }
 
     // MARK: Whether
+
+    /// Most work on items is allowed without being decoded, unless the trail wants all of it.
+    private func allowsAtAGlance(_ visit: Visit, of identity: Identity) -> Bool {
+        let (request, bytes) = (visit.request, visit.bytes)
+        guard self.settings.policies == .enforced, self.settings.audit != .all,
+            visit.service == nil, request.method == .post, request.path.count == 1,
+            request.contentEncoding.isEmpty,
+            let operation = Registry.operation(target: bytes[request.operation]),
+            let glance = Glance(operation, body: request.body, in: bytes, region: visit.region),
+            let table = self.tables.fresh(glance.place, visit.regions)
+        else { return false }
+        return glance.allows(identity, table, self.shortlists)
+    }
 
     private func hear(_ arrival: Arrival) {
         let isJudged = self.judged(arrival) != nil

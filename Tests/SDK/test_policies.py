@@ -748,6 +748,27 @@ def test_an_arn_that_two_readers_would_split_otherwise_is_refused(cluster):
     assert cluster.root.db.list_backups(TableName=secret)["BackupSummaries"] == []
 
 
+def test_what_was_just_allowed_opens_nothing_else(cluster, table):
+    """After the first, requests on a table are judged without being decoded."""
+    user = cluster.user(allow("*Item", arn(table), only(LeadingKeys=["a"])))
+
+    def warm():
+        assert may_read(user, table) and may_read(user, table)
+
+    warm()
+    assert not may_read(user, table, pk="b")
+    assert not may(user.db.scan, TableName=table)
+    warm()
+    assert error_of(user.db.get_item, TableName=table, Key=typed({"pk": "a"}),
+                    ReturnConsumedCapacity="SOME")[0] == "ValidationException"
+    attach(cluster.root, table, deny("GetItem", arn(table), Principal=of(user)))
+    assert not may_read(user, table)
+    cluster.root.db.delete_resource_policy(ResourceArn=arn(table))
+    warm()
+    cluster.grant(user.name, deny("GetItem", arn(table)))
+    assert not may_read(user, table)
+
+
 def test_a_page_in_a_browser_is_not_taken_for_atoll(cluster):
     def status(path, **headers):
         connection = http.client.HTTPConnection("127.0.0.1", cluster.state["gatewayPort"], timeout=20)
