@@ -182,3 +182,46 @@ def test_a_key_is_deleted_when_its_window_ends(cluster):
 
     wait_until(is_gone)
     wait_until(lambda: f"Key '{key}' does not exist" in error_of(create, cluster, key)[1])
+
+
+def add_replica(cluster, name, key):
+    cluster.client(US).update_table(
+        TableName=name, ReplicaUpdates=[{"Create": {"RegionName": EU, "KMSMasterKeyId": key}}])
+
+
+def test_a_replica_that_loses_its_key_while_it_joins_does_not_hold_its_table_for_good(cluster):
+    scale(cluster, "x1000000")
+    name, key = create(cluster, new_key(cluster)), new_key(cluster, EU)
+    cluster.put(name, US, "held")
+    pause = cluster.fault("pause-replication", US, EU)
+    add_replica(cluster, name, key)
+    kms(cluster, EU).disable_key(KeyId=key)
+    cluster.heal(pause)
+    wait_until(lambda: cluster.replicas(name, US) == {} and cluster.status(name, EU) == "ARCHIVED")
+
+
+def test_no_other_region_frees_a_replica_of_its_key(cluster):
+    scale(cluster, "real")
+    name, key = create(cluster, new_key(cluster)), new_key(cluster, EU)
+    add_replica(cluster, name, key)
+    cluster.wait_for_replica(name, US, EU)
+    kms(cluster, EU).disable_key(KeyId=key)
+    error = error_of(cluster.client(US).update_table, TableName=name, SSESpecification={"Enabled": False})
+    assert f"for region {EU}" in error[1] and f"{key} is disabled." in error[1]
+    files = {"S3Bucket": "never", "S3KeyPrefix": "in"}
+    assert is_disabled(error_of(
+        cluster.client(EU).start_bulk_put_items, TableName=name,
+        InputS3Configuration={**files, "InputFormat": "DYNAMODB_JSON"},
+        OutputS3Configuration={**files, "OutputType": ["ERROR"]}), key)
+
+
+def test_a_change_that_nodes_cannot_come_to_know_is_refused(cluster):
+    keys, key = cluster.client(US, service="kms", retries=0), new_key(cluster)
+    file = cluster.cluster_directory / "services" / "kms.json"
+    file.unlink()
+    file.mkdir()
+    assert error_of(keys.disable_key, KeyId=key)[0] == "KMSInternalException"
+    assert keys.describe_key(KeyId=key)["KeyMetadata"]["Enabled"]
+    file.rmdir()
+    keys.disable_key(KeyId=key)
+    assert is_disabled(error_of(create, cluster, key), key)

@@ -25,6 +25,7 @@ extension Backups {
             )
         }
         guard table["TableStatus"] != "DELETING" else { throw .request("Table not found") }
+        try self.checkKey(of: table, at: now)
         let open = self.works.of(.bulk, in: call.region).filter { !$0.isEnded }
         let indexes = table.elements("GlobalSecondaryIndexes").map { $0.text("IndexStatus") }
         for (what, isOngoing) in [

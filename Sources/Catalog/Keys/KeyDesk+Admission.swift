@@ -7,6 +7,9 @@ public import Service
 /// Source: findings 20, 139, 313 and 325 of ack-api-quirks, run against the service in October
 /// 2026.
 extension KeyDesk {
+    /// Of what names a key, as KMS has it.
+    private static let nameBytesMax = 2_048
+
     /// The operation with the ARNs of the keys that it names, as the ``ControlPlane`` takes it.
     public func admitted(_ operation: TableOperation) throws(ServiceError) -> TableOperation {
         switch operation {
@@ -45,6 +48,12 @@ extension KeyDesk {
         guard let encryption = request.encryption else { return request }
         // The key that it has is needed to change to another.
         if let refusal = self.refusal(for: table) { throw refusal }
+        // All regions share the setting, so the change would free the others of their keys too.
+        for replica in table.global?.replicas ?? [] where replica.region != self.catalog.region {
+            let region = self.layout.name(of: replica.region)
+            guard let key = table.options.encryption?.ownKey(in: region) else { continue }
+            if !table.isWitness(in: replica.region) { try self.checkUsable(key, in: region) }
+        }
         guard let name = encryption.key else { return request }
         let present = table.options.encryption?.arn(in: self.region)
         guard name != present else {
@@ -96,6 +105,9 @@ extension KeyDesk {
     ///
     /// One that KMS has never heard of stays as it is named: templates name keys of production.
     private func key(named name: String, in region: String) throws(ServiceError) -> String? {
+        guard name.utf8.count <= Self.nameBytesMax else {
+            throw .invalid("KMSMasterKeyId is longer than \(Self.nameBytesMax) bytes")
+        }
         let arn = KeyARN.arn(name, in: region)
         let managed = [KeyARN.managed(in: region), KeyARN.arn(KeyARN.managedAlias, in: region)]
         guard !managed.contains(arn) else { return nil }

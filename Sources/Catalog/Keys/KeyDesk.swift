@@ -79,6 +79,9 @@ public struct KeyDesk {
     // MARK: Replicas
 
     /// The replicas of global tables that are known to be without their keys, in whatever region.
+    ///
+    /// One that joins or leaves is let finish: no deadline runs for it, so it would hold up all
+    /// changes of its table for good once its key is deleted.
     public var keyless: [(table: TableRecord, region: RegionID)] {
         var found: [(TableRecord, RegionID)] = []
         for position in self.catalog.tables.indices
@@ -86,6 +89,7 @@ public struct KeyDesk {
             let table = self.catalog.tables[position]
             for replica in table.global?.replicas ?? []
             where table.isGlobal && self.noticed(table, in: replica.region) != nil {
+                guard replica.status == .active || replica.deniedSince != nil else { continue }
                 found.append((table, replica.region))
             }
         }

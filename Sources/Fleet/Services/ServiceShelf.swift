@@ -27,8 +27,11 @@ import HTTP
     }
 
     /// A failure is told once, and not fatal: the cluster runs without the file.
-    func save(_ value: JSONValue, as name: String) {
-        guard self.isOurs() else { return }
+    ///
+    /// - Returns: whether it is saved.
+    @discardableResult
+    func save(_ value: JSONValue, as name: String) -> Bool {
+        guard self.isOurs() else { return false }
         do throws(FileError) {
             try Files.createDirectory(self.folder)
             try Files.write(value.serialized(), to: self.path(name))
@@ -37,5 +40,6 @@ import HTTP
             if !self.hasFailed { self.warn("\(error): it will not outlast this start") }
             self.hasFailed = true
         }
+        return !self.hasFailed
     }
 }

@@ -18,6 +18,8 @@ import Topology
     /// By node, the one that it has read; a process that starts reads the last by itself.
     private var told: [String: Int] = [:]
     private var isCatchingUp = false
+    /// Nodes know only what is in the file.
+    private var isSaved = true
 
     init(_ context: ServiceContext, _ fleet: Supervisor, _ backups: BackupHost) {
         self.context = context
@@ -37,7 +39,7 @@ import Topology
 
     private func keep(_ regions: [RegionKeys]) {
         self.regions = regions
-        self.context.shelf.save(RegionKeys.saved(regions), as: RegionKeys.shelfName)
+        self.isSaved = self.context.shelf.save(RegionKeys.saved(regions), as: RegionKeys.shelfName)
         let book = KeyBook(regions)
         if book != self.backups.keys { self.revision += 1 }
         self.backups.keys = book
@@ -45,6 +47,7 @@ import Topology
 
     func answer(_ call: ServiceCall) async -> ServiceReply {
         let (time, before) = (self.fleet.topology.tables.time, self.backups.keys)
+        let former = self.regions
         let output: JSONValue
         do throws(ServiceFailure) {
             guard let input = call.json else {
@@ -54,6 +57,11 @@ import Topology
                 try self.checkVersions()
             }
             output = try self[call.region].answer(call.operation, input, time, at: self.context.now)
+            guard self.isSaved || self.regions == former else {
+                self.keep(former)
+                let text = "The keys cannot be saved, so nothing is changed."
+                throw ServiceFailure("KMSInternalException", text, status: 500)
+            }
         } catch {
             return ServiceReply(error, .json11)
         }
@@ -78,7 +86,7 @@ import Topology
     func tick(now: WallTime) {
         // What was made in a region leaves with it.
         let present = self.regions.filter { self.context.regions().contains($0.region) }
-        if present.count < self.regions.count { self.keep(present) }
+        if present.count < self.regions.count || !self.isSaved { self.keep(present) }
         for region in present.map(\.region) {
             for key in self[region].advance(to: now) { self.context.note("\(key) is Deleted") }
             self.archivist.look(at: region)
@@ -92,7 +100,8 @@ import Topology
     }
 
     private var behind: [NodeProcess] {
-        self.fleet.members.filter { $0.answers && self.told[$0.name] ?? 0 < self.revision }
+        guard self.isSaved else { return [] }
+        return self.fleet.members.filter { $0.answers && self.told[$0.name] ?? 0 < self.revision }
     }
 
     /// Has the nodes read the file again; one that is frozen, or too busy, is told later.
