@@ -333,8 +333,13 @@ let package = Package(
         tests("EventLoopTests", ["EventLoop", "TestSupport"]),
         tests(
             "RocksStoreTests",
-            ["RocksStore", "Journaling", "Tables", "Primitives", "EventLoop", "TestSupport"]
+            [
+                "RocksStore", "Journaling", "Tables", "Primitives", "EventLoop", "TestSupport",
+                "Ciphers",
+            ]
         ),
+        tests("CiphersTests", ["Ciphers", "TestSupport"]),
+        tests("TLSTests", ["TLS", "EventLoop"]),
         tests(
             "JournalingTests",
             ["Journaling", "Consensus", "Tables", "Primitives", "TestSupport"]

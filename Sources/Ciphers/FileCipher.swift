@@ -1,4 +1,5 @@
 import CCrypto
+import Glibc
 import Primitives
 
 /// AES-256 in counter mode for one file, under a key of its own: any part can be read alone.
@@ -34,12 +35,26 @@ public struct FileCipher: Sendable {
             .derived(for: header)
     }
 
+    /// What an open file has where a header would be; fewer bytes if it is short or unreadable.
+    public static func header(of file: Int32) -> [UInt8] {
+        var bytes = [UInt8](repeating: 0, count: self.headerBytes)
+        let count = pread(file, &bytes, bytes.count, 0)
+        return Array(bytes.prefix(max(0, count)))
+    }
+
+    public static func header(at path: String) -> [UInt8] {
+        let file = open(path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return [] }
+        defer { close(file) }
+        return self.header(of: file)
+    }
+
     public static func isHeader(_ bytes: [UInt8]) -> Bool {
         bytes.count == self.headerBytes && bytes.starts(with: self.magic)
             && bytes[28...].elementsEqual(CRC32.checksum(Array(bytes[..<28])).bigEndianBytes)
     }
 
-    /// Encrypts or decrypts what lies so far behind the header; any thread may.
+    /// Encrypts or decrypts what lies at an offset; any thread may.
     public func apply(to bytes: UnsafeMutableRawBufferPointer, at offset: Int) {
         guard let start = bytes.baseAddress?.assumingMemoryBound(to: UInt8.self) else { return }
         let context = EVP_CIPHER_CTX_new()

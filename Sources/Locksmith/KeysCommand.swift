@@ -131,8 +131,8 @@ struct KeysCommand {
             try Keychain.addKey(to: path)
             let id = String(try Keychain(path: path).current.id, radix: 16)
             self.console.print(
-                "new files are encrypted under key \(id)\n"
-                    + "  earlier ones need the earlier keys: keep all of \(path)\n"
+                "new files are encrypted under key \(id), and from then on new items\n"
+                    + "  what was written before needs the earlier keys: keep all of \(path)\n"
             )
         } catch {
             throw ClusterError(error.message, hint: "")

@@ -50,10 +50,9 @@ struct VaultWriter {
             let cipher = FileCipher(keys)
             return cipher.header + cipher.applied(to: block.bytes, at: 0)
         }
-        var header = [UInt8](repeating: 0, count: FileCipher.headerBytes)
-        let offset = Int(lseek(file, 0, SEEK_END)) - header.count
-        guard offset >= 0, pread(file, &header, header.count, 0) == header.count else { return nil }
-        return (try? FileCipher(header: header, keys))?.applied(to: block.bytes, at: offset)
+        let cipher = try? FileCipher(header: FileCipher.header(of: file), keys)
+        let offset = Int(lseek(file, 0, SEEK_END)) - FileCipher.headerBytes
+        return offset < 0 ? nil : cipher?.applied(to: block.bytes, at: offset)
     }
 
     private static func sync(_ folder: String) -> Bool {

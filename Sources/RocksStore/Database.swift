@@ -7,6 +7,8 @@ import Tables
 final class Database {
     let options: RocksOptions
     let pointer: OpaquePointer
+    /// Nil where values lie as they were given.
+    private(set) var values: SealedValues?
     private var compaction: LongCall?
     private(set) var checkpoint: LongCall?
 
@@ -24,6 +26,10 @@ final class Database {
         Self.lowerCompactionPriority()
         self.options = options
         self.pointer = opened
+        self.values = try SealedValues(of: opened, settings.keys)
+        if create, self.values == nil, let keys = settings.keys {
+            self.values = try SealedValues(beginning: self, keys)
+        }
     }
 
     deinit {
@@ -34,6 +40,19 @@ final class Database {
         rocksdb_cancel_all_background_work(self.pointer, 1)
         self.compaction?.wait()
         rocksdb_close(self.pointer)
+    }
+
+    /// A value as it is to lie here.
+    func stored(_ value: [UInt8], at key: StoredKey) -> [UInt8] {
+        self.values?.seal(value, at: key) ?? value
+    }
+
+    func writeAndFlush(_ batch: RocksBatch) throws(StoreError) {
+        let options = rocksdb_writeoptions_create()
+        defer { rocksdb_writeoptions_destroy(options) }
+        rocksdb_writeoptions_disable_WAL(options, 1)
+        try attempt { rocksdb_write(self.pointer, options, batch.pointer, $0) }
+        try self.flush(waits: true)
     }
 
     func flush(waits: Bool) throws(StoreError) {

@@ -78,7 +78,7 @@ extension RocksStore {
             // A long walk over everything must not push what clients read out of the cache.
             rocksdb_readoptions_set_fill_cache(options, 0)
         }
-        let overlay = behind.isEmpty ? nil : Overlay(behind, from: lower, to: upper)
+        let overlay = behind.isEmpty ? nil : Overlay(behind, over: database, lower, upper)
         try lower.withUnsafeChars { (lower) throws(StoreError) in
             try upper.withUnsafeChars { (upper) throws(StoreError) in
                 rocksdb_readoptions_set_iterate_lower_bound(options, lower.baseAddress, lower.count)
@@ -92,7 +92,7 @@ extension RocksStore {
                 } else {
                     rocksdb_iter_seek(iterator, lower.baseAddress, lower.count)
                 }
-                walk(iterator, reverse: reverse) { key, value in
+                try walk(iterator, database.values, reverse: reverse) { key, value in
                     self.bytesRead &+= UInt64(value.count)
                     return visit(key, value)
                 }
@@ -114,11 +114,12 @@ private final class Overlay {
     private let changes = rocksdb_writebatch_wi_create(0, 1)
 
     /// The iterator knows no bounds of its own for them.
-    init(_ behind: WriteBehind, from lower: [UInt8], to upper: [UInt8]) {
+    init(_ behind: WriteBehind, over database: Database, _ lower: [UInt8], _ upper: [UInt8]) {
         for (key, value) in behind.changes
         where !key.bytes.lexicographicallyPrecedes(lower)
             && key.bytes.lexicographicallyPrecedes(upper)
         {
+            let value = value.map { database.stored($0, at: key) }
             key.bytes.withUnsafeChars { key in
                 guard let value else {
                     rocksdb_writebatch_wi_delete(self.changes, key.baseAddress, key.count)
@@ -147,19 +148,25 @@ private final class Overlay {
 
 func walk(
     _ iterator: OpaquePointer?,
+    _ values: SealedValues?,
     reverse: Bool,
     _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
-) {
+) throws(StoreError) {
     while rocksdb_iter_valid(iterator) != 0 {
         var keyLength = 0
         var valueLength = 0
-        let key = rocksdb_iter_key(iterator, &keyLength)
-        let value = rocksdb_iter_value(iterator, &valueLength)
+        let keyStart = rocksdb_iter_key(iterator, &keyLength)
+        let valueStart = rocksdb_iter_value(iterator, &valueLength)
+        let place = UnsafeRawBufferPointer(start: keyStart, count: keyLength)
+        let value = UnsafeRawBufferPointer(start: valueStart, count: valueLength)
         // Without the space's byte.
-        let goesOn = visit(
-            UnsafeRawBufferPointer(start: key.map { $0 + 1 }, count: keyLength - 1),
-            UnsafeRawBufferPointer(start: value, count: valueLength)
-        )
+        let key = UnsafeRawBufferPointer(rebasing: place[1...])
+        let goesOn =
+            if let values {
+                try values.open(value, at: place).withUnsafeBytes { visit(key, $0) }
+            } else {
+                visit(key, value)
+            }
         if !goesOn { return }
         if reverse { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
     }

@@ -99,26 +99,13 @@ public final class RocksStore: ItemStore {
     private func latest(_ key: StoredKey) throws(StoreError) -> [UInt8]? {
         if !self.behind.isEmpty, let value = self.behind.value(key) { return value }
         if let value = self.recent.value(key) { return value }
-        let value = try self.value(key, self.pointReads)
+        let database = try self.opened()
+        var value = try key.value(in: database.pointer, self.pointReads)
+        if let values = database.values, let sealed = value {
+            value = try values.open(sealed, at: key)
+        }
         self.recent.keep(key, value)
         return value
-    }
-
-    private func value(
-        _ key: StoredKey,
-        _ options: OpaquePointer
-    ) throws(StoreError) -> [UInt8]? {
-        let database = try self.opened()
-        let slice = try key.bytes.withUnsafeChars { (key) throws(StoreError) in
-            try attempt {
-                rocksdb_get_pinned(database.pointer, options, key.baseAddress, key.count, $0)
-            }
-        }
-        guard let slice else { return nil }
-        defer { rocksdb_pinnableslice_destroy(slice) }
-        var length = 0
-        let bytes = rocksdb_pinnableslice_value(slice, &length)
-        return [UInt8](UnsafeRawBufferPointer(start: bytes, count: length))
     }
 
     // MARK: The pending batch
@@ -155,17 +142,18 @@ public final class RocksStore: ItemStore {
 
     /// Ranges concern keys that only RocksDB knows: the batch goes there as it is.
     private func writePending(of turn: UInt64) throws(StoreError) {
+        let database = try self.opened()
         self.batch.clear()
         for change in self.pending.changes {
             switch change {
-            case .put(let key, let value): self.batch.put(key, value)
+            case .put(let key, let value): self.batch.put(key, database.stored(value, at: key))
             case .delete(let key): self.batch.delete(key)
             case .deleteRange(let from, let to): self.batch.deleteRange(from, to)
             }
         }
         try self.write(of: turn)
         for case .deleteRange(let from, let to) in self.pending.changes {
-            self.deletedBytes += self.database?.diskBytes(from: from, to: to) ?? 0
+            self.deletedBytes += database.diskBytes(from: from, to: to)
         }
     }
 
@@ -176,9 +164,14 @@ public final class RocksStore: ItemStore {
     }
 
     private func writeBehind() throws(StoreError) {
+        let database = try self.opened()
         self.batch.clear()
         for (key, value) in self.behind.inOrder {
-            if let value { self.batch.put(key, value) } else { self.batch.delete(key) }
+            if let value {
+                self.batch.put(key, database.stored(value, at: key))
+            } else {
+                self.batch.delete(key)
+            }
         }
         try self.write(of: self.turn)
         self.behind.clear()
@@ -193,9 +186,8 @@ public final class RocksStore: ItemStore {
     // MARK: On disk
 
     public func flushedTurn() throws(StoreError) -> UInt64 {
-        guard let bytes = try self.value(.turn, self.flushedReads), bytes.count == 8 else {
-            return 0
-        }
+        let bytes = try StoredKey.turn.value(in: self.opened().pointer, self.flushedReads)
+        guard let bytes, bytes.count == 8 else { return 0 }
         return bytes.withUnsafeBytes {
             UInt64(littleEndian: $0.loadUnaligned(fromByteOffset: 0, as: UInt64.self))
         }

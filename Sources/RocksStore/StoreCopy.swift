@@ -22,6 +22,7 @@ public final class StoreCopy: ReadableStore {
     private let options: RocksOptions
     private let database: OpaquePointer
     private let keys: Keychain?
+    private var values: SealedValues?
 
     public init(_ path: String, keys: Keychain? = nil) throws(StoreError) {
         try DatabaseCipher.check(path, keys)
@@ -31,6 +32,7 @@ public final class StoreCopy: ReadableStore {
         guard let opened else { throw .io("\(path): RocksDB returned no database") }
         self.options = options
         self.database = opened
+        self.values = try SealedValues(of: opened, keys)
     }
 
     deinit { rocksdb_close(self.database) }
@@ -75,13 +77,13 @@ public final class StoreCopy: ReadableStore {
         bytesMax: Int,
         to path: String
     ) throws(StoreError) -> Bool {
-        let batch = try RocksBatch()
+        var records: [(key: StoredKey, value: [UInt8])] = []
         var bytes = 0
         for space in [Space.meta, .item] {
             for partition in partitions.sorted() where bytes <= bytesMax {
                 let (start, end) = (PartitionKeys.prefix(partition), PartitionKeys.end(partition))
                 try self.scan(space, from: start, to: end, reverse: false) { key, value in
-                    batch.put(StoredKey(space, Array(key)), Array(value))
+                    records.append((StoredKey(space, Array(key)), Array(value)))
                     bytes += key.count + value.count
                     return bytes <= bytesMax
                 }
@@ -90,11 +92,9 @@ public final class StoreCopy: ReadableStore {
         guard bytes <= bytesMax else { return false }
         try DataDirectory.make(path)
         let database = try Database(path, RocksSettings(keys: self.keys), create: true)
-        let options = rocksdb_writeoptions_create()
-        defer { rocksdb_writeoptions_destroy(options) }
-        rocksdb_writeoptions_disable_WAL(options, 1)
-        try attempt { rocksdb_write(database.pointer, options, batch.pointer, $0) }
-        try database.flush(waits: true)
+        let batch = try RocksBatch()
+        for (key, value) in records { batch.put(key, database.stored(value, at: key)) }
+        try database.writeAndFlush(batch)
         return true
     }
 
@@ -124,7 +124,7 @@ public final class StoreCopy: ReadableStore {
                 let iterator = rocksdb_create_iterator(self.database, options)
                 defer { rocksdb_iter_destroy(iterator) }
                 reverse ? rocksdb_iter_seek_to_last(iterator) : rocksdb_iter_seek_to_first(iterator)
-                walk(iterator, reverse: reverse, visit)
+                try walk(iterator, self.values, reverse: reverse, visit)
                 try attempt { rocksdb_iter_get_error(iterator, $0) }
             }
         }

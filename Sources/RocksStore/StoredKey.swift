@@ -1,3 +1,4 @@
+import CRocksDB
 import Glibc
 import Tables
 
@@ -21,6 +22,22 @@ struct StoredKey: Hashable, Comparable {
 
     /// Where it is said which turn the store is of: no space begins like this.
     static let turn = StoredKey(bytes: [0])
+
+    /// Where an encrypted store has what makes the keys of its values its own.
+    static let salt = StoredKey(bytes: [0, 1])
+
+    /// What a database has here, as it lies there.
+    func value(in database: OpaquePointer, _ options: OpaquePointer?) throws(StoreError) -> [UInt8]?
+    {
+        let slice = try self.bytes.withUnsafeChars { (key) throws(StoreError) in
+            try attempt { rocksdb_get_pinned(database, options, key.baseAddress, key.count, $0) }
+        }
+        guard let slice else { return nil }
+        defer { rocksdb_pinnableslice_destroy(slice) }
+        var length = 0
+        let bytes = rocksdb_pinnableslice_value(slice, &length)
+        return [UInt8](UnsafeRawBufferPointer(start: bytes, count: length))
+    }
 
     static func < (one: StoredKey, other: StoredKey) -> Bool {
         let count = min(one.bytes.count, other.bytes.count)

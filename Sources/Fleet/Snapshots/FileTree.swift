@@ -73,11 +73,7 @@ public enum FileTree {
 
     /// Of such a table nobody can tell without its key whether it is finished.
     private static func isEncrypted(_ path: String) -> Bool {
-        let file = open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { return false }
-        defer { close(file) }
-        var header = [UInt8](repeating: 0, count: FileCipher.headerBytes)
-        return read(file, &header, header.count) == header.count && FileCipher.isHeader(header)
+        FileCipher.isHeader(FileCipher.header(at: path))
     }
 
     public static func copy(_ source: String, bytes: Int, to copy: String) throws(FileError) {

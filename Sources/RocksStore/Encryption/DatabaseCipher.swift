@@ -1,6 +1,5 @@
 import CRocksCipher
 import Ciphers
-import Glibc
 import Tables
 
 /// Has RocksDB encrypt each of its files, keys of items and all.
@@ -45,7 +44,7 @@ final class DatabaseCipher {
     /// Refuses a database that these keys, or none, do not open: RocksDB would call it damaged,
     /// and its owner be told to wipe it.
     static func check(_ directory: String, _ keys: Keychain?) throws(StoreError) {
-        let current = self.header(of: directory + "/CURRENT")
+        let current = FileCipher.header(at: directory + "/CURRENT")
         guard let keys else {
             guard FileCipher.isHeader(current) else { return }
             throw .io("\(directory) is encrypted; its topology needs at-rest: encrypted")
@@ -57,7 +56,7 @@ final class DatabaseCipher {
             )
         }
         for name in try DataDirectory.entries(directory) where !name.hasPrefix("LO") {
-            let header = self.header(of: "\(directory)/\(name)")
+            let header = FileCipher.header(at: "\(directory)/\(name)")
             // RocksDB asserts that it is not.
             guard header.isEmpty || header.count == FileCipher.headerBytes else {
                 throw .corrupt("\(directory)/\(name) is cut short")
@@ -68,14 +67,5 @@ final class DatabaseCipher {
                 throw .io("\(directory) is \(error.message)")
             }
         }
-    }
-
-    private static func header(of path: String) -> [UInt8] {
-        let file = open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { return [] }
-        defer { close(file) }
-        var bytes = [UInt8](repeating: 0, count: FileCipher.headerBytes)
-        let count = read(file, &bytes, bytes.count)
-        return Array(bytes.prefix(max(0, count)))
     }
 }

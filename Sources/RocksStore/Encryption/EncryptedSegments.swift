@@ -53,18 +53,24 @@ public final class EncryptedSegments: SegmentFiles {
     /// Nil for a segment that was made, and never written to.
     private func cipher(_ number: UInt64) throws(StoreError) -> FileCipher? {
         if let cipher = self.ciphers[number] { return cipher }
-        let pages = try self.files.read(number, at: 0, count: 2 * Self.start)
+        let header = try self.files.read(number, at: 0, count: FileCipher.headerBytes)
         do throws(KeyError) {
-            let header = Array(pages.prefix(FileCipher.headerBytes))
             self.ciphers[number] = try FileCipher(header: header, self.keys)
         } catch {
             throw .io("segment \(number) of the log is \(error.message)")
         }
         // Taken for empty it would be dropped, with all that was promised in it.
-        guard self.ciphers[number] != nil || pages.allSatisfy({ $0 == 0 }) else {
-            throw Self.damage(number)
-        }
+        if self.ciphers[number] == nil, try !self.isBlank(number) { throw Self.damage(number) }
         return self.ciphers[number]
+    }
+
+    private func isBlank(_ number: UInt64) throws(StoreError) -> Bool {
+        var offset = 0
+        while true {
+            let bytes = try self.files.read(number, at: offset, count: 1 << 20)
+            guard !bytes.isEmpty, bytes.allSatisfy({ $0 == 0 }) else { return bytes.isEmpty }
+            offset += bytes.count
+        }
     }
 
     private func put(_ bytes: [UInt8], into number: UInt64, at offset: Int) throws(StoreError) {
