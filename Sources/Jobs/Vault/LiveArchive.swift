@@ -76,7 +76,7 @@ struct LiveArchive {
     /// Makes a copy one of the archive's own, from which restores begin.
     func keep(_ copy: TableCopy) throws(JobFailure) {
         try JobFailure.catchingFiles { () throws(FileError) in
-            try Files.write(copy.encoded, to: self.folder.manifest(ofCopy: copy.id))
+            try self.folder.finish(copy)
         }
     }
 

@@ -29,7 +29,7 @@ final class VaultFolder: Vault {
         self.keys = keys
     }
 
-    /// What a log begins with before its blocks.
+    /// What a log or a manifest begins with before its contents.
     private var lead: Int { self.keys == nil ? 0 : FileCipher.headerBytes }
 
     func path(of file: ArchiveFile) -> String { "\(self.path)/log/\(file.text)" }
@@ -76,9 +76,10 @@ final class VaultFolder: Vault {
                 throw .io("cannot read \(path): \(String(cString: strerror(errno)))")
             }
             bytes.removeLast(bytes.count - count)
-            if let keys = self.keys, count > 0 {
-                bytes = try Self.cipher(of: path, descriptor, keys)
-                    .applied(to: bytes, at: range.lowerBound)
+            if self.keys != nil, count > 0 {
+                guard let cipher = try self.cipher(FileCipher.header(of: descriptor), of: path)
+                else { throw .damaged("\(path) does not name its key") }
+                bytes = cipher.applied(to: bytes, at: range.lowerBound)
             }
             self.chunk = (file, range.lowerBound..<range.lowerBound + count, bytes)
         }
@@ -88,21 +89,34 @@ final class VaultFolder: Vault {
         )
     }
 
-    private static func cipher(of path: String, _ file: Int32, _ keys: Keychain)
-        throws(ArchiveError) -> FileCipher
-    {
-        var header = [UInt8](repeating: 0, count: FileCipher.headerBytes)
-        _ = pread(file, &header, header.count, 0)
+    /// Nil without keys, or without a header.
+    private func cipher(_ header: [UInt8], of path: String) throws(ArchiveError) -> FileCipher? {
+        guard let keys = self.keys else { return nil }
         do throws(KeyError) {
-            if let cipher = try FileCipher(header: header, keys) { return cipher }
+            return try FileCipher(header: header, keys)
         } catch {
             throw .io("\(path) is \(error.message)")
         }
-        throw .damaged("\(path) does not name its key")
     }
 
-    func copies() -> [[UInt8]] {
-        self.copyIDs.compactMap { try? Files.read(self.manifest(ofCopy: $0)) }
+    func copies() throws(ArchiveError) -> [[UInt8]] {
+        var manifests: [[UInt8]] = []
+        for path in self.copyIDs.map(self.manifest) {
+            guard let bytes = try? Files.read(path) else { continue }
+            // Without a header it is plain, or damaged: who decodes it will tell.
+            let cipher = try self.cipher(Array(bytes.prefix(self.lead)), of: path)
+            manifests.append(cipher?.applied(to: Array(bytes[self.lead...]), at: 0) ?? bytes)
+        }
+        return manifests
+    }
+
+    /// Finishes a copy.
+    ///
+    /// Its manifest is encrypted too: partitions may be cut at the key of an item.
+    func finish(_ copy: TableCopy) throws(FileError) {
+        let cipher = self.keys.map(FileCipher.init)
+        let bytes = cipher.map { $0.header + $0.applied(to: copy.encoded, at: 0) } ?? copy.encoded
+        try Files.write(bytes, to: self.manifest(ofCopy: copy.id))
     }
 
     func store(_ name: String, of copy: UInt64) throws(ArchiveError) -> any ReadableStore {
@@ -167,7 +181,7 @@ final class VaultFolder: Vault {
                 try Files.link("\(from)/\(name)", to: "\(to)/\(name)")
             }
         }
-        try Files.write(table.copy.encoded, to: self.manifest(ofCopy: id))
+        try self.finish(table.copy)
     }
 }
 
