@@ -16,6 +16,8 @@ final class Scratch {
             try Files.remove(path)
             try Files.createDirectory(path)
         }
+        // Whose data will lie in it is not known yet: they may be of a closed cluster.
+        guard chmod(path, 0o700) == 0 else { throw ClusterError(file: FileError("close", path)) }
     }
 
     deinit { try? Files.remove(self.path) }

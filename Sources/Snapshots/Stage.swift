@@ -39,6 +39,7 @@ struct Stage {
             )
         }
         _ = try Manifest.charter(in: staged.path)
+        try staged.checkOpens(with: directory)
         _ = try Admission(self.topology, cluster: origin, in: staged, isFresh: false, reader)
         let keepsFunctions = trusts || copy.isOwn
         if !keepsFunctions { self.withheld = Self.functions(in: staged.functions) }

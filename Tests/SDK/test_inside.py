@@ -171,6 +171,8 @@ def test_no_file_tells_an_item_and_all_come_back(closed):
     put(closed, "hidden", 4)
     closed.atoll("snapshot", "load", "kept")
     assert [count(closed, "hidden", region) for region in (US, EU)] == [3, 3]
+    manifests = list(closed.cluster_directory.glob("vault/**/manifest"))
+    assert manifests and all(path.read_bytes().startswith(b"atollenc") for path in manifests)
     closed.stop()
     assert telling(closed) == []
     closed.start()
@@ -189,6 +191,29 @@ def test_another_key_is_no_damage(closed):
     assert refused.returncode != 0 and "encrypted with key" in said and "--wipe" not in said
     keys.write_text(right)
     closed.start()
+    assert count(closed, table) == 1
+
+
+def test_keys_that_are_deleted_are_written_again(closed):
+    files = {path: path.read_bytes() for path in (
+        closed.cluster_directory / name for name in ("storage.keys", "cluster.key"))}
+    for path in files:
+        path.unlink()
+    wait_until(lambda: all(
+        path.exists() and path.read_bytes() == held for path, held in files.items()), 20, "the keys")
+    assert {stat.S_IMODE(path.stat().st_mode) for path in files} == {0o600}
+
+
+def test_a_snapshot_whose_keys_are_missing_leaves_the_cluster_as_it_is(closed):
+    table = closed.new_table()
+    closed.atoll("snapshot", "save", "locked")
+    put(closed, table, 1)
+    keys = closed.cluster_directory / "storage.keys"
+    right = keys.read_text()
+    keys.write_text("ab" * 32)
+    refused = closed.atoll("snapshot", "load", "locked", check=False)
+    keys.write_text(right)
+    assert refused.returncode != 0 and "the snapshot does not open" in refused.stderr
     assert count(closed, table) == 1
 
 

@@ -169,7 +169,7 @@ private struct TableCensus {
                     continue
                 }
                 do throws(ClusterError) {
-                    let keys = Files.exists(directory.storageKeys) ? directory.storageKeys : nil
+                    let keys = directory.isEncrypted(node) ? directory.storageKeys : nil
                     let catalog = try reader.catalog(directory.dataDirectory(node), keys)
                     // The node that was ahead knows what the others were about to hear.
                     if catalog.version >= version {

@@ -31,6 +31,12 @@ struct Locks {
             + (self.storageKeys.map { ["--storage-keys", $0] } ?? [])
     }
 
+    /// Of the files without which no node starts.
+    var keepers: [KeyKeeper] {
+        [self.isClosedInside ? self.directory.clusterKey : nil, self.storageKeys]
+            .compactMap { $0.map(KeyKeeper.init) }
+    }
+
     /// Makes what is missing, before any process of the cluster runs.
     func prepare() throws(ClusterError) {
         unlink(self.directory.clusterKey)
@@ -65,17 +71,11 @@ struct Locks {
 
     /// With the root's, for the programs that Atoll starts; a file that is there stays as it is.
     private func beginKeys() throws(ClusterError) {
-        let path = self.directory.keysFile
-        let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard file >= 0 else {
-            if errno == EEXIST { return }
-            throw ClusterError(FileError("make", path))
-        }
-        defer { close(file) }
         let keys: JSONValue = ["root": NewKey.json("AKIA")]
-        guard Files.write(Array((keys.pretty() + "\n").utf8), to: file), fsync(file) == 0 else {
-            let error = FileError("write", path)
-            unlink(path)
+        let text = Array((keys.pretty() + "\n").utf8)
+        do throws(FileError) {
+            _ = try Files.createSecret(text, at: self.directory.keysFile)
+        } catch {
             throw ClusterError(error)
         }
     }

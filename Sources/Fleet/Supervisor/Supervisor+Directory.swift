@@ -26,6 +26,7 @@ extension Supervisor {
             throw ClusterError(error)
         }
         try self.locks.prepare()
+        self.keyKeepers = self.locks.keepers
     }
 
     /// A start that names another file must not open closed data in silence.
@@ -49,6 +50,9 @@ extension Supervisor {
     /// Sees to it that a process which is about to start finds its files as they should be.
     func prepareFiles(of node: NodeProcess? = nil) throws(ClusterError) {
         guard !self.hasLostDirectory else { throw self.lossOfDirectory }
+        for place in self.keyKeepers.indices {
+            if let news = self.keyKeepers[place].keep() { self.note(self.style.red(news), .node) }
+        }
         do throws(FileError) {
             try self.saveCharter()
             try self.keep(self.topologyText, at: self.directory.topologyFile)

@@ -61,6 +61,7 @@ public struct SupervisorOptions: Sendable {
     var programs: ProgramChoice
     /// The bytes of the file.
     var topologyText: [UInt8] = []
+    var keyKeepers: [KeyKeeper] = []
     var isStateSaved = true
     var ports: ClusterPorts
     let directory: ClusterDirectory
