@@ -311,9 +311,14 @@ final class ClientConnection {
     private func joinChunks(of request: HTTPRequest) throws(HTTPError) {
         let bytes = self.parser.bytes
         guard let body = ChunkedBody(request, bytes) else { return }
+        // What follows is copied for each such request. A client that has sent much ahead hears
+        // that this one is the last, and sends the others again.
+        let isLast = self.parser.pendingBytes > self.gateway.limits.shortRequestBytes
+        let following = bytes.suffix(isLast ? 0 : self.parser.pendingBytes)
         var parser = RequestParser()
-        parser.append(body.joined(request, bytes) + bytes.suffix(self.parser.pendingBytes))
-        guard let joined = try parser.next() else { return }
+        parser.append(body.joined(request, bytes) + following)
+        guard var joined = try parser.next() else { return }
+        if isLast { joined.keepsAlive = false }
         (self.parser, self.request, self.chunked) = (parser, joined, (request, bytes))
     }
 

@@ -229,6 +229,14 @@ def test_each_chunk_may_have_its_signature(cluster, table):
         assert refusal(request.send()) == MISMATCH
 
 
+def test_who_sends_many_chunked_requests_ahead_is_told_to_stop(cluster, table):
+    request, _ = in_signed_chunks(cluster.root, put(table, "ahead"))
+    with rawhttp.Connection(request.port) as connection:
+        connection.send(request.bytes() * 500)
+        answers = (connection.answer() for _ in range(500))
+        assert any(answer.headers.get("connection") == "close" for answer in answers)
+
+
 def test_a_compressed_body_is_signed_as_sent_and_judged_as_meant(cluster, table):
     user = cluster.user(
         allow("PutItem", "*", {"ForAllValues:StringEquals": {"dynamodb:LeadingKeys": ["packed"]}}))
