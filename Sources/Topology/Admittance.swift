@@ -7,6 +7,9 @@ public struct Admittance {
     private var authority: String?
     private var keys = JSONValue.null
 
+    /// Names a key that was the cluster's at its start: who loses it must not get the root's.
+    public static let formerKey = "ATOLL_KEY_AT_START"
+
     /// `read` gives the bytes of a file in the cluster's `directory`.
     public init(_ settings: SecuritySettings, directory: String, read: (String) -> [UInt8]?) {
         self.settings = settings
@@ -27,7 +30,15 @@ public struct Admittance {
         let users = (self.keys["users"]?.members ?? []).map(\.value)
         let holders = [self.keys["root"] ?? .null] + users + (self.keys["sessions"]?.array ?? [])
         let id = environment["AWS_ACCESS_KEY_ID"] ?? ""
-        return self.settings.signatures == .checked && !holders.contains { $0["key"]?.string == id }
+        return self.settings.signatures == .checked && environment[Self.formerKey] != id
+            && !holders.contains { $0["key"]?.string == id }
+    }
+
+    /// The key of a user or a session of this cluster that an environment names.
+    public func limitedKey(in environment: ClientEnvironment) -> String? {
+        let id = environment["AWS_ACCESS_KEY_ID"]
+        return self.isKeyLacking(in: environment) || id == self.keys["root"]?["key"]?.string
+            ? nil : id
     }
 
     /// With the authority, and with the root's key unless it has another of this cluster.

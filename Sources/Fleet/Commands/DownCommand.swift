@@ -24,6 +24,7 @@ public enum DownCommand {
         _ state: ClusterState,
         _ console: Console
     ) throws(ClusterError) -> Int32 {
+        state.mindItsInside()
         do throws(ClusterError) {
             _ = try ControlClient(cluster: state).ask("POST", "/v1/shutdown")
         } catch {

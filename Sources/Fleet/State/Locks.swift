@@ -78,6 +78,9 @@ struct Locks {
         } catch {
             throw ClusterError(error)
         }
+        // Nodes inherit it, for their triggers. The root's own key may be replaced.
+        let door = Admittance(self.settings, directory: self.directory.path) { try? Files.read($0) }
+        if let id = door.limitedKey(in: .current) { setenv(Admittance.formerKey, id, 1) }
     }
 
     private func addKey(to path: String) throws(ClusterError) {
