@@ -33,7 +33,7 @@ def headers(operation, region):
     signed = "content-type;host;x-amz-date;x-amz-target"
     service = "DynamoDBStreams" if operation in STREAM_OPERATIONS else "DynamoDB"
     return [
-        ("Host", f"dynamodb.{region}.amazonaws.com"),
+        ("Host", "localhost"),
         ("Accept-Encoding", "identity"),
         ("X-Amz-Target", f"{service}_20120810.{operation}"),
         ("Content-Type", "application/x-amz-json-1.0"),
