@@ -122,7 +122,10 @@ struct KeysCommand {
 
     func rotate() throws(ClusterError) {
         guard self.house.settings?.atRest == .encrypted else {
-            throw ClusterError("the data are not encrypted", hint: House.hint("at-rest: encrypted"))
+            throw ClusterError(
+                "the data are not encrypted",
+                hint: House.hint("at-rest: encrypted") + " --fresh, which empties all tables"
+            )
         }
         let path = self.house.directory.storageKeys
         do throws(KeyError) {

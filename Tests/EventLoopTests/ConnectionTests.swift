@@ -181,7 +181,7 @@ struct ConnectionTests {
     @Test("a gentle close lets a peer that is still sending read the answer")
     func closeGently() throws {
         let loop = try EventLoop()
-        let request = patterned(8 << 20)
+        let request = [UInt8](repeating: 1, count: 8 << 20)
         var answer: [UInt8] = []
         var closes: [LoopError?] = []
         try connectedPair(loop) { client, server in

@@ -80,7 +80,8 @@ public struct StatusView {
         let gateway = self.json["gateway"] ?? .null
         let state = gateway["state"]?.string ?? "?"
         let port = gateway["port"]?.int ?? 0
-        var text = state == "ready" ? "http://127.0.0.1:\(port)" : self.style.red(state)
+        let scheme = self.json["scheme"]?.string ?? "http"
+        var text = state == "ready" ? "\(scheme)://127.0.0.1:\(port)" : self.style.red(state)
         guard let end = gateway["lastEnd"], let how = end["how"]?.string else { return text }
         let ago = Figures.duration((end["agoMs"]?.uint64 ?? 0) * 1_000_000)
         let restarts = gateway["restarts"]?.int ?? 0

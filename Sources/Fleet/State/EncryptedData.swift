@@ -20,7 +20,8 @@ extension ClusterDirectory {
             throw ClusterError(
                 "the snapshot does not open: \(error.message)",
                 hint: "Add the keys of the cluster that saved it: "
-                    + "(umask 077; cat ITS/storage.keys >> \(target.storageKeys))"
+                    + "(umask 077; cat ITS/storage.keys >> \(target.storageKeys)); "
+                    + "and afterwards have one of your own again: atoll keys rotate"
             )
         }
     }

@@ -5,6 +5,13 @@ import HTTP
 import Topology
 
 extension ClusterState {
+    /// Where clients can ask.
+    public var clientAddress: String {
+        let file = ClusterDirectory(path: self.directory).topologyFile
+        let tls = (try? Topology.load(nameOrPath: file, defaultName: "atoll"))?.security.tls
+        return "\(tls == .required ? "https" : "http")://127.0.0.1:\(self.gatewayPort)"
+    }
+
     /// Before a command asks the cluster: where its inside is closed, no other user is talked to.
     public func mindItsInside() {
         // Each start leaves that file only there.

@@ -42,7 +42,7 @@ extension Supervisor {
         )
     }
 
-    fileprivate var scheme: String { self.topology.security.tls == .off ? "http" : "https" }
+    var scheme: String { self.topology.security.tls == .off ? "http" : "https" }
 
     /// The file of who has signed the endpoints' certificate, if the cluster has it.
     private var authority: String? {

@@ -70,7 +70,7 @@ struct Leftovers {
         -> String
     {
         // With its address, so that no copied line reaches the real service.
-        "aws dynamodb \(operation) --endpoint-url http://127.0.0.1:\(errand.cluster.gatewayPort) "
+        "aws dynamodb \(operation) --endpoint-url \(errand.cluster.clientAddress) "
             + "--region \(region) --table-name \(name)"
     }
 
