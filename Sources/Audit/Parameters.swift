@@ -18,12 +18,18 @@ public enum Parameters {
         case .array(let list): .array(list.map(self.ofControl))
         case .object(let members):
             .object(
-                members.filter { $0.name != "ExpressionAttributeValues" }.map {
+                self.withoutTwins(members).filter { $0.name != "ExpressionAttributeValues" }.map {
                     JSONValue.Member(self.name($0.name), self.ofControl($0.value))
                 }
             )
         case .null, .bool, .number, .string: json
         }
+    }
+
+    /// Drops `name` beside `Name`, which the service reads: with both a record would be no JSON.
+    private static func withoutTwins(_ members: [JSONValue.Member]) -> [JSONValue.Member] {
+        let taken = Set(members.filter { self.isCapital($0.name) }.map { self.name($0.name) })
+        return members.filter { !taken.contains($0.name) }
     }
 
     /// `keyNames` tells which attributes of a table's items are its key.
@@ -91,8 +97,11 @@ public enum Parameters {
 
     /// `tableName`, `sSESpecification`: only the first letter changes.
     private static func name(_ name: String) -> String {
-        name.prefix(1).lowercased() + name.dropFirst()
+        guard self.isCapital(name), let first = name.utf8.first else { return name }
+        return String(decoding: [first | 0x20] + name.utf8.dropFirst(), as: UTF8.self)
     }
+
+    private static func isCapital(_ name: String) -> Bool { 65...90 ~= name.utf8.first ?? 0 }
 
     private static func names(of map: JSONValue) -> JSONValue {
         .array((map.members ?? []).map { .string($0.name) })
