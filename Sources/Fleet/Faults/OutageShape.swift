@@ -61,12 +61,12 @@ public struct Outage: Equatable, Sendable {
             throw Self.mismatch(arguments, "--error \(error ?? "")", .errors)
         }
         let latency = try arguments.count("latencyUs")
+        guard latency <= TopologyLimits.latencyMax / 1_000 else {
+            throw FaultError("a delay of more than a minute is too much")
+        }
         guard latency == 0 || shape == .slow else {
             let text = Quantity.text(nanoseconds: latency * 1_000)
             throw Self.mismatch(arguments, "--latency \(text)", .slow)
-        }
-        guard latency <= TopologyLimits.latencyMax / 1_000 else {
-            throw FaultError("a delay of more than a minute is too much")
         }
         if shape == .errors { self.error = error ?? Self.errorDefault }
         if shape == .slow { self.latency = latency == 0 ? Self.latencyDefault : latency * 1_000 }
