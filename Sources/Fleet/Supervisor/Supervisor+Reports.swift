@@ -63,9 +63,8 @@ extension Supervisor {
             ),
             "topology": .string(self.topology.path),
             "uptimeMs": .integer((now - self.startedAt) / 1_000_000),
-            "gatewayPort": .integer(self.ports.gateway),
-            "gateway": gateway, "scheme": .string(self.scheme),
-            "regions": .array(regions), "dax": .array(dax),
+            "gatewayPort": .integer(self.ports.gateway), "scheme": .string(self.scheme),
+            "gateway": gateway, "regions": .array(regions), "dax": .array(dax),
             "programs": self.programs.json(
                 zip(self.nodes, answers).filter { !$0.0.isGone }.map { ($0.name, $1) }
             ),
