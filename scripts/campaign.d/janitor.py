@@ -1,0 +1,18 @@
+"""Cleaning up that happens also after `kill -9`."""
+import contextlib
+import subprocess
+
+# Removes a folder into which somebody may still write a last line.
+REMOVE = 'rm -rf "$1" || { sleep 2; rm -rf "$1"; }'
+
+
+@contextlib.contextmanager
+def at_the_end(script, *arguments):
+    """Has a shell run the script when this block is left, or this process is gone."""
+    shell = subprocess.Popen(
+        ["sh", "-c", f"read _; {script}", "janitor", *arguments], stdin=subprocess.PIPE,
+        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
+    try:
+        yield
+    finally:
+        shell.communicate()
