@@ -24,7 +24,15 @@ public final class EventLoop {
     deinit { self.state.shutDown() }
 
     /// The monotonic clock in nanoseconds, read afresh.
-    public var now: UInt64 { uv_hrtime() }
+    public var now: UInt64 { uv_hrtime() &+ self.state.origin }
+
+    /// What ``now`` would have shown when the machine was switched on.
+    ///
+    /// Processes on several hosts agree on one clock by it. Set it before anything reads that.
+    public var origin: UInt64 {
+        get { self.state.origin }
+        set { self.state.origin = newValue }
+    }
 
     /// The number of the turn under way.
     public var turn: UInt64 { self.state.turn }
@@ -65,6 +73,8 @@ final class LoopState {
     /// Zero-delay timers made inside timer callbacks would starve I/O.
     var isInTimers = false
     var acceptsOwnUserOnly = false
+    @exclusivity(unchecked) var origin: UInt64 = 0
+    var hostBook: HostBook?
     private(set) var isShutDown = false
     @exclusivity(unchecked) private var unflushed: [TCPConnection] = []
 

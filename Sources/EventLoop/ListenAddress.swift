@@ -8,6 +8,9 @@ public struct ListenAddress: Equatable, Sendable {
     /// 127.0.0.1: nobody but this machine.
     public static let loopback = ListenAddress(bits: 0x7F00_0001)
 
+    /// 0.0.0.0: whoever reaches this machine.
+    public static let every = ListenAddress(bits: 0)
+
     private init(bits: UInt32) { self.bits = bits }
 
     init(_ socket: sockaddr_in) { self.bits = UInt32(bigEndian: socket.sin_addr.s_addr) }

@@ -23,7 +23,7 @@ public final class LoopAlarm: LoopHandle {
         guard self.isOpen, self.deadline != deadline else { return }
         self.deadline = deadline
         // Zero would disarm, and the kernel refuses seconds beyond its range.
-        let bounded = min(max(1, deadline), UInt64(Int64.max))
+        let bounded = min(max(1, deadline - min(deadline, self.state.origin)), UInt64(Int64.max))
         var setting = itimerspec()
         setting.it_value.tv_sec = Int(bounded / 1_000_000_000)
         setting.it_value.tv_nsec = Int(bounded % 1_000_000_000)

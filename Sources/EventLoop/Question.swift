@@ -37,10 +37,11 @@ extension EventLoop {
             case .success(let tcp):
                 guard open.done != nil else { return tcp.abort() }
                 open.tcp = tcp
+                open.sentAt = self.now
                 tcp.onRead = { if read($0) { open.end(nil) } }
                 tcp.onClose = { open.end($0 == nil ? .closed : .broken) }
                 tcp.write(question)
-            case .failure(let error): open.end(.unreachable(error))
+            case .failure(let error): open.end(error.isTimeout ? .timedOut : .unreachable(error))
             }
         }
         return open
@@ -52,6 +53,8 @@ public final class OpenQuestion {
     fileprivate var done: ((QuestionFailure?) -> Void)?
     fileprivate var tcp: TCPConnection?
     fileprivate var timer: LoopTimer?
+    /// When the connection stood and the question left; nil before.
+    public fileprivate(set) var sentAt: UInt64?
 
     fileprivate init(_ done: @escaping (QuestionFailure?) -> Void) { self.done = done }
 

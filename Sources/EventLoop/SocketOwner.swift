@@ -90,8 +90,10 @@ private struct SocketQuery {
 }
 
 extension TCPConnection {
-    /// Who has connected; asks the kernel each time.
-    public var caller: SocketOwner { self.ownerOfPeer(wasDialled: false) }
+    /// Who has connected; asks the kernel each time, unless the caller has proved the hosts' key.
+    public var caller: SocketOwner {
+        self.cipher == nil ? self.ownerOfPeer(wasDialled: false) : .own
+    }
 
     func ownerOfPeer(wasDialled: Bool) -> SocketOwner {
         guard let local = self.address(by: uv_tcp_getsockname),

@@ -41,6 +41,9 @@ public final class TCPConnection: LoopHandle {
     private var isReading = false
     @exclusivity(unchecked) private var inflight: WriteRequest?
     private var closeReason: LoopError?
+    /// Nil within a machine.
+    @exclusivity(unchecked) var cipher: (any StreamCipher)?
+    var onEstablished: (() -> Void)?
 
     init(_ state: LoopState) throws(LoopError) {
         super.init(state, UV_TCP)
@@ -79,7 +82,11 @@ public final class TCPConnection: LoopHandle {
 
     /// Hands the buffered output to the kernel now instead of at the turn's end.
     public func flush() {
-        guard let stream = self.stream, self.inflight == nil, !self.outbound.isEmpty else { return }
+        guard let stream = self.stream, self.inflight == nil else { return }
+        if let cipher = self.cipher, !cipher.encrypt(&self.outbound, from: 0) {
+            return self.fail(LoopError(UV_EPROTO.rawValue, while: "write to a connection"))
+        }
+        guard !self.outbound.isEmpty else { return }
         let count = self.outbound.count
         let sent = self.outbound.withUnsafeMutableBytes { raw -> Int in
             // uv_buf_t counts in 32 bits on some systems; longer output takes another round.
@@ -183,7 +190,9 @@ public final class TCPConnection: LoopHandle {
     private func received(_ count: Int, _ base: UnsafeMutablePointer<CChar>?) {
         if count > 0 {
             if self.isClosing { return }
-            self.onRead?(UnsafeRawBufferPointer(start: base, count: count))
+            let bytes = UnsafeRawBufferPointer(start: base, count: count)
+            if let cipher = self.cipher { return self.received(bytes, by: cipher) }
+            self.onRead?(bytes)
         } else if count != Int(UV_EOF.rawValue) {
             self.fail(LoopError(Int32(count), while: "read from a connection"))
         } else if self.wasReset {
@@ -201,7 +210,7 @@ public final class TCPConnection: LoopHandle {
             && error == ECONNRESET
     }
 
-    private var descriptor: uv_os_fd_t? {
+    var descriptor: uv_os_fd_t? {
         guard let stream = self.stream else { return nil }
         var descriptor: uv_os_fd_t = -1
         let handle = UnsafeMutableRawPointer(stream).assumingMemoryBound(to: uv_handle_t.self)
@@ -292,6 +301,7 @@ public final class TCPConnection: LoopHandle {
         self.onEnd = nil
         self.onClose = nil
         self.onDrain = nil
+        self.onEstablished = nil
         self.outbound = []
         if !self.state.isShutDown { onClose?(self.closeReason) }
     }

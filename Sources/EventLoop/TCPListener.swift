@@ -7,6 +7,8 @@ public final class TCPListener: LoopHandle {
 
     private(set) public var port: UInt16 = 0
     private var onAccept: ((TCPConnection) -> Void)?
+    /// Nil unless the port is one of the loop's ``HostBook``.
+    private var strangers: Strangers?
 
     private init(_ state: LoopState, _ onAccept: @escaping (TCPConnection) -> Void)
         throws(LoopError)
@@ -26,9 +28,11 @@ public final class TCPListener: LoopHandle {
         _ onAccept: @escaping (TCPConnection) -> Void
     ) throws(LoopError) -> TCPListener {
         let listener = try TCPListener(state, onAccept)
+        let book = state.hostBook.flatMap { $0.hosts[port] == nil ? nil : $0 }
+        listener.strangers = book.map(Strangers.init)
         do {
             if isShared { try listener.share() }
-            try listener.listen(address, port)
+            try listener.listen(book?.address ?? address, port)
         } catch {
             listener.close()
             throw error
@@ -80,19 +84,23 @@ public final class TCPListener: LoopHandle {
         else { return }
         guard let accepted = connection.stream, uv_accept(stream, accepted) == 0,
             let onAccept = self.onAccept,
-            !self.state.acceptsOwnUserOnly || connection.caller == .own
+            self.strangers != nil || !self.state.acceptsOwnUserOnly || connection.caller == .own
         else {
             connection.abort()
             return
         }
         connection.disableDelay()
-        onAccept(connection)
+        if let strangers = self.strangers {
+            strangers.examine(connection) { (self.onAccept ?? { $0.abort() })(connection) }
+        } else {
+            onAccept(connection)
+        }
         connection.resumeReading()
     }
 }
 
 /// One attempt to connect.
-private final class ConnectRequest {
+final class ConnectRequest {
     private let connection: TCPConnection
     private let address: ListenAddress
     private let port: UInt16
@@ -172,9 +180,10 @@ extension EventLoop {
         try TCPListener.start(self.state, address, port: port, isShared: isShared, onAccept)
     }
 
-    /// Connects to a local port; `done` is called from the loop and sets the callbacks.
+    /// Connects to a port of this machine, or of the ``HostBook``.
     ///
-    /// With `ofAnyUser` ``Dialling/keepToOwnUser()`` does not count.
+    /// `done` is called from the loop and sets the callbacks. With `ofAnyUser`
+    /// ``Dialling/keepToOwnUser()`` does not count.
     public func connect(
         port: UInt16,
         at address: ListenAddress = .loopback,
@@ -187,6 +196,9 @@ extension EventLoop {
         } catch {
             self.timer(afterNanoseconds: 0) { done(.failure(error)) }
             return
+        }
+        if let book = self.state.hostBook, let host = book.hosts[port], !ofAnyUser {
+            return HostDial(connection, to: host, port: port, done).start(by: book)
         }
         let wantsOwnUser = Dialling.isKeptToOwnUser && !ofAnyUser
         ConnectRequest(connection, address, port, wantsOwnUser: wantsOwnUser, done).submit()

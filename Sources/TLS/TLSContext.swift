@@ -4,6 +4,8 @@ import CTLS
 public struct TLSError: Error, Equatable, Sendable {
     public let message: String
 
+    init(message: String) { self.message = message }
+
     /// Takes OpenSSL's first reason, and forgets the others.
     init(_ action: String) {
         let reason = ERR_reason_error_string(ERR_get_error()).map { ": " + String(cString: $0) }

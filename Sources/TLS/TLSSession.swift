@@ -1,7 +1,8 @@
 import CTLS
+import EventLoop
 
 /// One side of one connection, without its socket: bytes go in, and bytes come out.
-final class TLSSession {
+final class TLSSession: StreamCipher {
     private let context: TLSContext
     private let ssl: OpaquePointer
     /// What has arrived and OpenSSL has not taken; empty outside ``decrypt(_:_:)``.

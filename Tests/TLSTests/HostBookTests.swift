@@ -1,0 +1,55 @@
+import EventLoop
+import TLS
+import Testing
+
+@Suite("Connections between hosts")
+struct HostBookTests {
+    private static let message = (0..<3_000_000).map { UInt8(truncatingIfNeeded: $0 % 251) }
+
+    /// A loop to which a free port is one of `host`, and that port.
+    private static func loop(host: String) throws -> (EventLoop, UInt16) {
+        // It stays bound, so nobody else is given it; all of 127.0.0.0/8 is this machine.
+        let loop = try EventLoop()
+        let port = try loop.listen(port: 0, at: #require(ListenAddress("127.0.0.2"))) { _ in }.port
+        let key = [UInt8](repeating: 7, count: 32)
+        loop.hostBook = try HostBook(hosts: [port: host], listensAt: .loopback, key: key)
+        return (loop, port)
+    }
+
+    @Test("a host is found by its name, and all that is written arrives, both ways")
+    func echo() throws {
+        let (loop, port) = try Self.loop(host: "localhost")
+        _ = try loop.listen(port: port) { connection in
+            #expect(connection.caller == .own)
+            connection.onRead = { connection.write($0) }
+        }
+        var heard: [UInt8] = []
+        loop.connect(port: port) { result in
+            guard let connection = try? result.get() else { return loop.stop() }
+            #expect(connection.distance != nil)
+            connection.onRead = {
+                heard += $0
+                if heard.count == Self.message.count { loop.stop() }
+            }
+            connection.onClose = { _ in loop.stop() }
+            connection.write(Self.message)
+        }
+        loop.run()
+        #expect(heard == Self.message)
+    }
+
+    @Test("who has another key is told so, and the listener hears of nobody")
+    func otherKey() throws {
+        let (loop, port) = try Self.loop(host: "127.0.0.1")
+        _ = try loop.listen(port: port) { _ in Issue.record("a stranger was let in") }
+        let other = [UInt8](repeating: 8, count: 32)
+        loop.hostBook = try HostBook(hosts: [port: "127.0.0.1"], listensAt: .loopback, key: other)
+        var failure: LoopError?
+        loop.connect(port: port) { result in
+            if case .failure(let error) = result { failure = error }
+            loop.stop()
+        }
+        loop.run()
+        #expect(failure?.isOfOtherKey == true, "\(String(describing: failure))")
+    }
+}
