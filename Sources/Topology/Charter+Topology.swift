@@ -92,7 +92,9 @@ extension Topology {
                 zone: charter.zone(of: node),
                 clientPort: port(self.firstPorts.clients),
                 peerPort: port(self.firstPorts.peers),
-                clock: self.node(named: name)?.clock ?? known[node.rank]?.clock ?? .exact
+                clock: self.node(named: name)?.clock ?? known[node.rank]?.clock ?? .exact,
+                host: self.node(named: name)?.host,
+                agentPort: port(self.firstPorts.agents)
             )
         }
         numbered.regions = charter.regionNames.enumerated().map { rank, name in

@@ -8,7 +8,7 @@ extension Topology {
         "ttl-sweep", "item-collection-limit", "eventual-reads", "shard-age", "stream-retention",
         "stream-limit", "kinesis", "split-size", "split-read-units", "split-write-units",
         "split-after", "merge-after", "capacity", "backup-limit", "s3", "export-period", "dax",
-        "global-endpoint", "time", "security",
+        "global-endpoint", "time", "security", "hosts",
     ]
 
     /// Every key at every level, each once; the manual names them all.
@@ -113,7 +113,13 @@ extension TopologyReader {
         let clocks = self.clocks(fields["clocks"])
         let names = self.hasAllRegions ? self.regions.map(\.name) : nil
         let routing = self.routing(fields["global-endpoint"], over: nil, regions: names)
-        let ports = self.ports(fields["ports"], line: root.line, isRouted: routing != nil)
+        let hosts = self.hosts(fields["hosts"])
+        let ports = self.ports(
+            fields["ports"],
+            line: root.line,
+            isRouted: routing != nil,
+            hasHosts: !hosts.isEmpty
+        )
         let defaultRegion = self.defaultRegion(fields["default-region"])
         guard self.faults.isEmpty else { return nil }
         var topology = Topology(
@@ -130,21 +136,17 @@ extension TopologyReader {
             controlPort: UInt16(ports.first("control")),
             globalPort: UInt16(ports.first("global")),
             dnsPort: UInt16(ports.first("dns")),
-            firstPorts: Topology.FirstPorts(
-                regions: UInt16(ports.first("regions")),
-                clients: UInt16(ports.first("nodes")),
-                peers: UInt16(ports.first("peers")),
-                dax: UInt16(ports.first("dax"))
-            ),
+            firstPorts: ports.firsts,
             zoneLatency: self.network.zoneLatency,
             regionLinks: self.network.links
         )
         topology.routing = routing
         topology.security = self.security(fields["security"])
+        self.checkHosts(fields["hosts"], with: topology.security)
         topology.tables = self.tables(fields)
         topology.replication = self.replication(fields["replication"])
         guard self.faults.isEmpty else { return nil }
-        topology.number(self.regions, ports: ports, clocks: clocks)
+        topology.number(self.regions, ports: ports, clocks: clocks, hosts: hosts)
         return topology
     }
 
@@ -194,7 +196,8 @@ extension Topology {
     fileprivate mutating func number(
         _ drafts: [RegionDraft],
         ports: PortsDraft,
-        clocks: [String: ClockSettings]
+        clocks: [String: ClockSettings],
+        hosts: [String: String]
     ) {
         for (rank, draft) in drafts.enumerated() {
             let region = RegionID(UInt8(rank))
@@ -210,7 +213,9 @@ extension Topology {
                         zone: draft.zone(ofNode: index),
                         clientPort: UInt16(ports.first("nodes") + number),
                         peerPort: UInt16(ports.first("peers") + number),
-                        clock: clocks[name] ?? .exact
+                        clock: clocks[name] ?? .exact,
+                        host: hosts[name],
+                        agentPort: UInt16(clamping: ports.first("agents") + number)
                     )
                 )
             }

@@ -72,6 +72,7 @@ public struct Topology: Equatable, Sendable {
         var clients: UInt16
         var peers: UInt16
         var dax: UInt16
+        var agents: UInt16
     }
 
     /// One replica node process.
@@ -86,6 +87,10 @@ public struct Topology: Equatable, Sendable {
         /// Where other nodes connect.
         public var peerPort: UInt16
         public var clock: ClockSettings
+        /// A name or an IPv4 address; nil where the cluster runs on one machine.
+        public var host: String?
+        /// Where its agent answers, if it has a host.
+        public var agentPort: UInt16
 
         /// It only keeps its id taken.
         public var isGone: Bool { self.peerPort == 0 }

@@ -71,7 +71,7 @@ public struct TopologyFiles: Sendable {
     // MARK: Files
 
     /// All bytes of a file, or one byte more than is allowed, which the parser then refuses.
-    static func bytes(of path: String) throws(TopologyError) -> [UInt8] {
+    public static func bytes(of path: String) throws(TopologyError) -> [UInt8] {
         guard let file = fopen(path, "rb") else {
             throw TopologyError(path: path, "cannot be opened: \(Self.errorText())")
         }

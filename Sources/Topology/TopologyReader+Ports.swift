@@ -28,7 +28,8 @@ struct PortsDraft {
         regionCount: Int,
         nodeCount: Int,
         daxCount: Int = 0,
-        isRouted: Bool = false
+        isRouted: Bool = false,
+        hasHosts: Bool = false
     ) -> PortsDraft {
         PortsDraft(runs: [
             Run(key: "gateway", first: 8_000, count: 1),
@@ -39,22 +40,36 @@ struct PortsDraft {
             Run(key: "dax", first: 8_300, count: daxCount * DaxSettings.portsPerCluster),
             Run(key: "global", first: 8_050, count: isRouted ? 1 : 0),
             Run(key: "dns", first: 8_053, count: isRouted ? 1 : 0),
+            Run(key: "agents", first: 8_700, count: hasHosts ? nodeCount : 0),
         ])
     }
 
     func first(_ key: String) -> Int { self.runs.first { $0.key == key }?.first ?? 0 }
+
+    var firsts: Topology.FirstPorts {
+        Topology.FirstPorts(
+            regions: UInt16(self.first("regions")),
+            clients: UInt16(self.first("nodes")),
+            peers: UInt16(self.first("peers")),
+            dax: UInt16(self.first("dax")),
+            agents: UInt16(self.first("agents"))
+        )
+    }
 }
 
 extension TopologyReader {
     /// The ports of a cluster; runs are as long as there are regions or nodes, and must not
     /// overlap.
-    mutating func ports(_ node: YAMLNode?, line: Int, isRouted: Bool) -> PortsDraft {
+    mutating func ports(_ node: YAMLNode?, line: Int, isRouted: Bool, hasHosts: Bool)
+        -> PortsDraft
+    {
         let nodeCount = self.regions.reduce(0) { $0 + $1.nodeCount }
         var draft = PortsDraft.defaults(
             regionCount: max(self.regions.count, 1),
             nodeCount: max(nodeCount, 1),
             daxCount: self.regions.lastIndex { $0.dax != nil }.map { $0 + 1 } ?? 0,
-            isRouted: isRouted
+            isRouted: isRouted,
+            hasHosts: hasHosts
         )
         if let node {
             let keys = draft.runs.map(\.key)

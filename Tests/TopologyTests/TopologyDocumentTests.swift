@@ -18,7 +18,7 @@ struct TopologyDocumentTests {
     func examples() throws {
         let text = try String(contentsOf: Self.manual, encoding: .utf8)
         let examples = self.blocks("yaml", in: text)
-        #expect(examples.count == 2)
+        #expect(examples.count == 3)
         for example in examples { _ = try read(example) }
         let everything = try read(examples[1])
         #expect(everything.nodes.count == 12)
@@ -28,7 +28,8 @@ struct TopologyDocumentTests {
     @Test("every key is in the manual, and in its full example")
     func keys() throws {
         let text = try String(contentsOf: Self.manual, encoding: .utf8)
-        let example = try #require(self.blocks("yaml", in: text).last)
+        // Hosts have their own: they do not go with all other keys.
+        let example = self.blocks("yaml", in: text).suffix(2).joined()
         for key in Topology.documentedKeys {
             #expect(text.contains("| `\(key)` |"), "\(key)")
             #expect(example.contains("\(key):"), "\(key)")

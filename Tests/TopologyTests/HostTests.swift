@@ -1,0 +1,49 @@
+import Testing
+import Topology
+
+@Suite("hosts of a topology")
+struct HostTests {
+    private static let regions = "regions: [us-east-1, eu-west-1]\n"
+
+    @Test("a node's host goes over its region's, and its three ports lead there")
+    func hosts() throws {
+        let topology = try read(
+            Self.regions + "hosts: {eu-west-1-c: 10.0.1.7, eu-west-1: West.example, us-east-1: e}"
+        )
+        #expect(
+            topology.nodes.map(\.host) == [
+                "e", "e", "e", "West.example", "West.example", "10.0.1.7",
+            ]
+        )
+        let ports = topology.hosts(portOffset: 1_000).filter { $0.value == "10.0.1.7" }.keys
+        #expect(ports.sorted() == [9_105, 9_205, 9_705])
+        #expect(try read(Self.regions).hosts(portOffset: 0).isEmpty)
+    }
+
+    @Test(
+        "what could be an option, a command or half an address is no host",
+        arguments: [
+            "-oProxyCommand=x", "a b", "a;b", "a..b", "10.0.0", "10.0.0.256", "::1", "a:22",
+        ]
+    )
+    func names(host: String) {
+        let faults = TopologyFaultTests.faults(
+            Self.regions + "hosts: {us-east-1: \"\(host)\", eu-west-1: w}"
+        )
+        #expect(faults.count == 1 && faults[0].contains("the host of us-east-1 is"))
+    }
+
+    @Test(
+        "hosts are refused that leave a node without, name nobody, or meet other keys",
+        arguments: [
+            ("hosts: {us-east-1: e}", "eu-west-1-a has no host, nor have 2 more nodes"),
+            ("hosts: {us-east-1: e, eu-west-2: w}", "is neither a region nor a node"),
+            ("hosts: {us-east-1: e, eu-west-1: w}\nports: {agents: 8103}", "overlap"),
+            ("hosts: {us-east-1: e, eu-west-1: w}\nsecurity: {at-rest: encrypted}", "cannot go"),
+        ]
+    )
+    func faults(text: String, expected: String) {
+        let faults = TopologyFaultTests.faults(Self.regions + text)
+        #expect(faults.count == 1 && faults[0].contains(expected), "\(faults)")
+    }
+}
