@@ -72,6 +72,8 @@ public struct GatewayConfiguration: Sendable {
     public var certificates: String?
     /// Only processes of its own user are taken for nodes, or may ask its own endpoints.
     public var isClosedInside = false
+    /// Where nodes are that run elsewhere, by port.
+    public var hosts: [UInt16: String] = [:]
     /// What of it reads items and what changes them, for the figures of a region's traffic.
     public var operations = OperationKinds()
     /// Where the supervisor answers for CloudWatch, Application Auto Scaling and FIS.

@@ -1,5 +1,6 @@
 public import EventLoop
 import Glibc
+import TLS
 
 /// A gateway as a process of its own: serves until it is told to stop.
 public enum GatewayProcess {
@@ -11,8 +12,15 @@ public enum GatewayProcess {
         diesWithParent: Bool
     ) throws(GatewayError) {
         raiseFileDescriptorLimit()
+        let book: HostBook?
+        do throws(TLSError) {
+            book = configuration.hosts.isEmpty ? nil : try HostsKey.book(of: configuration.hosts)
+        } catch {
+            throw .malformed(error.message)
+        }
         do throws(LoopError) {
             let loop = try EventLoop()
+            loop.hostBook = book
             if diesWithParent { try loop.dieWithParent { loop.stop() } }
             try loop.onSignal(SIGTERM) { loop.stop() }
             try loop.onSignal(SIGINT) { loop.stop() }

@@ -41,7 +41,7 @@ extension NodeHost {
                 "no such page; there are status, lag, changes, conflicts, transactions, streams, "
                     + "triggers, digest, arrivals, copies, ring, links, clock, replication, "
                     + "partitions, usage, resources, survey, reshape, shards, reload, relief, "
-                    + "access, archive, copy, keys, peek, probe, load and finals"
+                    + "access, archive, copy, keys, peek, probe, load, heal and finals"
             )
         }
     }
@@ -54,6 +54,7 @@ extension NodeHost {
         case "links": self.setLinks(request, body)
         case "clock": self.setClock(request, body)
         case "replication": self.setPaused(request, body)
+        case "heal": self.heal(request)
         case "relief": self.relieve(request, body)
         case "survey": self.survey(request, body)
         case "peek": self.peek(request, body)
@@ -148,6 +149,19 @@ extension NodeHost {
         self.reply(request, ["paused": .array(names.map { .string($0) })])
     }
 
+    /// Undoes all that faults have set, for an agent whose supervisor is gone.
+    private func heal(_ request: ClientFront.ControlRequest) {
+        for other in self.topology.nodes {
+            let settings = self.topology.linkSettings(from: other.id, to: self.member.id)
+            self.network.setLink(from: other.id, settings)
+        }
+        self.network.setOutboundCut([])
+        if self.wallClock.settings != self.member.clock {
+            self.wallClock.set(self.member.clock, monotonic: self.loop.now)
+        }
+        self.setPaused(request, [:])
+    }
+
     // MARK: Reports
 
     private func status() -> JSONValue {
@@ -173,6 +187,7 @@ extension NodeHost {
             "uptimeMs": .integer((now - self.startedAt) / 1_000_000),
             "wallTimeNs": .integer(wall.nanoseconds),
             "monotonicNs": .integer(now),
+            "exactZeroNs": .integer(SkewedClock.exactZero(origin: self.loop.origin)),
             "residentBytes": .integer(usage.residentBytes),
             "storeBytes": self.storeBytes,
             "logBytes": .integer(self.disk.storage.journal.livingBytes),

@@ -10,7 +10,7 @@ import Topology
 extension NodeHost {
     func transactions() -> JSONValue {
         let report = self.turns.node.transactionReport(now: Instant(nanoseconds: self.loop.now))
-        let startedAt = SkewedClock.exactZero &+ self.startedAt
+        let startedAt = SkewedClock.exactZero(origin: self.loop.origin) &+ self.startedAt
         return [
             "region": .string(self.topology.region(self.member.region).name),
             "startedAtNs": .integer(startedAt),
@@ -41,9 +41,8 @@ extension NodeHost {
 
     private func json(_ entry: TransactionArrivals.Entry) -> JSONValue {
         // Before its first item came in, whatever its region's clock said.
-        let began = entry.first.map {
-            min(entry.transaction.id.time, SkewedClock.exactZero &+ $0.nanoseconds)
-        }
+        let zero = SkewedClock.exactZero(origin: self.loop.origin)
+        let began = entry.first.map { min(entry.transaction.id.time, zero &+ $0.nanoseconds) }
         return [
             "id": .string(entry.transaction.id.text),
             "beganNs": .integer(began ?? entry.transaction.id.time),

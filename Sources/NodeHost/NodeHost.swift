@@ -101,6 +101,7 @@ public final class NodeHost {
         } catch {
             throw NodeHostError("\(error)")
         }
+        self.loop.origin = options.clockOrigin
         let file = try NodeCharter.file(options)
         let found = try NodeCharter(options, file)
         self.charter = found.charter
@@ -118,7 +119,8 @@ public final class NodeHost {
         self.wallClock = SkewedClock(member.clock)
         self.startedAt = self.loop.now
         self.probes = ProbeTable(startedAt: self.startedAt)
-        self.secrets = try NodeKeys(options, self.topology.security)
+        self.secrets = try NodeKeys(options, self.topology)
+        self.loop.hostBook = self.secrets.hosts
         let (keys, now) = (self.secrets.storage, self.loop.now)
         let opened = try Self.open(options, found, self.topology, member, keys, now: now)
         self.disk = opened.disk
@@ -222,7 +224,8 @@ public final class NodeHost {
             ) { [unowned self] in self.trimIfIdle() }
             self.loop.onTurnEnd = { [unowned self] in self.endTurn() }
             let client = self.port(self.member.clientPort)
-            log("\(self.member.name) answers DynamoDB requests on 127.0.0.1:\(client)")
+            let host = self.member.host ?? "127.0.0.1"
+            log("\(self.member.name) answers DynamoDB requests on \(host):\(client)")
             for signal in [2, 15] as [Int32] {
                 _ = try self.loop.onSignal(signal) { [loop] in loop.stop() }
             }
@@ -358,7 +361,8 @@ public final class NodeHost {
     }
 
     private func tick() {
-        if let zero = SkewedClock.exactZero(movedFrom: self.turns.node.exactClockZero ?? 0) {
+        let former = self.turns.node.exactClockZero ?? 0
+        if let zero = SkewedClock.exactZero(origin: self.loop.origin, movedFrom: former) {
             self.take(.exactClock(zero: zero))
         }
         self.take(.tick)

@@ -1,4 +1,5 @@
 import Ciphers
+import EventLoop
 import TLS
 import Topology
 
@@ -8,8 +9,20 @@ struct NodeKeys {
     private(set) var peers: TLSContext?
     /// Nil where data are not encrypted.
     private(set) var storage: Keychain?
+    /// Nil on one machine; else all that the node says and hears is encrypted by it.
+    private(set) var hosts: HostBook?
 
-    init(_ options: NodeOptions, _ security: SecuritySettings) throws(NodeHostError) {
+    init(_ options: NodeOptions, _ topology: Topology) throws(NodeHostError) {
+        let security = topology.security
+        guard !topology.hasHosts else {
+            do throws(TLSError) {
+                let hosts = topology.hosts(portOffset: options.portOffset)
+                self.hosts = try HostsKey.book(of: hosts, listensAt: options.address)
+            } catch {
+                throw NodeHostError(error.message)
+            }
+            return
+        }
         if security.atRest == .encrypted {
             self.storage = try Self.read(options.storageKeys, "--storage-keys")
         }

@@ -1,3 +1,4 @@
+public import EventLoop
 public import Primitives
 public import Tracing
 
@@ -40,6 +41,10 @@ public struct NodeOptions: Sendable {
     public var replicationDelay: ReplicationDelay?
     /// Goes over what the topology says.
     public var time: TimeScale?
+    /// Where the topology names hosts: at which address the node lets the others in.
+    public var address = ListenAddress.every
+    /// Added to the machine's monotonic clock, so that it shows what those of other hosts show.
+    public var clockOrigin: UInt64 = 0
     /// Where spans go; nil for nowhere.
     public var traces: TraceSettings?
 

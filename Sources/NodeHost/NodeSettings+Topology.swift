@@ -38,6 +38,6 @@ extension NodeSettings {
         self.recordsApplies = options.applyLog != nil
         self.recordsWaits = options.traces != nil
         self.recordsSweeps = options.applyLog != nil
-        self.exactClockZero = SkewedClock.exactZero
+        self.exactClockZero = SkewedClock.exactZero(origin: options.clockOrigin)
     }
 }

@@ -2,7 +2,8 @@ import Primitives
 
 /// How far the wall clocks of the region's other nodes are ahead of this one's, as they told it.
 ///
-/// All processes read one monotonic clock, so the way of a reading adds no error.
+/// All processes read one monotonic clock, so the way of a reading adds no error. Those of several
+/// hosts agree on one as well as their agents could measure.
 struct PeerClocks {
     private static let interval: Nanoseconds = .seconds(1)
     /// An older reading may be of a clock that was set since, or of a former process.

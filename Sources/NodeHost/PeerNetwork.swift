@@ -162,6 +162,11 @@ public final class PeerNetwork {
         self.terms.agreed(by: self.outgoing[Int(node.index)].answer)
     }
 
+    /// The round trip of the real network to a node on another host; nil without a stream.
+    func distance(to node: NodeID) -> Nanoseconds? {
+        self.outgoing[Int(node.index)].connection?.distance
+    }
+
     /// Bytes that wait to be sent to a node.
     func backlog(to node: NodeID) -> Int {
         self.outgoing[Int(node.index)].connection?.pendingBytes ?? 0
@@ -320,14 +325,16 @@ public final class PeerNetwork {
     private func received(_ frame: ReceivedFrame, from stream: InboundStream) {
         guard let sender = stream.sender, !stream.isClosed else { return }
         let now = self.now
-        guard frame.sentAt <= now + Self.clockSlack else {
+        // Between hosts a frame has taken its real time, and the link's comes on top.
+        let sentAt = self.loop.hostBook == nil ? frame.sentAt : now
+        guard sentAt <= now + Self.clockSlack else {
             return self.refuse(stream, "a frame was sent in the future")
         }
         let slot = Int(sender.index)
         let size = frame.bytes.count
         let due =
             self.links[slot].isInstant
-            ? frame.sentAt : self.links[slot].delivery(sentAt: frame.sentAt, size: size)
+            ? sentAt : self.links[slot].delivery(sentAt: sentAt, size: size)
         guard let at = due else {
             stream.hasDropped = true
             return
@@ -340,7 +347,7 @@ public final class PeerNetwork {
             return
         }
         guard self.delayed.bytes + size <= Self.delayedBytesMax else { return self.close(stream) }
-        self.delayed.insert(.init(at: at, sentAt: frame.sentAt, stream: stream, bytes: frame.bytes))
+        self.delayed.insert(.init(at: at, sentAt: sentAt, stream: stream, bytes: frame.bytes))
         self.wake(at: at)
     }
 

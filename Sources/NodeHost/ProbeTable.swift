@@ -101,6 +101,8 @@ extension NodeHost {
                 "oneWayUs": microseconds(run.oneWays),
                 "lost": .integer(run.count - run.roundTrips.count),
                 "run": .integer(run.number),
+                "distanceUs": self.network.distance(to: run.node).map { .integer($0 / 1_000) }
+                    ?? .null,
             ]
         )
     }

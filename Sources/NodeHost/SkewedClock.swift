@@ -16,8 +16,10 @@ public struct SkewedClock: Sendable {
         self.since = monotonic
     }
 
-    /// What the machine's clock shows when its monotonic one stands at zero.
-    static var exactZero: UInt64 {
+    /// What the machine's clock shows when that of a loop with this origin stands at zero.
+    static func exactZero(origin: UInt64) -> UInt64 { self.switchedOnAt &- origin }
+
+    private static var switchedOnAt: UInt64 {
         // A process may be put aside between two readings, and then tries again.
         for _ in 0..<10 {
             let before = readClock(CLOCK_MONOTONIC)
@@ -30,8 +32,8 @@ public struct SkewedClock: Sendable {
     private static let precision: Nanoseconds = .milliseconds(1)
 
     /// The same, if it is no longer what it was: the machine has slept, or its clock was set.
-    static func exactZero(movedFrom former: UInt64) -> UInt64? {
-        let zero = self.exactZero
+    static func exactZero(origin: UInt64, movedFrom former: UInt64) -> UInt64? {
+        let zero = self.exactZero(origin: origin)
         return Int64(bitPattern: zero &- former).magnitude > self.precision ? zero : nil
     }
 

@@ -21,6 +21,7 @@ enum GatewayCommand {
             let (topology, first) = try files.read()
             var configuration = first
             configuration.traces = traces
+            configuration.hosts = topology.hosts(portOffset: files.portOffset)
             configuration.isClosedInside = topology.security.inside == .closed
             if topology.security.tls != .off {
                 configuration.certificates = command.value("--certificates") ?? "tls"

@@ -1,3 +1,4 @@
+import EventLoop
 import Fleet
 import NodeHost
 import Primitives
@@ -27,6 +28,8 @@ enum NodeCommand {
         options.time = try command.timeScale()
         options.traces = try command.traces()
         options.lastStart = command.value("--last-start").flatMap { UInt32($0) } ?? 0
+        options.address = command.value("--listen").flatMap { ListenAddress($0) } ?? .every
+        options.clockOrigin = command.value("--clock-origin").flatMap { UInt64($0) } ?? 0
         if let text = command.value("--replication") {
             do throws(QuantityError) {
                 options.replicationDelay = try ReplicationDelay(text: text)
