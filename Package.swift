@@ -20,7 +20,7 @@ let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))
 
 let offTheDataPath: Set = [
     "Protocols", "Monitoring", "FaultInjection", "Scaling", "Backups", "Pricing", "Topology",
-    "Views", "DaxControl", "KeyService", "Audit", "Locksmith",
+    "Views", "DaxControl", "KeyService", "Audit", "Locksmith", "Manifests",
     "Fleet", "Buckets", "Snapshots", "Terminal", "Shell", "Porter", "Laboratory",
 ]
 
@@ -36,7 +36,7 @@ let plain =
 
 let cold: Set = [
     "FaultInjection", "Backups", "Pricing", "DaxControl", "Snapshots", "Terminal", "Shell",
-    "Locksmith", "KeyService",
+    "Locksmith", "KeyService", "Agent", "Manifests",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -249,9 +249,14 @@ let package = Package(
                 "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views", "Ciphers",
                 "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
                 "Scaling", "FaultInjection", "Backups", "DaxControl", "KeyService", "Routing",
+                "TLS",
             ]
         ),
 
+        module(
+            "Agent",
+            ["EventLoop", "Fleet", "HTTP", "KeyService", "Primitives", "TLS", "Topology"]
+        ),
         module("Buckets", ["CCrypto", "Primitives", "EventLoop", "HTTP", "Fleet"]),
         module("Snapshots", ["EventLoop", "HTTP", "Fleet", "Primitives", "Topology"]),
         module(
@@ -268,6 +273,7 @@ let package = Package(
                 "Primitives", "Topology",
             ]
         ),
+        module("Manifests", ["Fleet", "Primitives", "Topology"]),
         module("Terminal", ["EventLoop", "HTTP", "Views", "Fleet"]),
         module(
             "Shell",
@@ -296,11 +302,11 @@ let package = Package(
         .executableTarget(
             name: "atoll",
             dependencies: [
-                "Snapshots",
+                "Snapshots", "Manifests",
                 "NodeHost", "Gateway", "Recorder", "Fleet", "Laboratory", "Terminal", "Shell",
                 "Porter",
                 "Topology", "Primitives",
-                "HTTP", "Tracing", "Jobs", "CacheHost", "Doorkeeper", "Locksmith",
+                "HTTP", "Tracing", "Jobs", "CacheHost", "Doorkeeper", "Locksmith", "Agent",
             ],
             exclude: ["README.md"],
             swiftSettings: settings
@@ -338,6 +344,7 @@ let package = Package(
                 "Ciphers",
             ]
         ),
+        tests("AgentTests", ["Agent", "Fleet", "Primitives"]),
         tests("CiphersTests", ["Ciphers", "TestSupport"]),
         tests("TLSTests", ["TLS", "EventLoop"]),
         tests(

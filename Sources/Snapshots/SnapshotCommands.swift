@@ -30,7 +30,7 @@ public struct SnapshotCommands {
             case ("snapshot load", _): try commands.load(command.positionals[0])
             case ("snapshot list", _): try commands.list()
             case ("snapshot delete", _): try commands.delete(command.positionals[0])
-            case ("up", let word?):
+            case ("up", let word?) where !command.has("--attach"):
                 return FleetCommands.run(try commands.prepareStart(from: word), console, reader)
             default: return nil
             }

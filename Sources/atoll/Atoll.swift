@@ -1,9 +1,11 @@
+import Agent
 import Fleet
 import Glibc
 import HTTP
 import Jobs
 import Laboratory
 import Locksmith
+import Manifests
 import NodeHost
 import Porter
 import Service
@@ -24,7 +26,9 @@ import Topology
     private static func run(_ words: [String]) -> Int32 {
         let console = Console()
         let commands =
-            CommandCatalog.all + PorterCommands.all + LocksmithCommands.all + LaboratoryCommands.all
+            CommandCatalog.all + AgentCommand.all + ManifestCommands.all + PorterCommands.all
+            + LocksmithCommands.all
+            + LaboratoryCommands.all
         do throws(UsageError) {
             switch try ArgumentParser(commands: commands).parse(words) {
             case .help(let path):
@@ -67,9 +71,11 @@ import Topology
             let code = try LaboratoryCommands.run(command, console, version: self.version)
             if let code { return code }
             if let code = JobCommand.run(command) { return code }
+            if let code = AgentCommand.run(command, console) { return code }
             if let code = TopCommand.run(command, console) { return code }
             if let code = PorterCommands.run(command, console) { return code }
             if let code = LocksmithCommands.run(command, console) { return code }
+            if let code = try ManifestCommands.run(command, console) { return code }
             if let code = SQLCommand.run(command, console) { return code }
             if let code = SnapshotCommands.run(command, console, .stores) { return code }
             guard let code = FleetCommands.run(command, console, .stores) else {

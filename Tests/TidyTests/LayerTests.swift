@@ -118,7 +118,10 @@ import Testing
         "Fleet": [
             "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views", "Glibc", "Ciphers",
             "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
-            "Scaling", "FaultInjection", "Backups", "DaxControl", "KeyService", "Routing",
+            "Scaling", "FaultInjection", "Backups", "DaxControl", "KeyService", "Routing", "TLS",
+        ],
+        "Agent": [
+            "EventLoop", "Fleet", "HTTP", "KeyService", "Primitives", "TLS", "Topology", "Glibc",
         ],
         "Snapshots": ["EventLoop", "HTTP", "Fleet", "Primitives", "Topology", "Glibc"],
         "Porter": [
@@ -129,16 +132,18 @@ import Testing
             "Primitives", "DataModel", "Tables", "Archive", "RocksStore", "EventLoop", "HTTP",
             "Service", "Fleet", "Interchange", "Buckets", "Compression", "Glibc", "Ciphers",
         ],
+        "Manifests": ["Fleet", "Primitives", "Topology", "Glibc"],
         "Terminal": ["EventLoop", "HTTP", "Views", "Fleet", "Glibc"],
         "Shell": [
             "CEdit", "EventLoop", "HTTP", "Fleet", "PartiQL", "Primitives", "Topology", "Glibc",
         ],
         "atoll": [
-            "Snapshots",
+            "Snapshots", "Manifests",
             "NodeHost", "Gateway", "Recorder", "Service", "Fleet", "Laboratory", "Terminal",
             "Shell", "Porter",
             "Topology", "Primitives",
             "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs", "CacheHost", "Doorkeeper", "Locksmith",
+            "Agent",
         ],
     ]
 

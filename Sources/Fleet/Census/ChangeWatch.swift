@@ -43,7 +43,8 @@ public enum ListeningPace {
     func look() async -> UInt64 {
         let askedAt = self.loop.now
         let answers = await self.http.ask(self.nodes, "/_atoll/changes", timeoutMilliseconds: 1_000)
-        self.census.take(answers.map { $0?.json }, askedAt: askedAt, heardAt: self.loop.now)
+        let pages = zip(self.nodes, answers).map { $0.onOwnClock($1?.json) }
+        self.census.take(pages, askedAt: askedAt, heardAt: self.loop.now)
         for account in self.census.accounts where account.heardAt != nil {
             for text in self.news.take(account.successions, of: account.name) { self.tell(text) }
         }

@@ -40,6 +40,7 @@ public enum CommandCatalog {
         [TOPOLOGY]: a file, or a name under topologies/ (default three-regions)
         --detach: run in the background and return once it serves
         (--detached): be what --detach waits for
+        --attach: start no nodes: join those that agents keep on the topology's hosts
         --fresh: delete the data of an earlier run first
         --fresh-region REGION: only what this region had, such as a lost one; may be repeated
         --snapshot SNAPSHOT: begin with the data and the topology of a snapshot: a name or a file
@@ -60,6 +61,7 @@ public enum CommandCatalog {
         $ atoll up two-small --detach # a small cluster in the background
         $ atoll up one-region --cluster b --port-offset 1000 # beside another
         $ atoll up --snapshot bug-4711.tar.zst # the cluster that a colleague has saved
+        $ atoll up three-hosts --attach # to nodes that run elsewhere: atoll agent --help
         $ atoll up --replication aws # as late as the real service
         $ atoll up --global-endpoint failover # with health checks, a name server and a proxy
         $ atoll up --time x1000 # streams are kept for 86 seconds, and not for a day
@@ -477,6 +479,8 @@ public enum CommandCatalog {
         --vault DIR: where archives and backups are kept
         --cluster-key FILE: by which nodes know each other, where the inside is closed
         --storage-keys FILE: what its data are encrypted with, where the topology says so
+        --listen ADDRESS: where other hosts are let in, if the topology names any
+        --clock-origin NS: added to the monotonic clock, so that hosts have the same
         --last-start N: refuse data that count fewer starts and stops
         --die-with-parent: end when standard input closes
         \(offset)

@@ -27,11 +27,12 @@ public struct LagView {
         }
         let wanted = self.seconds ?? entries.compactMap { $0["window"]?.int }.max() ?? 0
         let nameHeading = self.isOfIndexes ? "table/index" : "table"
+        let hosts = HostView(self.json, self.style).text()
         var table = ReportTable(
             headings: [
                 nameHeading, "from", "to", "window", "arrived", "p50", "p90", "p99", "max",
                 "sent after", "backlog", "bytes", "oldest",
-            ],
+            ] + (hosts.isEmpty ? [] : ["clocks"]),
             conceding: [
                 .drop("sent after"), .drop("p90"), .drop("bytes"), .drop("window"), .drop("max"),
                 .drop("p50"), .shorten(nameHeading, to: 10), .drop("arrived"),
@@ -41,12 +42,17 @@ public struct LagView {
         for entry in entries {
             let window = entry["window"]?.int ?? 0
             guard window == wanted || window == 0 else { continue }
-            table.row(Self.row(entry, window: window))
+            let clocks = hosts.isEmpty ? [] : [HostView.cell(ClockOffset(in: entry))]
+            table.row(Self.row(entry, window: window) + clocks)
             if case .atLeast = Self.arrived(entry) {
                 note = self.style.dim(
                     "≥ arrived: a node ended, or is silent, with what it measured\n"
                 )
             }
+        }
+        if !hosts.isEmpty {
+            note += self.style.dim("clocks: what a lag is too long by, as two hosts measure it\n")
+            note += "\n" + hosts
         }
         return table.rendered(self.style) + note + silent + unlagged
             + StrandedView.text(self.json, self.style)

@@ -36,6 +36,7 @@ public struct StartCommand: Sendable {
     var settings: [String] {
         ["--replication", "--time", "--global-endpoint", "--listen", "--traces", "--trace-share"]
             .flatMap { name in self.command.value(name).map { [name, $0] } ?? [] }
+            + (self.command.has("--attach") ? ["--attach"] : [])
     }
 
     private var words: [String] {

@@ -19,6 +19,8 @@ public struct StatusView {
         let dax = DaxTables(clusters: self.json.list("dax"), style: self.style).nodes
         var text = self.headline + "\n" + self.nodeTable + "\n" + dax + self.tableTable
         text += StrongTable.text(self.json.list("strong"), self.style)
+        let hosts = HostView(self.json, self.style).text()
+        if !hosts.isEmpty { text += "\n" + hosts }
         for node in self.regions.flatMap({ $0.list("nodes") }) {
             guard let stall = NodeState.stall(node["report"]) else { continue }
             text += self.style.red("\(node["name"]?.string ?? "?") cannot write: ") + stall + "\n"

@@ -56,7 +56,9 @@ extension Topology {
 
     private var nodeTable: String {
         let hasClocks = self.nodes.contains { $0.clock != .exact }
-        let headings = ["node", "zone", "client", "peer", "ring share"]
+        let headings =
+            ["node", "zone", "client", "peer", "ring share"]
+            + (self.hasHosts ? ["agent", "host"] : [])
         var table = ReportTable(indent: 2, headings: headings + (hasClocks ? ["clock"] : []))
         for region in self.regions {
             for (node, share) in self.ringShares(in: region) {
@@ -65,7 +67,10 @@ extension Topology {
                     .plain(node.name), .plain(node.zone), .number("\(node.clientPort)"),
                     .number("\(node.peerPort)"), .number("\(tenths / 10).\(tenths % 10)%"),
                 ]
-                table.row(cells + (hasClocks ? [.plain(Self.text(node.clock))] : []))
+                let far: [TableCell]? = node.host.map {
+                    [.number("\(node.agentPort)"), .plain($0)]
+                }
+                table.row(cells + (far ?? []) + (hasClocks ? [.plain(Self.text(node.clock))] : []))
             }
         }
         return table.rendered(.plain)
@@ -193,6 +198,8 @@ extension Topology {
                 "peerPort": .integer(node.peerPort), "ringSharePPM": .integer(share),
                 "clockOffsetNs": .integer(node.clock.offsetNanoseconds),
                 "clockDriftPPM": .integer(node.clock.driftPPM),
+                "host": node.host.map { .string($0) } ?? .null,
+                "agentPort": node.host == nil ? .null : .integer(node.agentPort),
             ]
         }
         return [

@@ -99,6 +99,7 @@ public struct UpCommand {
 
     /// Refuses what would fail later, and for no reason that anybody could see.
     private func checkCanRun(_ topology: Topology) throws(ClusterError) {
+        try AttachedLimits.check(self.command, topology)
         guard Files.size(topology.path) > 0 else {
             throw ClusterError(
                 "\(topology.path) is no file, and a cluster's topology is read more than once",
@@ -142,7 +143,7 @@ public struct UpCommand {
         _ topology: Topology,
         _ start: StartCommand
     ) {
-        guard topology.durability == .process, !start.isFresh,
+        guard topology.durability == .process, !start.isFresh, !topology.hasHosts,
             ClusterState.read(from: directory)?.wasCutOff == true
         else { return }
         self.console.error(

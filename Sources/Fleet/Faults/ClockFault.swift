@@ -185,7 +185,9 @@ extension Supervisor {
                 offsetNanoseconds: Int64(json["clock"]?["offsetNs"]?.int ?? 0),
                 driftPPM: Int32(truncatingIfNeeded: json["clock"]?["driftPpm"]?.int ?? 0)
             )
-            let error = Int64(wall) - Int64(monotonic) - offset
+            // One on another host tells that of its own.
+            let zero = self.hosts == nil ? nil : json["exactZeroNs"]?.int
+            let error = Int64(wall) - Int64(monotonic) - (zero.map(Int64.init) ?? offset)
             return (error, UInt64(max(0, monotonic)), settings)
         }
     }
@@ -210,7 +212,7 @@ extension Supervisor {
             let node = nodes[index]
             let expected = self.plan.clock(of: node)
             return Measurement(
-                "\(self.nodes[node].name) against the machine",
+                "\(self.nodes[node].name) against \(self.nodes[node].node.host ?? "the machine")",
                 before: before[index]?.text ?? "no answer",
                 after: after[index]?.text ?? "no answer",
                 expected: ClockReading(

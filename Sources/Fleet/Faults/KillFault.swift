@@ -17,6 +17,7 @@ public struct KillFault: Fault {
     }
 
     public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+        try fleet.hosts?.checkAgents(of: self.nodes)
         guard self.nodes.contains(where: { fleet.nodes[$0].pid != nil }) else {
             throw FaultError(
                 "there is nothing to kill: it does not run",
@@ -25,7 +26,7 @@ public struct KillFault: Fault {
         }
         let losses = try await self.wipe?.losses(in: fleet) ?? DiskLosses()
         let measurements = try await fleet.inject(id, .killed, self.nodes)
-        try self.wipe?.erase(in: fleet)
+        try await self.wipe?.erase(in: fleet)
         return measurements + DiskWipe.measurements(losses)
     }
 

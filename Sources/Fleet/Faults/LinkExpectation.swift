@@ -19,6 +19,8 @@ public struct LinkExpectation: Equatable, Sendable {
 
     /// A round trip may be off by 5 % and 2 ms, and by the jitter; what waits for bandwidth or for
     /// a retransmission may be late by any time, but never early.
+    ///
+    /// Between hosts the real distance comes on top, give or take a quarter.
     public func accepts(_ probe: LinkProbe) -> Bool {
         let fastest = probe.roundTrips.min().map { Nanoseconds.microseconds($0) }
         guard self.acceptsRoundTrips(probe, fastest) else { return false }
@@ -73,8 +75,11 @@ public struct LinkExpectation: Equatable, Sendable {
             return self.forward.isCut ? arrived == 0 : arrived > 0
         }
         guard let measured else { return self.mayOutlast }
-        if measured + .milliseconds(1) < self.roundTrip { return false }
-        let latest = self.roundTrip + self.roundTrip / 20 + .milliseconds(2) + self.jitter
+        // A real network is seldom as fast as at its best.
+        let real = probe.distance ?? 0
+        if measured + .milliseconds(1) < self.roundTrip + real - real / 4 { return false }
+        let latest =
+            self.roundTrip + self.roundTrip / 20 + .milliseconds(2) + self.jitter + real + real / 4
         // Behind a cut that ends comes first what had to wait: the link is back, and busy.
         return self.isUnbounded || measured <= latest || self.former?.isCut == true
     }

@@ -16,6 +16,8 @@ public struct LinkProbe: Equatable, Sendable {
     public var throughput: ThroughputReading?
     /// How long was waited for what may take longer still; nil when it should have come.
     public var patience: Nanoseconds?
+    /// The part of a round trip that the real network takes; nil within a machine.
+    public var distance: Nanoseconds?
 
     public init(roundTrips: [UInt64], lost: Int, arrived: Int?) {
         self.roundTrips = roundTrips
@@ -30,6 +32,7 @@ public struct LinkProbe: Equatable, Sendable {
             lost: json["lost"]?.int ?? 0,
             arrived: nil
         )
+        self.distance = json["distanceUs"]?.uint64.map { .microseconds(min($0, 1 << 32)) }
     }
 
     /// The middle one, nanoseconds; nil when none came back.
@@ -50,6 +53,7 @@ public struct LinkProbe: Equatable, Sendable {
                 ? "\(arrived) arrived, no answer came back" : "nothing arrives (\(self.lost) lost)"
         }
         var parts = ["round trip \(Figures.milliseconds(median))"]
+        if let real = self.distance { parts[0] += " (\(Figures.milliseconds(real)) real)" }
         // What is late where all is late is not lost.
         if self.lost > 0 { parts[0] += ", \(self.lost) \(self.patience == nil ? "lost" : "later")" }
         if let losses = self.losses { parts.append(losses.text) }

@@ -8,6 +8,7 @@ extension Supervisor {
         _ effect: ProcessEffect,
         _ nodes: [Int]
     ) async throws(FaultError) -> [Measurement] {
+        try self.hosts?.checkAgents(of: nodes)
         let before = await self.liveness(of: nodes)
         self.plan.add(fault: id, effect, nodes: nodes)
         try await self.settleProcesses(nodes, startsDead: false)
@@ -35,11 +36,16 @@ extension Supervisor {
         let freed = alive.filter { self.plan.process(of: $0) == nil && self.nodes[$0].isStopped }
         for index in killed { self.nodes[index].sendKill() }
         for index in alive { self.nodes[index].setStopped(self.plan.process(of: index) != nil) }
-        for index in killed { await self.nodes[index].exited() }
+        if let hosts = self.hosts {
+            // What fails shows in the proof.
+            await hosts.tell(nodes)
+        } else {
+            for index in killed { await self.nodes[index].exited() }
+        }
         self.saveState()
         if startsDead {
             try await self.startAgain(
-                alive.filter { self.nodes[$0].pid == nil && !self.nodes[$0].isGone }
+                alive.filter { self.nodes[$0].isDown && !self.nodes[$0].isGone }
             )
         }
         // What changed while they could not listen.

@@ -26,11 +26,7 @@ extension Supervisor {
     ///
     /// Nobody waits for a region that can never serve again.
     func startAgain(_ nodes: [Int], untilReady: Bool = true) async throws(FaultError) {
-        do throws(ClusterError) {
-            for index in nodes { try self.startProcess(self.nodes[index]) }
-        } catch {
-            throw FaultError(error.message, hint: error.hint)
-        }
+        try await self.startProcesses(nodes)
         self.saveState()
         let deadline = self.loop.now + self.options.readyMilliseconds * 1_000_000
         // A node is told of cuts as soon as it answers: it must not talk across them until it is
@@ -58,7 +54,9 @@ extension Supervisor {
                     "\(self.nodes[dead].name) ended while it started: \(ending)",
                     hint: self.nodes[dead].isDamaged
                         ? "To \(self.nodes[dead].wayBack)"
-                        : "Its log: \(self.directory.nodeLog(self.nodes[dead].name))"
+                        : "Its log: "
+                            + (self.nodes[dead].agent.map { "that of its agent on \($0.host)" }
+                                ?? self.directory.nodeLog(self.nodes[dead].name))
                 )
             }
             guard self.loop.now < deadline else {
@@ -69,6 +67,16 @@ extension Supervisor {
         self.saveState()
         for index in nodes where self.plan.process(of: index) == .stopped {
             self.nodes[index].setStopped(true)
+        }
+        await self.hosts?.tell(nodes)
+    }
+
+    private func startProcesses(_ nodes: [Int]) async throws(FaultError) {
+        if let hosts = self.hosts { return try await hosts.start(nodes) }
+        do throws(ClusterError) {
+            for index in nodes { try self.startProcess(self.nodes[index]) }
+        } catch {
+            throw FaultError(error.message, hint: error.hint)
         }
     }
 
@@ -89,7 +97,7 @@ extension Supervisor {
             $0.region == node.region && self.standing(of: $0) != .joining
         }
         let running = members.filter {
-            $0.pid != nil && !$0.isEmpty && self.plan.process(of: $0.index) == nil
+            $0.answers && !$0.isEmpty && self.plan.process(of: $0.index) == nil
         }
         return 2 * running.count > members.count
             && running.allSatisfy { !self.plan.links.isCut(between: node.index, $0.index) }

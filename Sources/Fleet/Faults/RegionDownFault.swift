@@ -56,6 +56,7 @@ public struct RegionDownFault: Fault {
     }
 
     public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+        if self.process != nil { try fleet.hosts?.checkAgents(of: self.nodes) }
         let before = await self.look(at: fleet)
         fleet.plan.add(fault: id, endpoint: self.region, self.outage.endpoint)
         if let process = self.process {

@@ -31,6 +31,7 @@ public struct RestartFault: Fault {
                 hint: "Let it go on first: atoll heal \(first)"
             )
         }
+        try fleet.hosts?.checkAgents(of: self.nodes)
         let losses = try await self.wipe?.losses(in: fleet) ?? DiskLosses()
         let before = await fleet.liveness(of: self.nodes)
         await fleet.usage.collect()
@@ -39,7 +40,7 @@ public struct RestartFault: Fault {
             await fleet.nodes[index].kill()
             fleet.forgetKills(of: index)
         }
-        try self.wipe?.erase(in: fleet)
+        try await self.wipe?.erase(in: fleet)
         let start = fleet.loop.now
         // Of a group that is lost nobody can let them in.
         try await fleet.startAgain(self.nodes, untilReady: losses.isEmpty)

@@ -232,8 +232,8 @@ extension Supervisor {
     func ended(_ tried: Set<Int>) -> [NodeProcess] {
         guard !self.isStopping else { return [] }
         return self.members.filter {
-            $0.pid == nil && self.plan.process(of: $0.index) != .killed
-                && !tried.contains($0.index)
+            $0.isDown && self.plan.process(of: $0.index) != .killed
+                && !tried.contains($0.index) && $0.agent?.trouble == nil
         }
     }
 
@@ -254,11 +254,15 @@ extension Supervisor {
     private func measureLeftovers() async -> [String] {
         var left: [String] = []
         for node in self.members {
-            guard let pid = node.pid else {
+            if let trouble = node.agent?.trouble, let hosts = self.hosts {
+                left.append(hosts.sentence(node.index, trouble))
+                continue
+            }
+            guard node.pid != nil else {
                 left.append("\(node.name) does not run: \(self.ending(of: node)); \(node.wayBack)")
                 continue
             }
-            if ProcessTable.isStopped(pid) {
+            if let pid = node.localPid, ProcessTable.isStopped(pid) {
                 left.append("\(node.name) is stopped; continue it: kill -CONT \(pid)")
             }
         }

@@ -61,7 +61,7 @@ extension Supervisor {
     /// the first gave no answer.
     func probe(_ links: [ProbedLink], count: Int = 5) async -> [LinkProbe?] {
         let requests = links.map { link, expectation in
-            let timeout = expectation.timeoutMilliseconds
+            let timeout = expectation.timeoutMilliseconds + self.detour(of: link) / 1_000_000
             return HTTPClient.Request(
                 "POST",
                 "/_atoll/probe",
@@ -85,6 +85,11 @@ extension Supervisor {
         await self.measureThroughput(links, &probes)
         await self.measureLoss(links, &probes)
         return probes
+    }
+
+    /// The real round trip of a link is no longer than that by way of this machine, as a rule.
+    private func detour(of link: DirectedLink) -> Nanoseconds {
+        [link.source, link.target].reduce(0) { $0 + (self.nodes[$1].agent?.roundTrip ?? 0) }
     }
 
     private func measureThroughput(_ links: [ProbedLink], _ probes: inout [LinkProbe?]) async {

@@ -7,6 +7,9 @@ public struct HTTPAnswer: Equatable, Sendable {
     public var body: [UInt8]
     /// From the begin of the connection to the whole answer, in nanoseconds.
     public var elapsed: UInt64
+    /// When it was whole, on the loop's clock, and how long after the question had left.
+    public var arrivedAt: UInt64 = 0
+    public var roundTrip: UInt64 = 0
     /// `x-atoll-stamp`, where it was asked for: `time.rank`.
     public var stamp = ""
 
@@ -36,6 +39,8 @@ public enum HTTPFailure: Error, Equatable, Sendable {
     /// The connection ended before the answer did.
     case closed
     case malformed
+    /// Of another host.
+    case otherKey
     case failed(String)
 
     init(_ failure: QuestionFailure) {
@@ -44,6 +49,7 @@ public enum HTTPFailure: Error, Equatable, Sendable {
         case .closed, .broken: self = .closed
         case .unreachable(let error):
             self = error.isRefused ? .refused : .failed(error.description)
+            if error.isOfOtherKey { self = .otherKey }
         }
     }
 
@@ -53,6 +59,7 @@ public enum HTTPFailure: Error, Equatable, Sendable {
         case .timedOut: "no answer"
         case .closed: "connection closed"
         case .malformed: "answer is not HTTP"
+        case .otherKey: "it has another key"
         case .failed(let reason): reason
         }
     }
@@ -60,7 +67,7 @@ public enum HTTPFailure: Error, Equatable, Sendable {
 
 public typealias HTTPResult = Result<HTTPAnswer, HTTPFailure>
 
-/// Asks processes of this machine, one connection a question, so that a process that hangs with an
+/// Asks processes of a cluster, one connection a question, so that a process that hangs with an
 /// earlier question cannot hold up a later one.
 public final class HTTPClient {
     /// One question.
@@ -218,7 +225,8 @@ public final class HTTPClient {
         let (loop, startedAt) = (self.loop, self.loop.now)
         var parser = ResponseParser()
         var answer = HTTPResult.failure(.malformed)
-        return loop.ask(
+        weak var asked: OpenQuestion?
+        let open = loop.ask(
             port: request.port,
             question.bytes(body: request.body?.serialized() ?? []),
             patience: request.timeoutMilliseconds * 1_000_000,
@@ -230,6 +238,8 @@ public final class HTTPClient {
                     let elapsed = loop.now - startedAt
                     var found = HTTPAnswer(status: response.status, body: body, elapsed: elapsed)
                     found.stamp = String(decoding: parser.bytes[response.stamp], as: UTF8.self)
+                    found.arrivedAt = startedAt + elapsed
+                    found.roundTrip = found.arrivedAt - (asked?.sentAt ?? startedAt)
                     answer = .success(found)
                 } catch {
                     answer = .failure(.malformed)
@@ -238,5 +248,7 @@ public final class HTTPClient {
             },
             done: { done($0.map { .failure(HTTPFailure($0)) } ?? answer) }
         )
+        asked = open
+        return open
     }
 }

@@ -20,6 +20,13 @@ public struct NodeState: Sendable {
         self.report = report
     }
 
+    /// Of a node whose agent is not heard nothing is known but that it is silent.
+    @FleetLoop mutating func take(_ node: NodeProcess) {
+        let isUnknown = node.agent.map { $0.trouble != nil && $0.contact != .gone } ?? false
+        self.isRunning = node.pid != nil || isUnknown
+        self.isFrozen = node.isStopped && !isUnknown
+    }
+
     public var text: String {
         guard self.isRunning else { return "dead" }
         guard !self.isFrozen else { return "frozen" }

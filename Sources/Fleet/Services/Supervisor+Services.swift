@@ -18,6 +18,7 @@ extension Supervisor {
         }
         let surroundings = BackupHost.Surroundings(
             directory: self.directory,
+            isAttached: self.file.hasHosts,
             ask: ask,
             tables: { [unowned self] in self.topology.tables },
             ports: { [unowned self] in self.portsForJobs },

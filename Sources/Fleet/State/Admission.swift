@@ -33,6 +33,11 @@ public struct Admission: Equatable, Sendable {
         self.charter = Charter(founding: topology, cluster: cluster)
         self.beginsAnew = true
         try directory.checkAccess()
+        guard !topology.hasHosts else {
+            self.beginsAnew = isFresh
+            try Self.checkHoldsNoData(directory)
+            return
+        }
         guard !isFresh, let known = try Self.charter(in: directory, reader) else { return }
         guard known.cluster == cluster || known.cluster == Replacement(in: directory).origin else {
             throw ClusterError(
@@ -85,6 +90,17 @@ public struct Admission: Equatable, Sendable {
             guard let proof = reader.charter(directory.dataDirectory(node)) else { return false }
             return admitted.continues(proof) && admitted.id(ofNode: node) != proof.id(ofNode: node)
         }
+    }
+
+    /// The data of nodes on other hosts are there; any here are those of another cluster.
+    private static func checkHoldsNoData(_ directory: ClusterDirectory) throws(ClusterError) {
+        guard Files.names(in: directory.nodesDirectory).contains(where: directory.holdsData) else {
+            return
+        }
+        throw ClusterError(
+            "\(directory.path) holds the data of a cluster that ran on this machine",
+            hint: "Attach under another name: --cluster NAME"
+        )
     }
 
     /// The charter with the regions that join and leave, if all that the file says can be done.

@@ -94,7 +94,7 @@ public struct ClusterDirectory: Equatable, Sendable {
     }
 
     /// Deletes a folder of this directory in one step: an interruption leaves no half of it.
-    func discard(_ folder: String) throws(FileError) {
+    public func discard(_ folder: String) throws(FileError) {
         let discarded = self.path + "/discarded"
         try Files.remove(discarded)
         // What is not there, or on another file system, cannot be moved.

@@ -1,4 +1,4 @@
-import EventLoop
+public import EventLoop
 import Glibc
 
 /// A file operation that failed, with what the system said.
@@ -148,7 +148,7 @@ public enum Files {
     }
 
     /// Opens a file that a process is to append its output to.
-    static func openLog(_ path: String) throws(LoopError) -> Int32 {
+    public static func openLog(_ path: String) throws(LoopError) -> Int32 {
         let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
         guard file >= 0 else {
             let reason = String(cString: strerror(errno))

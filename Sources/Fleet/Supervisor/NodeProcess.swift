@@ -3,7 +3,7 @@ import Glibc
 import Primitives
 import Topology
 
-/// One node's process as the supervisor sees it.
+/// One node's process as the supervisor sees it: a child, or what an agent tells of its own.
 @FleetLoop final class NodeProcess {
     enum Condition: String {
         case starting, ready, stopping, dead
@@ -41,6 +41,12 @@ import Topology
     var revision = 0
     /// It has just been given its number, and no process has run under it.
     var isNew = false
+    /// Nil unless it runs on another host.
+    var agent: AgentLink?
+    /// What its agent has last told of.
+    private(set) var farProcess: AgentReport.Process?
+    /// Its agent was asked to start it, and has not told of a process since.
+    var isAwaited = false
     private var child: ChildProcess?
     private var exitWaiters: [CheckedContinuation<Void, Never>] = []
 
@@ -53,9 +59,14 @@ import Topology
 
     var isGone: Bool { self.node.isGone }
     var name: String { self.node.name }
-    var pid: Int32? { self.child?.pid }
-    /// Runs and is not stopped: it should answer.
-    var answers: Bool { self.child != nil && !self.isStopped }
+    /// On whichever host it runs.
+    var pid: Int32? { self.child?.pid ?? self.farProcess?.pid }
+    /// Nil also where it means another process on this machine.
+    var localPid: Int32? { self.child?.pid }
+    /// Runs, is not stopped and is within reach: it should answer.
+    var answers: Bool { self.pid != nil && !self.isStopped && self.agent?.trouble == nil }
+    /// It does not run, or is to end as soon as its agent hears of that.
+    var isDown: Bool { self.pid == nil || self.agent?.wish == .dead }
 
     /// Starts a process; `onExit` is told unless the exit was asked for.
     func start(
@@ -64,13 +75,7 @@ import Topology
         onExit: @escaping (NodeProcess) -> Void
     ) throws(LoopError) {
         precondition(self.child == nil, "\(self.name) runs already")
-        self.condition = .starting
-        self.isErased = false
-        self.isNew = false
-        self.startedAt = loop.now
-        self.lastExit = nil
-        self.isDamaged = false
-        self.stall = nil
+        self.begin(at: loop.now)
         self.child = try loop.spawn(command) { status, signal in
             // Functions that it called belong to its group, and would do their work twice.
             if let pid = self.pid { _ = Glibc.kill(-pid, SIGKILL) }
@@ -91,9 +96,35 @@ import Topology
         }
     }
 
+    private func begin(at now: UInt64) {
+        self.condition = .starting
+        self.isErased = false
+        self.isNew = false
+        self.startedAt = now
+        self.lastExit = nil
+        self.isDamaged = false
+        self.stall = nil
+    }
+
+    /// Takes its agent's word; nil when there is no agent any more.
+    func follow(_ report: AgentReport?, at now: UInt64) {
+        let process = report?.process
+        if process?.id != self.farProcess?.id {
+            if self.farProcess != nil { self.endedAt = now }
+            self.condition = .dead
+            if process != nil { self.begin(at: now) }
+        }
+        self.farProcess = process
+        self.isStopped = process?.isFrozen ?? false
+        guard process == nil else { return self.isAwaited = false }
+        self.isDamaged = report?.isDamaged ?? false
+        self.lastExit = report == nil ? "its agent does not run" : report?.absence
+    }
+
     /// How it comes back, for whoever reads that it ended.
     var wayBack: String {
-        self.isDamaged
+        if self.agent?.contact == .gone { return "start that on \(self.agent?.host ?? "?")" }
+        return self.isDamaged
             ? "begin it anew, and the others refill it: atoll fault restart \(self.name) --wipe"
             : "start it again: atoll fault restart \(self.name)"
     }
@@ -114,8 +145,9 @@ import Topology
 
     func closeInput() { self.child?.closeInput() }
 
-    /// Returns once there is no process.
+    /// Returns once there is no process, or its agent has failed to say so.
     func exited() async {
+        await self.agent?.tell()
         guard self.child != nil else { return }
         await withCheckedContinuation { self.exitWaiters.append($0) }
     }
@@ -128,13 +160,18 @@ import Topology
 
     /// Begins to kill the process, which is gone after ``exited()``.
     func sendKill() {
+        self.agent?.wish = .dead
         guard self.child != nil else { return }
         self.condition = .stopping
         self.signal(SIGKILL)
     }
 
-    /// Stops the process in its tracks, or lets it go on.
+    /// Stops the process in its tracks, or lets it go on; an agent does so when it is told next.
     func setStopped(_ isStopped: Bool) {
+        if let agent = self.agent {
+            if agent.wish != .dead { agent.wish = isStopped ? .frozen : .running }
+            return
+        }
         guard self.isStopped != isStopped else { return }
         self.isStopped = self.signal(isStopped ? SIGSTOP : SIGCONT) && isStopped
     }

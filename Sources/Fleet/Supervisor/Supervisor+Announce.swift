@@ -21,6 +21,8 @@ extension Supervisor {
         var to: String
         var asked: Nanoseconds
         var measured: Nanoseconds?
+        /// Of the real network, between hosts.
+        var distance: Nanoseconds?
         var isAsAsked: Bool
     }
 
@@ -62,6 +64,9 @@ extension Supervisor {
     func announce() async {
         let trips = await self.measureRoundTrips()
         self.say(Self.endpointTable(self))
+        if let hosts = self.hosts?.report(self.nodes) {
+            self.say(String(HostView(["hosts": hosts], self.style).text(indent: 2).dropLast()))
+        }
         let dax = DaxTables(clusters: self.dax.clusters.map(\.json), style: self.style).endpoints
         if !dax.isEmpty { self.say(String(dax.dropLast())) }
         if let status = await self.routes.status() {
@@ -104,7 +109,15 @@ extension Supervisor {
             """
         )
         await self.tellOfNewRegions()
+        self.tellOfEnd()
+    }
+
+    private func tellOfEnd() {
         let elapsed = Figures.duration(self.loop.now - self.startedAt)
+        guard self.hosts == nil else {
+            let end = "\(self.end) heals all faults and leaves the nodes running"
+            return self.say(self.style.dim("  attached after \(elapsed); \(end)"))
+        }
         let contents = self.options.admission.beginsAnew ? ", empty" : ""
         let damaged = self.nodes.filter(\.isDamaged).map(\.name)
         let missing =
@@ -202,6 +215,7 @@ extension Supervisor {
                     to: self.topology.regions[pairs[index].to].name,
                     asked: expectation.roundTrip,
                     measured: probe?.roundTripMedian,
+                    distance: probe?.distance,
                     isAsAsked: probe.map(expectation.accepts) ?? false
                 )
             }
@@ -226,6 +240,8 @@ extension Supervisor {
 
     private func text(_ trip: RoundTrip) -> String {
         let measured = trip.measured.map(Figures.milliseconds) ?? "no answer"
-        return "\(trip.from) ⇄ \(trip.to) \(measured) (asked \(Figures.milliseconds(trip.asked)))"
+        let real = trip.distance.map { ", on top of \(Figures.milliseconds($0)) real" } ?? ""
+        return "\(trip.from) ⇄ \(trip.to) \(measured) "
+            + "(asked \(Figures.milliseconds(trip.asked))\(real))"
     }
 }

@@ -48,7 +48,11 @@ extension Supervisor {
         case (.get, "/v1/change"): return self.desk.answer(id: request.value("id"))
         case (.get, "/v1/diff"):
             return await self.diff(request)
-        case (.post, _), (.put, _), (.delete, _): return await self.change(request)
+        case (.post, _), (.put, _), (.delete, _):
+            if self.hosts != nil, let refusal = AttachedLimits.refusal(of: request.path) {
+                return refusal
+            }
+            return await self.change(request)
         default: return .error(404, "there is no \(request.path)", hint: "GET /v1 lists all.")
         }
     }

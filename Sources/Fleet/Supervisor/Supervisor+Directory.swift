@@ -108,7 +108,9 @@ extension Supervisor {
             return self.requestStop()
         }
         for node in self.nodes
-        where node.condition == .ready && Files.isGone(self.directory.dataDirectory(node.name)) {
+        where node.condition == .ready && node.agent == nil
+            && Files.isGone(self.directory.dataDirectory(node.name))
+        {
             self.note(self.style.red("the data of \(node.name) were deleted while it ran"), .node)
             node.signal(SIGKILL)
         }

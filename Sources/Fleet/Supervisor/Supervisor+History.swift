@@ -69,6 +69,7 @@ extension Supervisor {
 
     /// Why replicas need not hold the same by now; nil when all changes have arrived everywhere.
     private func whyUnsettled() async -> String? {
+        guard self.hosts == nil else { return "nodes on other hosts record nothing" }
         let deadline = self.loop.now + Self.settleNanoseconds
         let all = Set(self.regionNames)
         while true {

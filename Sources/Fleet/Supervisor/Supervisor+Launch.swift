@@ -2,6 +2,7 @@ import EventLoop
 import Glibc
 import HTTP
 import Primitives
+import TLS
 import Topology
 import Tracing
 import Views
@@ -10,6 +11,7 @@ import Views
 extension Supervisor {
     func start() async throws(ClusterError) {
         try await self.checkPorts()
+        try self.learnHosts()
         self.loop.acceptsOwnUserOnly = self.locks.isClosedInside && SocketOwner.isTold
         // Of two that start at once, one has this port; the other leaves the data alone.
         do throws(LoopError) {
@@ -32,7 +34,9 @@ extension Supervisor {
         try self.writeState()
         try self.gateway.start()
         let arrival = self.options.admission.beginsAnew ? nil : Arrival(in: self.directory)
-        for node in self.members { try self.startProcess(node, isTogether: arrival != nil) }
+        for node in self.members where self.hosts == nil {
+            try self.startProcess(node, isTogether: arrival != nil)
+        }
         self.saveState()
         self.keepDeclaredDax()
         try await self.waitUntilReady()
@@ -63,6 +67,17 @@ extension Supervisor {
         self.watchDirectory()
     }
 
+    /// From now on the ports of nodes that run elsewhere lead there.
+    private func learnHosts() throws(ClusterError) {
+        guard self.file.hasHosts else { return }
+        do throws(TLSError) {
+            let hosts = self.topology.hosts(portOffset: self.options.portOffset)
+            self.loop.hostBook = try HostsKey.book(of: hosts)
+        } catch {
+            throw ClusterError(error.message, hint: "")
+        }
+    }
+
     /// Who has these ports and how to stop that; and how to start on others.
     private func portHint(_ taken: Set<UInt16>) -> String {
         let other = self.options.start.onFreePorts(self.topology, beyond: self.options.portOffset)
@@ -83,7 +98,8 @@ extension Supervisor {
         let address = self.options.address
         try self.checkIsHere(address)
         let check = PortCheck(on: self.loop)
-        var taken = await check.taken(self.ports.all(self.topology))
+        let far = self.topology.hosts(portOffset: self.options.portOffset)
+        var taken = await check.taken(self.ports.all(self.topology).filter { far[$0.port] == nil })
         if !address.isLoopback, taken.isEmpty {
             taken = await check.taken(self.ports.endpoints(self.topology), at: address)
         }
@@ -189,6 +205,7 @@ extension Supervisor {
 
     /// How a process ended, and what it said last if it ended by itself: `exit status 1: IO error`.
     func ending(of node: NodeProcess) -> String {
+        guard node.agent == nil else { return node.lastExit ?? node.agent?.trouble ?? "?" }
         let log = self.directory.nodeLog(node.name)
         let said = Files.lastLine(log, after: node.logStart)
         let reason = said.map { $0.hasPrefix("atoll: ") ? String($0.dropFirst(7)) : $0 }
@@ -260,6 +277,11 @@ extension Supervisor {
     }
 
     private func waitUntilReady() async throws(ClusterError) {
+        if let hosts = self.hosts {
+            try await Attachment(fleet: self, hosts: hosts).complete()
+            let deadline = self.loop.now + self.options.readyMilliseconds * 1_000_000
+            return try await self.waitUntilGatewayServes(deadline, without: [])
+        }
         let deadline = self.loop.now + self.options.readyMilliseconds * 1_000_000
         while true {
             await self.refreshReadiness()
@@ -348,13 +370,18 @@ extension Supervisor {
         without dead: Set<String>
     ) async throws(ClusterError) {
         // Their neighbours are not heard by all.
-        let absent = self.members.filter { $0.isDamaged || self.standing(of: $0) != .member }
+        let absent = self.members.filter {
+            $0.condition != .ready && $0.agent != nil || $0.isDamaged
+                || self.standing(of: $0) != .member
+        }
         while true {
             let answer = await self.http.send(.status(of: self.ports.gateway))
             if case .success(let answer) = answer, let regions = answer.json?["regions"]?.array {
                 let served = regions.filter { !dead.contains($0["region"]?.string ?? "") }
                 let isReached = served.flatMap { $0.list("nodes") }.allSatisfy { node in
                     let health = node["health"]?.string
+                    // How nodes on other hosts hear each other is not up to this start.
+                    if self.hosts != nil, health == "partial" { return true }
                     return health == "healthy" || !absent.isEmpty && health == "partial"
                         || absent.contains { $0.name == node["node"]?.string }
                 }

@@ -61,7 +61,7 @@ extension Supervisor {
                     dax: dax
                 )
             ),
-            "topology": .string(self.topology.path),
+            "topology": .string(self.topology.path), "hosts": self.hosts?.report(self.nodes) ?? [],
             "uptimeMs": .integer((now - self.startedAt) / 1_000_000),
             "gatewayPort": .integer(self.ports.gateway), "scheme": .string(self.scheme),
             "gateway": gateway, "regions": .array(regions), "dax": .array(dax),
@@ -85,8 +85,7 @@ extension Supervisor {
     /// What the supervisor knows of a process, and what the node says of itself.
     private func status(of node: NodeProcess, _ answer: JSONValue?, hasCatalog: Bool) -> JSONValue {
         var state = NodeState(phase: node.condition.rawValue, report: answer)
-        state.isRunning = node.pid != nil
-        state.isFrozen = node.isStopped
+        state.take(node)
         state.hasCatalog = hasCatalog
         state.isRefilled = !node.lacksCopies
         state.filling = node.filling
@@ -171,8 +170,10 @@ extension Supervisor {
         let answers = await self.askAll("/_atoll/lag")
         for case let answer? in answers { report.addArrivals(answer) }
         report.blindUntil = self.blindness(answers)
+        let entries = report.json(now: now)
         return [
-            "lag": .array(report.json(now: now)), "stranded": self.stranded(),
+            "lag": .array(self.hosts?.addClocks(to: entries, self.nodes) ?? entries),
+            "stranded": self.stranded(), "hosts": self.hosts?.report(self.nodes) ?? [],
             "strong": .array(Set(census.strongTables.map(\.name)).sorted().map { .string($0) }),
         ]
     }
@@ -182,7 +183,9 @@ extension Supervisor {
         let earlier = self.options.admission.beginsAnew ? nil : self.startedAt
         var times: [String: UInt64] = [:]
         for (node, answer) in zip(self.nodes, answers) {
-            let isSilent = answer == nil && node.pid != nil
+            let isSilent =
+                answer == nil
+                && (node.pid != nil || node.agent?.heardAt == nil && node.agent != nil)
             guard let time = isSilent ? self.loop.now : node.endedAt ?? earlier else { continue }
             times[node.region] = max(time, times[node.region] ?? 0)
         }
@@ -219,7 +222,9 @@ extension Supervisor {
             self.changes.census.backlogs(now: self.loop.now),
             countedAt: countedAt
         )
-        for (node, answer) in zip(self.nodes, answers) { census.take(answer, of: node.region) }
+        for (node, answer) in zip(self.nodes, answers) {
+            census.take(node.onOwnClock(answer), of: node.region)
+        }
         return census.json
     }
 

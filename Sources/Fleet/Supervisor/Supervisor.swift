@@ -79,6 +79,8 @@ public struct SupervisorOptions: Sendable {
     private(set) lazy var dax = self.makeDaxKeeper()
     private(set) lazy var camera = self.makeCamera()
     private(set) lazy var caches = self.makeCacheWatch()
+    /// Nil unless it is attached to nodes on other hosts.
+    private(set) lazy var hosts = self.file.hasHosts ? HostDesk(of: self) : nil
     private(set) lazy var briefing = Briefing(of: self)
     private(set) lazy var desk = ChangeDesk(of: self)
     private(set) lazy var routes = RouteDesk(of: self)
@@ -219,7 +221,11 @@ public struct SupervisorOptions: Sendable {
         let served = self.nodes.filter { $0.condition == .ready }.map(\.name)
         // In good order they would write into whatever has the directory's path now.
         let isOrderly = !self.hasLostDirectory
-        for node in self.nodes where node.pid != nil {
+        for trouble in await self.hosts?.detach() ?? [] {
+            self.say(self.style.yellow("warning: ") + trouble + "; it heals its node by itself")
+        }
+        let children = self.nodes.filter { $0.localPid != nil }
+        for node in children {
             node.condition = .stopping
             // A stopped process would not see the request.
             node.signal(SIGCONT)
@@ -233,7 +239,7 @@ public struct SupervisorOptions: Sendable {
             }
             self.gateway.signal(SIGKILL)
         }
-        for node in self.nodes { await node.exited() }
+        for node in children { await node.exited() }
         await self.gateway.exited()
         insist.cancel()
         if isOrderly { self.starts.note(served) }
@@ -294,7 +300,7 @@ public struct SupervisorOptions: Sendable {
                     region: $0.region,
                     zone: $0.node.zone,
                     port: $0.port,
-                    pid: $0.pid
+                    pid: $0.localPid
                 )
             },
             failure: self.failure,

@@ -118,6 +118,7 @@ struct TriggerCommand {
         _ definition: FunctionDefinition,
         like name: String
     ) throws(ClusterError) -> String {
+        guard !self.cluster.isAttached else { throw AttachedLimits.function }
         do throws(FileError) {
             return try self.functions.define(definition, like: name)
         } catch {

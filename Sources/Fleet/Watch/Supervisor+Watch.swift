@@ -30,8 +30,7 @@ extension Supervisor {
             MomentMaker.Standing(
                 states: cast.nodes.map { self.nodes[$0] }.map { node in
                     var state = NodeState(phase: node.condition.rawValue, report: nil)
-                    state.isRunning = node.pid != nil
-                    state.isFrozen = node.isStopped
+                    state.take(node)
                     state.isRefilled = !node.lacksCopies
                     state.filling = node.filling
                     return state

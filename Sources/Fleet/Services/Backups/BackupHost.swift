@@ -11,6 +11,8 @@ import Topology
     /// What it has of the cluster beside its context.
     struct Surroundings {
         let directory: ClusterDirectory
+        /// Its nodes run on other hosts.
+        let isAttached: Bool
         let ask: ScalingHost.Ask
         let tables: () -> TableTopology
         /// The members of every order that say where nodes, gateway and keys are.
@@ -71,6 +73,11 @@ import Topology
         guard let input = try? JSONValue(parsing: request.body) else {
             let failure = ServiceFailure("SerializationException", "The request cannot be read.")
             return ServiceReply(failure, .json10)
+        }
+        if self.cluster.isAttached,
+            let reason = AttachedLimits.refusal(ofOperation: request.operation, input)
+        {
+            return ServiceReply(ServiceFailure("ValidationException", reason), .json10)
         }
         let call = BackupCall(request.operation, input, in: request.region, at: self.context.now)
         return await self.answer(call)

@@ -40,6 +40,7 @@ import Topology
     private func keep(_ regions: [RegionKeys]) {
         self.regions = regions
         self.isSaved = self.context.shelf.save(RegionKeys.saved(regions), as: RegionKeys.shelfName)
+        if self.isSaved { self.fleet.hosts?.keep(keys: RegionKeys.saved(regions)) }
         let book = KeyBook(regions)
         if book != self.backups.keys { self.revision += 1 }
         self.backups.keys = book
@@ -107,6 +108,7 @@ import Topology
     /// Has the nodes read the file again; one that is frozen, or too busy, is told later.
     func tell() async {
         let (nodes, revision) = (self.behind, self.revision)
+        await self.fleet.hosts?.tell(nodes.map(\.index))
         let requests = nodes.map {
             HTTPClient.Request("POST", "/_atoll/keys", port: $0.port, body: [:])
         }

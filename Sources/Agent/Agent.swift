@@ -1,0 +1,271 @@
+import EventLoop
+import Fleet
+import Glibc
+import HTTP
+import Primitives
+import Topology
+
+/// Keeps one node on its host: starts it, does to its process what faults ask, and ends with it.
+///
+/// It does not start a node again that has ended by itself: it ends too, and whatever runs it
+/// sees that, counts it and heals it.
+@FleetLoop final class Agent {
+    private static let tickMilliseconds: UInt64 = 100
+    /// A node that serves is asked only every so many ticks.
+    private static let calmTicks = 10
+    /// The cluster's clock counts from 2020, so that it starts out alike on hosts that are well
+    /// kept, and what lies between it and 1970 stays positive.
+    private static let clockZero: Nanoseconds = .seconds(1_577_836_800)
+    private static let healPage = "/_atoll/heal"
+    private static let asking = "its agent is asking the others"
+
+    private let loop: EventLoop
+    private let settings: AgentSettings
+    private let http: HTTPClient
+    private let keeper: NodeKeeper
+    private var folder: AgentFolder
+    private var obedience: Obedience
+    private var wish = AgentOrder.Wish.running
+    /// Added to the loop's clock it gives the cluster's.
+    private var origin: UInt64
+    private var isClockSet = false
+    /// What it lacks to start its node.
+    private var waiting: String? = Agent.asking
+    /// Pages of the node that are still to be posted to.
+    private var owed: Set<String> = []
+    private var isReady = false
+    private var failure: String?
+    private var isStopping = false
+
+    init(_ settings: AgentSettings, _ folder: AgentFolder, on loop: EventLoop) {
+        self.loop = loop
+        self.settings = settings
+        self.folder = folder
+        self.http = HTTPClient(loop)
+        self.keeper = NodeKeeper(log: folder.log, on: loop)
+        self.obedience = Obedience(patience: settings.patience)
+        self.origin = UInt64(clamping: Int128(TimeText.now) - Int128(Self.clockZero + loop.now))
+    }
+
+    /// Returns when it is told to stop; throws when it cannot go on.
+    func run() async throws(ClusterError) {
+        let server: HTTPServer
+        do throws(LoopError) {
+            for signal in Inheritance.stopSignals {
+                try self.loop.onSignal(signal) { self.isStopping = true }
+            }
+            server = try HTTPServer(self.loop, port: self.settings.port) {
+                .control(await self.answer($0))
+            }
+        } catch {
+            throw ClusterError(error.description, hint: "")
+        }
+        self.say("listens at \(self.settings.address.text):\(self.settings.port)")
+        var tick = 0
+        while !self.isStopping, self.failure == nil, !self.keeper.hasFailed {
+            await self.step(isCalm: tick % Self.calmTicks != 0)
+            await self.loop.sleep(milliseconds: Self.tickMilliseconds)
+            tick += 1
+        }
+        self.isStopping = true
+        self.folder.show(isReady: false)
+        await self.keeper.end(inGoodOrder: true)
+        try? self.folder.noteData()
+        server.close()
+        if let failure = self.failure { throw ClusterError(failure, hint: "") }
+        guard self.keeper.hasFailed else { return self.say("stopped") }
+        throw ClusterError(
+            "\(self.settings.node.name) ended: \(self.keeper.lastEnd ?? "?")",
+            hint: "Whatever runs this agent should start it again."
+        )
+    }
+
+    private func say(_ text: String) {
+        Console().print(
+            "\(TimeText.moment(TimeText.now)) agent of \(self.settings.node.name) \(text)\n"
+        )
+    }
+
+    private func step(isCalm: Bool) async {
+        if self.obedience.lapses(now: self.loop.now) {
+            self.say("has lost its supervisor, and undoes all faults")
+            self.heal()
+        }
+        if self.waiting != nil, self.wish != .dead { await self.meet() }
+        await self.settle()
+        self.keeper.passOnLog()
+        // It is tried again; the node's own writes tell of a full disk.
+        try? self.folder.noteData()
+        if self.isReady, Files.isGone(self.folder.data) {
+            self.failure = "\(self.folder.data) was deleted while its node ran"
+        }
+        await self.tellNode()
+        if !isCalm || !self.isReady { await self.askNode() }
+    }
+
+    // MARK: The others
+
+    /// Asks the other agents what an empty disk means, and what time it is.
+    private func meet() async {
+        let (own, word) = (Int(self.settings.node.id.index), self.folder.word)
+        let fellows = Fellows(http: self.http, ports: self.settings.agentPorts, own: own)
+        var answers = await fellows.ask(shape: self.settings.shape)
+        // It need not be able to reach itself by its name.
+        answers[own].report = self.report
+        let reports = answers.map(\.report)
+        let words = reports.map { $0.map { Founding.Word(disk: $0.disk, founders: $0.founders) } }
+        let founding = word.founders == nil ? Founding(of: own, among: words) : nil
+        if case .waits(let absent) = founding {
+            let first = self.settings.topology.nodes[absent[0]]
+            let more = absent.count > 1 ? ", and for \(absent.count - 1) more" : ""
+            let text =
+                "waits to found the cluster for the agent of \(first.name) on \(first.host ?? "?") "
+                + "(\(answers[absent[0]].trouble))\(more)"
+            if "its agent " + text != self.waiting { self.say(text) }
+            self.waiting = "its agent " + text
+            return await self.loop.sleep(milliseconds: 150)
+        }
+        if !self.isClockSet { self.setClock(await fellows.clock(reports)) }
+        // It may have been told to forget in the meantime.
+        guard self.folder.word == word else { return }
+        do throws(FileError) {
+            if case .founds(let list) = founding { try self.folder.join(list, asFounder: true) }
+            if case .rejoins(let list) = founding {
+                self.say("has an empty disk in a cluster that is older: its region refills it")
+                try self.folder.join(list, asFounder: false)
+            }
+            self.waiting = nil
+        } catch {
+            self.failure = error.description
+        }
+    }
+
+    /// `offset` is the cluster's clock minus the loop's.
+    private func setClock(_ offset: ClockOffset?) {
+        self.isClockSet = true
+        guard let offset else { return }
+        let lead = offset - ClockOffset(Int64(clamping: self.origin), error: 0)
+        // Hosts whose clocks are well kept stay with their own, which is better than any that is
+        // measured over a long way.
+        guard lead.isCertain else { return }
+        self.say("measures by the clock of the others, which is \(lead.text) from its host's")
+        self.origin = UInt64(clamping: offset.nanoseconds)
+    }
+
+    // MARK: The node
+
+    /// Makes the process what is wished, as far as that can be now.
+    private func settle() async {
+        if self.wish == .dead { await self.keeper.end(inGoodOrder: false) }
+        let mayStart = self.waiting == nil && !self.keeper.isDamaged && !self.keeper.hasFailed
+        if self.wish != .dead, self.keeper.process == nil, mayStart, !self.isStopping {
+            do throws(LoopError) {
+                try? self.folder.noteData()
+                try self.keeper.start(self.settings.nodeWords(in: self.folder, origin: self.origin))
+            } catch {
+                self.failure = error.description
+            }
+        }
+        self.keeper.set(isFrozen: self.wish == .frozen && !self.isStopping)
+        if self.keeper.process?.isFrozen != false { self.set(isReady: false) }
+    }
+
+    private func set(isReady: Bool) {
+        self.isReady = isReady
+        self.folder.show(isReady: isReady)
+    }
+
+    private func askNode() async {
+        guard let process = self.keeper.process, !process.isFrozen else { return }
+        let status = try? await self.http.send(.status(of: self.settings.clientPort)).get().json
+        guard self.keeper.process == process else { return }
+        self.set(isReady: status?["ready"] == true && status?["disk"] == "ok")
+    }
+
+    private func tellNode() async {
+        guard self.keeper.process?.isFrozen == false else { return }
+        for page in self.owed.sorted() {
+            self.owed.remove(page)
+            let request = HTTPClient.Request(
+                "POST",
+                page,
+                port: self.settings.clientPort,
+                body: [:]
+            )
+            if (try? await self.http.send(request).get())?.status != 200 { self.owed.insert(page) }
+        }
+    }
+
+    private func heal() {
+        self.wish = .running
+        // A process that starts knows of no fault.
+        if self.keeper.process != nil { self.owed.insert(Self.healPage) }
+    }
+
+    // MARK: The supervisor
+
+    private var report: AgentReport {
+        var report = AgentReport()
+        (report.shape, report.file) = (self.settings.shape, self.settings.fileDigest)
+        (report.disk, report.founders) = (self.folder.word.disk, self.folder.word.founders)
+        (report.process, report.isDamaged) = (self.keeper.process, self.keeper.isDamaged)
+        report.absence = report.process == nil ? self.waiting ?? self.keeper.lastEnd : nil
+        (report.clock, report.wall) = (self.loop.now + self.origin, TimeText.now)
+        (report.isClockSet, report.keys) = (self.isClockSet, self.folder.keys)
+        return report
+    }
+
+    private func answer(_ request: ControlRequest) async -> ControlAnswer {
+        guard request.path == AgentOrder.path else { return .error(404, "has no such page") }
+        guard request.method == .post else { return ControlAnswer(200, self.report.json) }
+        guard let order = (try? JSONValue(parsing: request.body)).flatMap(AgentOrder.init) else {
+            return .error(400, "does not understand its order: is it of another version?")
+        }
+        guard order.shape == self.settings.shape else { return .error(409, AgentReport.otherShape) }
+        var problem: String?
+        switch self.obedience.take(order, now: self.loop.now) {
+        case .refuse(let other): return .error(409, "obeys another supervisor: \(other)")
+        // Its wish is void, but a deed is asked only once.
+        case .overtaken: if order.wish == self.wish { problem = await self.carryOut(order) }
+        case .obey:
+            if order.wish != self.wish {
+                self.say("is told that its node be \(order.wish.rawValue)")
+            }
+            self.wish = order.wish
+            // Its supervisor tells the node itself what is in force.
+            self.owed.remove(Self.healPage)
+            problem = await self.carryOut(order)
+        }
+        var json = self.report.json
+        json["founders"] = nil
+        json["error"] = problem.map { .string($0) }
+        return ControlAnswer(200, json)
+    }
+
+    /// - Returns: what it could not do, to follow "its agent".
+    private func carryOut(_ order: AgentOrder) async -> String? {
+        if order.deed == .detach {
+            self.say("is left by its supervisor, and undoes all faults")
+            self.heal()
+        }
+        if order.deed != nil { self.keeper.isDamaged = false }
+        await self.settle()
+        do throws(FileError) {
+            if let keys = order.keys {
+                try self.folder.keep(keys: keys)
+                self.owed.insert("/_atoll/keys")
+            }
+            if order.deed == .detach { await self.tellNode() }
+            guard order.deed == .erase || order.deed == .forget else { return nil }
+            guard self.keeper.process == nil else { return "deletes no data of a node that runs" }
+            self.say("deletes the data of its node")
+            try self.folder.erase()
+            guard order.deed == .forget else { return nil }
+            try self.folder.forget()
+            self.waiting = Self.asking
+            return nil
+        } catch {
+            return error.description
+        }
+    }
+}

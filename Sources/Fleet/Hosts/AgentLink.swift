@@ -1,0 +1,122 @@
+import EventLoop
+import HTTP
+import Primitives
+
+/// A supervisor's line to the agent of one node: what it wishes, and what it has last heard.
+@FleetLoop final class AgentLink {
+    /// How the last question has fared.
+    enum Contact: Equatable {
+        case unasked
+        case heard
+        /// Nobody listens there, so its node has ended too: it does not outlive its agent.
+        case gone
+        /// Nothing is known of it, for this reason.
+        case silent(String)
+        /// It answers, and takes no orders from here, for this reason.
+        case refusing(String)
+    }
+
+    /// One question that is lost is no silence.
+    private static let silenceMin: Nanoseconds = .seconds(2)
+    private static let patienceMilliseconds: UInt64 = 2_000
+    /// A deed may take its time: a disk is deleted.
+    private static let deedMilliseconds: UInt64 = 30_000
+    private static let roundTripsKept = 12
+
+    private unowned let desk: HostDesk
+    let node: Int
+    let host: String
+    let port: UInt16
+    var wish = AgentOrder.Wish.running
+    private(set) var contact = Contact.unasked
+    private(set) var heardAt: UInt64?
+    private(set) var report: AgentReport?
+    /// Its node's clock against the loop's, and its host's time of day against this machine's.
+    private(set) var clock = ClockGauge()
+    private(set) var wall = ClockGauge()
+    /// Of the last answers.
+    private var roundTrips: [Nanoseconds] = []
+    private var sequence: UInt64 = 0
+    private var answered: UInt64 = 0
+
+    init(_ desk: HostDesk, node: Int, host: String, port: UInt16) {
+        self.desk = desk
+        self.node = node
+        self.host = host
+        self.port = port
+    }
+
+    /// The shortest of late: longer ones have waited for a processor.
+    var roundTrip: Nanoseconds? { self.roundTrips.min() }
+
+    /// Why it cannot be given orders, to follow "its agent"; nil when it can.
+    var trouble: String? { Self.trouble(of: self.contact) }
+
+    private static func trouble(of contact: Contact) -> String? {
+        switch contact {
+        case .heard: nil
+        case .unasked: "has not answered yet"
+        case .gone: "does not run"
+        case .silent(let reason), .refusing(let reason): reason
+        }
+    }
+
+    /// Sends the wish now, beside any order that is under way.
+    ///
+    /// - Returns: what went wrong, to follow "its agent"; nil once the agent has done it.
+    @discardableResult
+    func tell(_ deed: AgentOrder.Deed? = nil) async -> String? {
+        self.sequence += 1
+        var order = AgentOrder(
+            from: self.desk.name,
+            shape: self.desk.shape,
+            sequence: self.sequence
+        )
+        (order.wish, order.deed) = (self.wish, deed)
+        if let report = self.report { order.keys = self.desk.keys(unless: report.keys) }
+        let isSlow = deed == .erase || deed == .forget
+        let result = await self.desk.http.send(
+            HTTPClient.Request(
+                "POST",
+                AgentOrder.path,
+                port: self.port,
+                body: order.json,
+                timeoutMilliseconds: isSlow ? Self.deedMilliseconds : Self.patienceMilliseconds
+            )
+        )
+        let contact = self.contact(by: result)
+        let answer = try? result.get()
+        // What was overtaken tells of the past.
+        if order.sequence > self.answered { self.take(contact, answer, of: order.sequence) }
+        return contact == .heard ? answer?.json?["error"]?.string : Self.trouble(of: contact)
+    }
+
+    private func contact(by result: HTTPResult) -> Contact {
+        switch result {
+        case .success(let answer) where answer.json.flatMap(AgentReport.init) != nil: .heard
+        case .success(let answer): .refusing(answer.json?["error"]?.string ?? "is none")
+        case .failure(.refused): .gone
+        case .failure(.otherKey): .refusing("has another key")
+        case .failure(.timedOut): .silent("does not answer")
+        case .failure(let failure): .silent("is out of reach: \(failure.description)")
+        }
+    }
+
+    private func take(_ contact: Contact, _ answer: HTTPAnswer?, of sequence: UInt64) {
+        let (now, former) = (self.desk.loop.now, self.contact)
+        if case .silent = contact, former == .heard, now - (self.heardAt ?? 0) < Self.silenceMin {
+            return
+        }
+        (self.contact, self.answered) = (contact, sequence)
+        if let answer, let report = answer.json.flatMap(AgentReport.init) {
+            (self.report, self.heardAt) = (report, now)
+            let (arrivedAt, trip) = (answer.arrivedAt, answer.roundTrip)
+            // This machine's time of day when the answer came.
+            let wall = TimeText.now - (self.desk.loop.now - arrivedAt)
+            self.clock.take(report.clock, own: arrivedAt, roundTrip: trip, now: now)
+            self.wall.take(report.wall, own: wall, roundTrip: trip, now: now)
+            self.roundTrips = self.roundTrips.suffix(Self.roundTripsKept - 1) + [trip]
+        }
+        self.desk.follow(self, formerly: former)
+    }
+}

@@ -1,0 +1,108 @@
+import EventLoop
+import HTTP
+import Primitives
+import Topology
+
+/// How `atoll up --attach` joins nodes that somebody else has started.
+///
+/// It does not insist on all of them: it is needed most when some are down.
+@FleetLoop struct Attachment {
+    let fleet: Supervisor
+    let hosts: HostDesk
+
+    /// For agents that do not answer, once all others serve; one that obeyed a supervisor which
+    /// has died does so for five seconds more.
+    private static let absentPatience: Nanoseconds = .seconds(8)
+    /// For nodes that run and do not serve, once others do.
+    private static let latePatience: Nanoseconds = .seconds(20)
+
+    /// Returns when nodes serve; says which do not.
+    func complete() async throws(ClusterError) {
+        self.hosts.begin()
+        if self.fleet.options.start.isFresh { try await self.beginAnew() }
+        try await self.wait { waited in
+            let late = self.fleet.nodes.filter { $0.condition != .ready }
+            guard late.count < self.fleet.nodes.count else { return false }
+            let isComing = late.contains { $0.agent?.contact == .heard && !$0.isDamaged }
+            return late.isEmpty || waited > (isComing ? Self.latePatience : Self.absentPatience)
+        }
+        let warning = self.fleet.style.yellow("warning: ")
+        for line in self.missing { self.fleet.say(warning + line) }
+        let file = AgentReport.digest(self.fleet.topologyText)
+        let others = self.fleet.nodes.filter { $0.agent?.report.map { $0.file != file } ?? false }
+        guard !others.isEmpty else { return }
+        self.fleet.say(
+            warning + "the topology of \(NameList.text(others.map(\.name), max: 4)) is not the "
+                + "same text as this one; links and clocks go by this one, all else by theirs"
+        )
+    }
+
+    /// All are dead before any forgets, and all have forgotten before any begins.
+    private func beginAnew() async throws(ClusterError) {
+        try await self.wait { _ in self.hosts.links.allSatisfy { $0.contact == .heard } }
+        let all = Array(self.fleet.nodes.indices)
+        for node in self.fleet.nodes { node.sendKill() }
+        var troubles = await self.hosts.tell(all)
+        if troubles.isEmpty { troubles = await self.hosts.tell(all, .forget) }
+        guard troubles.isEmpty else {
+            throw ClusterError(
+                "not all data are deleted: " + NameList.text(troubles, max: 3),
+                hint: "Once all agents answer, do it again: \(self.fleet.options.start.line())"
+            )
+        }
+        // Who is not told now is by the next order.
+        try? await self.hosts.start(all)
+    }
+
+    private func wait(until isDone: (_ waited: Nanoseconds) -> Bool) async throws(ClusterError) {
+        let (loop, began) = (self.fleet.loop, self.fleet.loop.now)
+        var hasTold = false
+        while true {
+            await self.fleet.refreshReadiness()
+            if self.fleet.isStopping { throw ClusterError("interrupted", hint: "") }
+            let waited = loop.now - began
+            let refusing = self.hosts.links.filter(\.isRefusing)
+            if refusing.isEmpty, isDone(waited) { return }
+            if !refusing.isEmpty, waited > Self.absentPatience {
+                let reasons = refusing.map { self.hosts.sentence($0.node, $0.trouble ?? "") }
+                throw ClusterError(
+                    Self.lines(reasons),
+                    hint: "A cluster has one key, one topology and one \"atoll up --attach\"."
+                )
+            }
+            guard waited < .milliseconds(self.fleet.options.readyMilliseconds) else {
+                throw ClusterError(
+                    "not attached after \(Figures.seconds(waited)):\n  " + Self.lines(self.missing),
+                    hint: "Each node needs an agent on its host: atoll agent --help"
+                )
+            }
+            if !hasTold, waited > .seconds(3), !self.missing.isEmpty {
+                hasTold = true
+                self.fleet.say("  waiting: " + Self.lines(self.missing, max: 1))
+            }
+            await loop.sleep(milliseconds: 50)
+        }
+    }
+
+    /// Why each node does not serve that does not.
+    private var missing: [String] {
+        let unheard = self.hosts.links.compactMap { link in
+            link.trouble.map { self.hosts.sentence(link.node, $0) }
+        }
+        let late = self.fleet.nodes.filter { $0.agent?.contact == .heard && $0.condition != .ready }
+        return unheard
+            + late.map { node in
+                "\(node.name) does not serve: "
+                    + (node.stall ?? node.lastExit ?? "it runs, and lacks a majority of its region")
+            }
+    }
+
+    private static func lines(_ lines: [String], max: Int = 6) -> String {
+        let more = lines.count > max ? " (and \(lines.count - max) more)" : ""
+        return lines.prefix(max).joined(separator: "\n  ") + more
+    }
+}
+
+extension AgentLink {
+    fileprivate var isRefusing: Bool { if case .refusing = self.contact { true } else { false } }
+}

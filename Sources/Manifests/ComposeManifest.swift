@@ -1,0 +1,91 @@
+import Fleet
+import Topology
+
+/// A cluster for Compose: a service a node, whose name is its host, and `atoll` attached to them.
+///
+/// Every node's name has a hyphen, so none is `atoll`.
+struct ComposeManifest {
+    private let source: TopologySource
+    private let image: String
+    private var topology: Topology { self.source.topology }
+
+    init(_ source: TopologySource, image: String) throws(ClusterError) {
+        self.source = try source.placed(\.name)
+        self.image = image
+    }
+
+    var manifest: Manifest {
+        let nodes = self.topology.nodes
+        let text = """
+            \(Manifest.mark)
+            #
+            #   (umask 077; echo "ATOLL_HOSTS_KEY=$(openssl rand -hex 32)" > .env)
+            #   docker compose up --wait
+            #   docker compose exec atoll atoll status
+            name: "\(self.topology.name)"
+
+            x-every: &every
+              image: "\(self.image)"
+              # Another topology makes other containers.
+              labels: {atoll.topology: "\(self.source.digest)"}
+              restart: unless-stopped
+              stop_grace_period: 30s
+              read_only: true
+              tmpfs: [/tmp]
+              cap_drop: [ALL]
+              security_opt: [no-new-privileges]
+              environment:
+                ATOLL_HOSTS_KEY: ${ATOLL_HOSTS_KEY:?the head of compose.yaml says how to make it}
+
+            x-ready: &ready
+              test: [CMD, test, -e, \(Container.readyFile)]
+              interval: 2s
+              start_period: 60s
+
+            services:
+            \(self.attach.indented(by: 2))
+            \(nodes.lines(self.service).indented(by: 2))
+
+            volumes:
+              atoll:
+            \(nodes.lines { "  \($0.name):" })
+            """
+        let topology = Manifest.File(name: Container.topologyName, bytes: self.source.bytes)
+        return Manifest(main: Manifest.File("compose.yaml", text), others: [topology])
+    }
+
+    private var attach: String {
+        let ports = [self.topology.gatewayPort] + self.topology.regions.map(\.port)
+        return """
+            atoll:
+              <<: *every
+              command: \(Container.attach)
+              \(self.volumes(of: "atoll"))
+              healthcheck:
+                test: [CMD, bash, -c, ": </dev/tcp/127.0.0.1/\(self.topology.gatewayPort)"]
+                interval: 2s
+                start_period: 60s
+              ports:
+            \(ports.lines { "    - \"127.0.0.1:\($0):\($0)\"" })
+              depends_on:
+            \(self.topology.nodes.lines { "    - \($0.name)" })
+            """
+    }
+
+    private func service(_ node: Topology.Node) -> String {
+        """
+        \(node.name):
+          <<: *every
+          command: [agent, \(Container.topology), --node, \(node.name), \
+        --data, \(Container.nodeData)]
+          \(self.volumes(of: node.name))
+          healthcheck: *ready
+        """
+    }
+
+    /// With `z`, SELinux lets all containers read the one file.
+    private func volumes(of service: String) -> String {
+        "volumes: [\"\(service):\(Container.volume)\", "
+            + "\"./\(Container.topologyName):\(Container.topology):ro,z\"]"
+    }
+}

@@ -1,0 +1,113 @@
+public import Fleet
+import Glibc
+import Topology
+
+/// The command that writes what Kubernetes, Compose or systemd need to run a topology's nodes.
+public enum ManifestCommands {
+    /// As ``CommandSpec/all(in:)`` reads them.
+    public static let all = CommandSpec.all(
+        in: """
+            topology export: write what Kubernetes, Compose or systemd need to run its nodes
+            [TOPOLOGY]: a file, or a name (default three-regions)
+            --kubernetes: a StatefulSet a region, and one for the endpoints
+            --compose: a service a node, and one for the endpoints
+            --systemd: a unit, and a script that installs it on the topology's hosts over ssh
+            --output FOLDER: where the files go; without it the one of Kubernetes is printed
+            --image IMAGE: of the containers, as scripts/container/build makes it (default atoll)
+            $ atoll topology export --kubernetes # for kubectl apply -f -
+            $ atoll topology export two-small --compose --output small # for docker compose up
+            $ atoll topology export three-hosts --systemd --output units # then units/deploy
+            """
+    )
+
+    private enum Kind: String, CaseIterable {
+        case kubernetes = "--kubernetes"
+        case compose = "--compose"
+        case systemd = "--systemd"
+    }
+
+    /// Nil when the command is not one of them.
+    public static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError)
+        -> Int32?
+    {
+        guard command.spec.name == "topology export" else { return nil }
+        let kind = try self.kind(of: command)
+        let image = try self.image(of: command, for: kind)
+        do throws(ClusterError) {
+            let source = try TopologySource(command.positional(0) ?? UpCommand.defaultTopology)
+            let manifest =
+                switch kind {
+                case .kubernetes: try KubernetesManifest(source, image: image).manifest
+                case .compose: try ComposeManifest(source, image: image).manifest
+                case .systemd: try SystemdManifest(source).manifest
+                }
+            if let folder = command.value("--output") {
+                try self.write(manifest, into: folder, console)
+            } else {
+                console.print(manifest.main.text)
+            }
+            return ExitCode.done
+        } catch {
+            console.error(error.message, hint: error.hint)
+            return ExitCode.failed
+        }
+    }
+
+    private static func kind(of command: ParsedCommand) throws(UsageError) -> Kind {
+        let kinds = Kind.allCases.filter { command.has($0.rawValue) }
+        guard let kind = kinds.first, kinds.count == 1 else {
+            throw UsageError(
+                "\"atoll topology export\" needs one of --kubernetes, --compose and --systemd",
+                hint: "For example: atoll topology export --kubernetes"
+            )
+        }
+        guard command.value("--output").map({ !$0.isEmpty }) ?? (kind == .kubernetes) else {
+            throw UsageError("\(kind.rawValue) needs a folder", hint: "For example: --output out")
+        }
+        return kind
+    }
+
+    /// Of such characters as mean nothing to YAML within quotes, nor to Compose.
+    private static func image(of command: ParsedCommand, for kind: Kind) throws(UsageError)
+        -> String
+    {
+        guard let image = command.value("--image") else { return "atoll" }
+        guard kind != .systemd else {
+            throw UsageError("--systemd takes no --image", hint: "Its script copies the program.")
+        }
+        guard (1...512).contains(image.utf8.count), image.isWord(with: "._-/:@") else {
+            throw UsageError(
+                "--image is not the name of an image",
+                hint: "For example: --image registry.example.com/atoll:1"
+            )
+        }
+        return image
+    }
+
+    private static func write(_ manifest: Manifest, into folder: String, _ console: Console)
+        throws(ClusterError)
+    {
+        let main = (try? Files.read("\(folder)/\(manifest.main.name)")) ?? []
+        if !String(decoding: main.prefix(200), as: UTF8.self).split(separator: "\n")
+            .contains(Manifest.mark[...]),
+            let file = manifest.files.first(where: { Files.exists("\(folder)/\($0.name)") })
+        {
+            throw ClusterError(
+                "\(folder)/\(file.name) is there, and not from an earlier export",
+                hint: "Name another folder with --output."
+            )
+        }
+        do throws(FileError) {
+            try Files.createDirectory(folder)
+            for file in manifest.files {
+                let path = "\(folder)/\(file.name)"
+                try Files.write(file.bytes, to: path)
+                // Whatever the umask: containers read them as another user, and none is secret.
+                chmod(path, file.isScript ? 0o755 : 0o644)
+                console.print(path + "\n")
+            }
+        } catch {
+            throw ClusterError(error.description, hint: "Name another folder with --output.")
+        }
+    }
+}

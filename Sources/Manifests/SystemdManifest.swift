@@ -1,0 +1,164 @@
+import Fleet
+import Topology
+
+/// A cluster for systemd on the topology's own hosts: a unit, and a script that works over ssh.
+///
+/// Names and hosts stand in the script without quotes: a topology has none that mean anything to
+/// a shell, or that could be taken for an option.
+struct SystemdManifest {
+    private let source: TopologySource
+    private var topology: Topology { self.source.topology }
+
+    /// Of the unit and of the folders, so that a host can have several clusters.
+    private var label: String { "atoll-" + self.topology.name }
+    /// The text is the user's, to which they attach; so the file's name must be the cluster's.
+    private var topologyName: String { self.topology.name + ".yaml" }
+
+    init(_ source: TopologySource) throws(ClusterError) {
+        guard source.topology.hasHosts else {
+            throw ClusterError(
+                "\(source.topology.path) names no hosts",
+                hint: "Say under 'hosts' where regions run, as topologies/three-hosts.yaml does."
+            )
+        }
+        self.source = source
+    }
+
+    var manifest: Manifest {
+        Manifest(
+            main: Manifest.File("deploy", self.head + "\n\n" + Self.verbs),
+            others: [
+                Manifest.File(self.label + "@.service", self.unit),
+                Manifest.File(name: self.topologyName, bytes: self.source.bytes),
+            ]
+        )
+    }
+
+    private var unit: String {
+        """
+        \(Manifest.mark)
+        [Unit]
+        Description=Atoll node %i of \(self.topology.name)
+        Wants=network-online.target
+        After=network-online.target
+        StartLimitIntervalSec=0
+
+        [Service]
+        Type=exec
+        ExecStart=/opt/\(self.label)/atoll agent /etc/\(self.label)/\(self.topologyName) \\
+          --node %i --data %S/\(self.label)/%i
+        EnvironmentFile=/etc/\(self.label)/key
+        StateDirectory=\(self.label)/%i
+        Restart=on-failure
+        RestartSec=2
+        # The agent stops its node, also one that a fault has frozen.
+        KillMode=mixed
+
+        DynamicUser=yes
+        UMask=0077
+        CapabilityBoundingSet=
+        LockPersonality=yes
+        MemoryDenyWriteExecute=yes
+        PrivateDevices=yes
+        ProtectClock=yes
+        ProtectControlGroups=yes
+        ProtectHome=yes
+        ProtectHostname=yes
+        ProtectKernelLogs=yes
+        ProtectKernelModules=yes
+        ProtectKernelTunables=yes
+        ProtectProc=invisible
+        RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK
+        RestrictNamespaces=yes
+        RestrictRealtime=yes
+        SystemCallArchitectures=native
+        SystemCallFilter=@system-service
+        SystemCallErrorNumber=EPERM
+
+        [Install]
+        WantedBy=multi-user.target
+        """
+    }
+
+    private var head: String {
+        var hosts: [String] = []
+        for case let host? in self.topology.nodes.map(\.host) where !hosts.contains(host) {
+            hosts.append(host)
+        }
+        let calls = hosts.lines { host in
+            let nodes = self.topology.nodes.filter { $0.host == host }
+            return "  visit \(host) " + nodes.map(\.name).joined(separator: " ")
+        }
+        return """
+            #!/usr/bin/env bash
+            \(Manifest.mark)
+            #
+            #   export ATOLL_HOSTS_KEY=$(openssl rand -hex 32)   # once; keep it, to attach
+            #   ./deploy install PROGRAM   copies that binary, the topology, the key and the unit
+            #   ./deploy start             all nodes, now and whenever their host starts
+            #   ./deploy stop              all nodes, until the next "start"; their data stay
+            #   ./deploy status
+            #
+            # On each host ssh must lead to root, or to a user of sudo without a password.
+            set -euo pipefail
+            label=\(self.label)
+            topology=\(self.topologyName)
+
+            everywhere() {
+            \(calls)
+            }
+            """
+    }
+
+    private static let verbs = #"""
+        # Runs a line, which has no single quotes, as root on the host.
+        remote() {
+          ssh -- "$host" "\$([ \$(id -u) = 0 ] || echo sudo -n) sh -ec 'umask 022; $1'"
+        }
+
+        on_install() {
+          tar -C "$stage" -c . |
+            remote "mkdir -p /opt/$label /etc/$label; tar -C /opt/$label -xmo" &&
+            remote "/opt/$label/atoll version" </dev/null &&
+            remote "cat >/etc/$label/$topology" <"$here/$topology" &&
+            remote "cat >/etc/systemd/system/$label@.service" <"$here/$label@.service" &&
+            echo "ATOLL_HOSTS_KEY=$ATOLL_HOSTS_KEY" | remote "umask 077; cat >/etc/$label/key" &&
+            remote "systemctl daemon-reload; systemctl try-restart $units" </dev/null
+        }
+        on_start() { remote "systemctl --quiet enable --now $units" </dev/null; }
+        on_stop() { remote "systemctl --quiet disable --now $units" </dev/null; }
+        on_status() { remote "systemctl --no-pager --lines 3 status $units" </dev/null; }
+
+        # A host that fails keeps no other from its turn.
+        visit() {
+          host=$1
+          shift
+          units=$(printf "$label@%s " "$@")
+          echo "$host: $verb $*"
+          "on_$verb" || failed+=" $host"
+        }
+
+        refuse() { echo "deploy: $1" >&2; exit 2; }
+
+        verb=${1:-} failed=''
+        here=$(dirname "$0")
+        case "$verb $#" in
+          "install 2")
+            [[ ${ATOLL_HOSTS_KEY:-} =~ ^[0-9a-fA-F]{64}$ ]] ||
+              refuse "ATOLL_HOSTS_KEY must be 64 hexadecimal digits: openssl rand -hex 32"
+            libraries=$(ldd -- "$2") || refuse "$2 is no binary, such as .build/release/atoll"
+            stage=$(mktemp -d)
+            trap 'rm -rf "$stage"' EXIT
+            chmod 755 "$stage"
+            install -- "$2" "$stage/atoll"
+            # Swift's libraries are in no package of Debian's; the program finds them beside it.
+            awk '$1 ~ /^lib(swift|dispatch|BlocksRuntime)/ {print $3}' <<<"$libraries" |
+              xargs -r install -t "$stage"
+            ;;
+          "start 1" | "stop 1" | "status 1") ;;
+          *) refuse "say install PROGRAM, start, stop or status" ;;
+        esac
+        everywhere
+        [ -z "$failed" ] || { echo "deploy: $verb has failed on$failed" >&2; exit 1; }
+        """#
+}

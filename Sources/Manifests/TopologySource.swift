@@ -1,0 +1,83 @@
+import Fleet
+import Primitives
+import Topology
+
+/// A topology with the text that it was read from.
+struct TopologySource {
+    let topology: Topology
+    let bytes: [UInt8]
+
+    var text: String { String(decoding: self.bytes, as: UTF8.self) }
+    var digest: String { String(XXHash64.hash(self.bytes), radix: 16) }
+}
+
+extension TopologySource {
+    init(_ nameOrPath: String) throws(ClusterError) {
+        do {
+            let path = try TopologyFiles.standard.path(of: nameOrPath)
+            let bytes = try TopologyFiles.bytes(of: path)
+            self.init(topology: try Topology(yaml: bytes, path: path), bytes: bytes)
+        } catch {
+            throw ClusterError(error.description, hint: "Check a file: atoll topology check FILE")
+        }
+    }
+
+    /// The same cluster on these hosts, with its name written out: a copy has another file name.
+    ///
+    /// The text is made from the file's values and not from its lines, which may have any style.
+    func placed(_ host: (Topology.Node) -> String) throws(ClusterError) -> TopologySource {
+        guard case .mapping(let entries) = (try? YAMLParser.document(in: self.bytes))?.content
+        else { preconditionFailure("a topology is a mapping") }
+        let kept = entries.filter { $0.key != "name" && $0.key != "hosts" }
+        let text = """
+            name: \(self.topology.name)
+            \(kept.lines(Self.block))
+            hosts:
+            \(self.topology.nodes.lines { "  \($0.name): \(host($0))" })
+
+            """
+        let bytes = Array(text.utf8)
+        do throws(TopologyError) {
+            let path = self.topology.path
+            return TopologySource(topology: try Topology(yaml: bytes, path: path), bytes: bytes)
+        } catch {
+            // Without lines, which are those of a text that nobody has seen.
+            let faults = error.faults.lines { "\($0.path): \($0.message)" }
+            throw ClusterError(faults, hint: "An export gives every node a host.")
+        }
+    }
+
+    /// A key, and a line for each thing that it holds.
+    private static func block(_ entry: YAMLEntry) -> String {
+        switch entry.value.content {
+        case .sequence(let items) where !items.isEmpty:
+            "\(entry.key):\n" + items.lines { "  - " + self.flow($0) }
+        case .mapping(let entries) where !entries.isEmpty:
+            "\(entry.key):\n" + entries.lines { "  " + self.flow($0) }
+        case .scalar, .sequence, .mapping: self.flow(entry)
+        }
+    }
+
+    private static func flow(_ entry: YAMLEntry) -> String {
+        self.scalar(entry.key) + ": " + self.flow(entry.value)
+    }
+
+    private static func flow(_ node: YAMLNode) -> String {
+        switch node.content {
+        case .scalar(let text): self.scalar(text)
+        case .sequence(let items): "[" + items.map { self.flow($0) }.joined(separator: ", ") + "]"
+        case .mapping(let all): "{" + all.map { self.flow($0) }.joined(separator: ", ") + "}"
+        }
+    }
+
+    /// In ASCII and on one line, so that it can stand in a block of another YAML file.
+    private static func scalar(_ text: String) -> String {
+        if text.isWord(with: "._+-%"), !["", "-"].contains(text), text.first != "%" { return text }
+        let escaped = text.unicodeScalars.map { scalar in
+            if String(scalar).isWord(with: "._+-%:/ ") { return String(scalar) }
+            let digits = String(scalar.value, radix: 16)
+            return "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
+        }
+        return "\"" + escaped.joined() + "\""
+    }
+}
