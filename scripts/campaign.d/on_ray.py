@@ -108,11 +108,11 @@ def engine(folder, address, workers, cpus):
         # Ray has no class for all that can go wrong here.
         except Exception as error:
             raise CampaignError(f"{where} cannot be used: {error}") from None
-        yield Engine(ray, kit, where, cpus)
+        yield Engine(ray, address, kit, where, cpus)
 
 
 class Engine:
-    def __init__(self, ray, kit, where, cpus):
+    def __init__(self, ray, address, kit, where, cpus):
         # A local function travels whole: no worker needs this module.
         def campaign(task):
             import os
@@ -123,8 +123,9 @@ class Engine:
             import worker
             return worker.perform(kit, task)
 
-        self.ray, self.where, self.cpus = ray, where, cpus
+        self.ray, self.address, self.where, self.cpus = ray, address, where, cpus
         self.perform = ray.remote(num_cpus=cpus, max_retries=0)(campaign)
+        self.node = ray.get_runtime_context().get_node_id()
         self.tickets = {}
         self.slots, self.counted_at = 0, None
 
@@ -132,9 +133,17 @@ class Engine:
         """At least one: a task that waits is what makes an autoscaler add nodes."""
         if self.counted_at is None or time.monotonic() - self.counted_at > 5:
             self.counted_at = time.monotonic()
-            self.slots = sum(int(node["Resources"].get("CPU", 0)) // self.cpus
-                             for node in self.ray.nodes() if node["Alive"])
+            self.slots = sum(int(node["Resources"].get("CPU", 0)) // self.cpus for node in self._nodes())
         return max(1, self.slots)
+
+    def _nodes(self):
+        """Those that are alive. Without its head or this one, Ray would only wait."""
+        if not any(answers(self.address) for _ in range(3)):
+            raise CampaignError("Ray's head is gone")
+        nodes = [node for node in self.ray.nodes() if node["Alive"]]
+        if self.node not in (node["NodeID"] for node in nodes):
+            raise CampaignError("Ray's node on this machine is gone")
+        return nodes
 
     def send(self, ticket, task):
         self.tickets[self.perform.remote(task)] = ticket
@@ -152,6 +161,8 @@ class Engine:
             return self.ray.get(reference)
         except (errors.RayTaskError, errors.RuntimeEnvSetupError) as error:
             raise CampaignError(f"a worker cannot work: {error}") from None
+        except errors.LocalRayletDiedError:
+            raise CampaignError("Ray's node on this machine is gone") from None
         except errors.RayError:
             return None
 
