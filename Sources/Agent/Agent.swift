@@ -13,24 +13,20 @@ import Topology
     private static let tickMilliseconds: UInt64 = 100
     /// A node that serves is asked only every so many ticks.
     private static let calmTicks = 10
-    /// The cluster's clock counts from 2020, so that it starts out alike on hosts that are well
-    /// kept, and what lies between it and 1970 stays positive.
-    private static let clockZero: Nanoseconds = .seconds(1_577_836_800)
     private static let healPage = "/_atoll/heal"
-    private static let asking = "its agent is asking the others"
 
     private let loop: EventLoop
     private let settings: AgentSettings
     private let http: HTTPClient
     private let keeper: NodeKeeper
+    private let meeting: Meeting
     private var folder: AgentFolder
     private var obedience: Obedience
     private var wish = AgentOrder.Wish.running
-    /// Added to the loop's clock it gives the cluster's.
-    private var origin: UInt64
-    private var isClockSet = false
-    /// What it lacks to start its node.
-    private var waiting: String? = Agent.asking
+    /// The meeting is over: the node may be started.
+    private var hasMet = false
+    /// How often it has undone faults by itself.
+    private var healings = 0
     /// Pages of the node that are still to be posted to.
     private var owed: Set<String> = []
     private var isReady = false
@@ -44,7 +40,7 @@ import Topology
         self.http = HTTPClient(loop)
         self.keeper = NodeKeeper(log: folder.log, on: loop)
         self.obedience = Obedience(patience: settings.patience)
-        self.origin = UInt64(clamping: Int128(TimeText.now) - Int128(Self.clockZero + loop.now))
+        self.meeting = Meeting(settings, on: loop)
     }
 
     /// Returns when it is told to stop; throws when it cannot go on.
@@ -80,18 +76,17 @@ import Topology
         )
     }
 
-    private func say(_ text: String) {
-        Console().print(
-            "\(TimeText.moment(TimeText.now)) agent of \(self.settings.node.name) \(text)\n"
-        )
-    }
+    private func say(_ text: String) { self.settings.say(text) }
 
     private func step(isCalm: Bool) async {
         if self.obedience.lapses(now: self.loop.now) {
             self.say("has lost its supervisor, and undoes all faults")
             self.heal()
         }
-        if self.waiting != nil, self.wish != .dead { await self.meet() }
+        // One that was made to forget waits until all others have forgotten too.
+        if !self.hasMet, self.wish != .dead || self.folder.word.founders != nil {
+            await self.meet()
+        }
         await self.settle()
         self.keeper.passOnLog()
         // It is tried again; the node's own writes tell of a full disk.
@@ -103,53 +98,25 @@ import Topology
         if !isCalm || !self.isReady { await self.askNode() }
     }
 
-    // MARK: The others
-
-    /// Asks the other agents what an empty disk means, and what time it is.
     private func meet() async {
-        let (own, word) = (Int(self.settings.node.id.index), self.folder.word)
-        let fellows = Fellows(http: self.http, ports: self.settings.agentPorts, own: own)
-        var answers = await fellows.ask(shape: self.settings.shape)
-        // It need not be able to reach itself by its name.
-        answers[own].report = self.report
-        let reports = answers.map(\.report)
-        let words = reports.map { $0.map { Founding.Word(disk: $0.disk, founders: $0.founders) } }
-        let founding = word.founders == nil ? Founding(of: own, among: words) : nil
-        if case .waits(let absent) = founding {
-            let first = self.settings.topology.nodes[absent[0]]
-            let more = absent.count > 1 ? ", and for \(absent.count - 1) more" : ""
-            let text =
-                "waits to found the cluster for the agent of \(first.name) on \(first.host ?? "?") "
-                + "(\(answers[absent[0]].trouble))\(more)"
-            if "its agent " + text != self.waiting { self.say(text) }
-            self.waiting = "its agent " + text
-            return await self.loop.sleep(milliseconds: 150)
-        }
-        if !self.isClockSet { self.setClock(await fellows.clock(reports)) }
+        let (word, hindrance) = (self.folder.word, self.meeting.hindrance)
+        let founding = await self.meeting.hold(as: self.report)
+        if self.meeting.hindrance != hindrance { self.say(self.meeting.hindrance) }
         // It may have been told to forget in the meantime.
         guard self.folder.word == word else { return }
         do throws(FileError) {
-            if case .founds(let list) = founding { try self.folder.join(list, asFounder: true) }
-            if case .rejoins(let list) = founding {
+            switch founding {
+            case nil, .waits, .foreign: return
+            case .founds(let list): try self.folder.join(list, hasBegun: false)
+            case .goesOn(let list): try self.folder.join(list, hasBegun: self.folder.hasBegun)
+            case .rejoins(let list):
                 self.say("has an empty disk in a cluster that is older: its region refills it")
-                try self.folder.join(list, asFounder: false)
+                try self.folder.join(list, hasBegun: true)
             }
-            self.waiting = nil
+            self.hasMet = true
         } catch {
             self.failure = error.description
         }
-    }
-
-    /// `offset` is the cluster's clock minus the loop's.
-    private func setClock(_ offset: ClockOffset?) {
-        self.isClockSet = true
-        guard let offset else { return }
-        let lead = offset - ClockOffset(Int64(clamping: self.origin), error: 0)
-        // Hosts whose clocks are well kept stay with their own, which is better than any that is
-        // measured over a long way.
-        guard lead.isCertain else { return }
-        self.say("measures by the clock of the others, which is \(lead.text) from its host's")
-        self.origin = UInt64(clamping: offset.nanoseconds)
     }
 
     // MARK: The node
@@ -157,11 +124,13 @@ import Topology
     /// Makes the process what is wished, as far as that can be now.
     private func settle() async {
         if self.wish == .dead { await self.keeper.end(inGoodOrder: false) }
-        let mayStart = self.waiting == nil && !self.keeper.isDamaged && !self.keeper.hasFailed
+        let mayStart = self.hasMet && !self.keeper.isDamaged && !self.keeper.hasFailed
         if self.wish != .dead, self.keeper.process == nil, mayStart, !self.isStopping {
             do throws(LoopError) {
                 try? self.folder.noteData()
-                try self.keeper.start(self.settings.nodeWords(in: self.folder, origin: self.origin))
+                try self.keeper.start(
+                    self.settings.nodeWords(in: self.folder, origin: self.meeting.origin)
+                )
             } catch {
                 self.failure = error.description
             }
@@ -193,6 +162,7 @@ import Topology
                 body: [:]
             )
             if (try? await self.http.send(request).get())?.status != 200 { self.owed.insert(page) }
+            if page == Self.healPage { self.healings += 1 }
         }
     }
 
@@ -209,9 +179,10 @@ import Topology
         (report.shape, report.file) = (self.settings.shape, self.settings.fileDigest)
         (report.disk, report.founders) = (self.folder.word.disk, self.folder.word.founders)
         (report.process, report.isDamaged) = (self.keeper.process, self.keeper.isDamaged)
-        report.absence = report.process == nil ? self.waiting ?? self.keeper.lastEnd : nil
-        (report.clock, report.wall) = (self.loop.now + self.origin, TimeText.now)
-        (report.isClockSet, report.keys) = (self.isClockSet, self.folder.keys)
+        let absence = self.hasMet ? self.keeper.lastEnd : "its agent " + self.meeting.hindrance
+        (report.absence, report.healings) = (report.process == nil ? absence : nil, self.healings)
+        (report.clock, report.wall) = (self.loop.now + self.meeting.origin, TimeText.now)
+        (report.isClockSet, report.keys) = (self.meeting.isClockSet, self.folder.keys)
         return report
     }
 
@@ -233,7 +204,7 @@ import Topology
             }
             self.wish = order.wish
             // Its supervisor tells the node itself what is in force.
-            self.owed.remove(Self.healPage)
+            if self.owed.remove(Self.healPage) != nil { self.healings += 1 }
             problem = await self.carryOut(order)
         }
         var json = self.report.json
@@ -262,7 +233,7 @@ import Topology
             try self.folder.erase()
             guard order.deed == .forget else { return nil }
             try self.folder.forget()
-            self.waiting = Self.asking
+            self.hasMet = false
             return nil
         } catch {
             return error.description

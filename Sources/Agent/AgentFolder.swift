@@ -74,7 +74,11 @@ struct AgentFolder {
 
     private mutating func read() throws(ClusterError) {
         let saved = try? JSONValue(parsing: Files.read(self.diskFile))
-        // Before a cluster is founded nothing binds.
+        // Others may have founded the cluster with this name, unheard.
+        if saved?["owner"]?.string == self.owner, let disk = saved?["disk"]?.string {
+            self.word.disk = disk
+        }
+        // Before it knows of that, nothing binds.
         if let saved, let disk = saved["disk"]?.string, let founders = saved["founders"]?.array {
             guard saved["owner"]?.string == self.owner else {
                 let other = saved["owner"]?.string ?? "another node"
@@ -115,8 +119,8 @@ struct AgentFolder {
         self = changed
     }
 
-    mutating func join(_ founders: [String], asFounder: Bool) throws(FileError) {
-        try self.change { ($0.word.founders, $0.hasBegun) = (founders, !asFounder) }
+    mutating func join(_ founders: [String], hasBegun: Bool) throws(FileError) {
+        try self.change { ($0.word.founders, $0.hasBegun) = (founders, hasBegun) }
     }
 
     /// Notices that the node has made its data.

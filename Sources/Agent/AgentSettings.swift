@@ -77,6 +77,11 @@ struct AgentSettings: Sendable {
         )
     }
 
+    /// Prints a line of the agent's log.
+    func say(_ text: String) {
+        Console().print("\(TimeText.moment(TimeText.now)) agent of \(self.node.name) \(text)\n")
+    }
+
     private func moved(_ port: UInt16) -> UInt16 { UInt16(Int(port) + self.portOffset) }
 
     var port: UInt16 { self.moved(self.node.agentPort) }
@@ -97,7 +102,7 @@ struct AgentSettings: Sendable {
             "node", "--topology", folder.topologyFile, "--node", self.node.name, "--data",
             folder.data, "--cluster", self.topology.name, "--charter", folder.charterFile,
             "--port-offset", "\(self.portOffset)", "--listen", self.address.text, "--clock-origin",
-            "\(origin)", "--die-with-parent",
+            "\(origin)", "--founding", folder.word.founders?.first ?? "lost", "--die-with-parent",
         ] + (folder.hasBegun ? [] : ["--bootstrap"])
     }
 }

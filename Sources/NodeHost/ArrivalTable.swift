@@ -88,7 +88,9 @@ extension NodeHost {
             size += padding.count
         default: return
         }
-        let arrival = BurstMeter.Arrival(sentAt: sentAt, arrivedAt: now, bytes: size)
+        // Neither the real way from another host nor its clock is the link's doing.
+        let start = self.loop.hostBook == nil ? sentAt : self.network.enteredAt
+        let arrival = BurstMeter.Arrival(sentAt: start, arrivedAt: now, bytes: size)
         self.arrivals.add(arrival, from: sender, run: id / UInt64(ProbeTable.probesMax))
     }
 

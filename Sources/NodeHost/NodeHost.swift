@@ -283,7 +283,8 @@ public final class NodeHost {
 
     private func makeNetwork() -> PeerNetwork {
         // Nodes that number regions otherwise must not understand each other.
-        let key = XXHash64.hash(Array("\(self.options.portOffset)/\(self.charter.origin)".utf8))
+        let name = "\(self.options.portOffset)/\(self.charter.origin)\(self.options.founding)"
+        let key = XXHash64.hash(Array(name.utf8))
         return PeerNetwork(
             loop: self.loop,
             selfID: self.member.id,

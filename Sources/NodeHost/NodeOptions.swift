@@ -45,6 +45,8 @@ public struct NodeOptions: Sendable {
     public var address = ListenAddress.every
     /// Added to the machine's monotonic clock, so that it shows what those of other hosts show.
     public var clockOrigin: UInt64 = 0
+    /// Tells its cluster from an earlier one of the same nodes, where agents have founded it.
+    public var founding = ""
     /// Where spans go; nil for nowhere.
     public var traces: TraceSettings?
 

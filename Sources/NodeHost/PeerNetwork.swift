@@ -51,6 +51,8 @@ public final class PeerNetwork {
     private var alarm: LoopAlarm?
     private var listener: TCPListener?
     private var isSuspended = false
+    /// When the message that is being delivered entered its link: from another host, at its arrival.
+    @exclusivity(unchecked) private(set) var enteredAt = Instant.zero
 
     /// One dialled stream.
     private struct Outgoing {
@@ -343,6 +345,7 @@ public final class PeerNetwork {
             // The alarm may come later than this: what was held for its time goes first.
             if let next = self.delayed.nextAt, next <= now { self.deliverDue() }
             guard !stream.isClosed else { return }
+            self.enteredAt = sentAt
             self.deliver(frame.bytes, sender, now, stream)
             return
         }
@@ -403,6 +406,7 @@ public final class PeerNetwork {
             if self.links[Int(sender.index)].settings.isCut {
                 frame.stream.hasDropped = true
             } else {
+                self.enteredAt = frame.sentAt
                 self.deliver(frame.bytes, sender, now, frame.stream)
             }
         }

@@ -29,6 +29,7 @@ enum NodeCommand {
         options.traces = try command.traces()
         options.lastStart = command.value("--last-start").flatMap { UInt32($0) } ?? 0
         options.address = command.value("--listen").flatMap { ListenAddress($0) } ?? .every
+        options.founding = command.value("--founding") ?? ""
         options.clockOrigin = command.value("--clock-origin").flatMap { UInt64($0) } ?? 0
         if let text = command.value("--replication") {
             do throws(QuantityError) {

@@ -30,6 +30,21 @@ struct FoundingTests {
         #expect(Founding(of: 2, among: lists + [own]) == .rejoins(["a", "b", "x"]))
     }
 
+    @Test("a disk of an earlier founding is outnumbered, and misleads nobody")
+    func earlier() {
+        let old = Word(disk: "x", founders: ["x", "y", "z", "d"])
+        let new = Word(disk: "b", founders: ["a", "b", "c", "d"])
+        #expect(Founding(of: 0, among: [old, new, new, nil]) == .foreign)
+        #expect(Founding(of: 1, among: [old, new, nil, nil]) == .goesOn(["a", "b", "c", "d"]))
+        #expect(
+            Founding(of: 3, among: [old, new, new, Word(disk: "e")])
+                == .rejoins(["a", "b", "c", "d"])
+        )
+        let lost = Word(disk: "f", founders: [])
+        #expect(Founding(of: 0, among: [lost, new, nil, nil]) == .goesOn(["a", "b", "c", "d"]))
+        #expect(Founding(of: 0, among: [lost, nil, nil, nil]) == .goesOn([]))
+    }
+
     /// Agents ask, hear some of the others, and lose their disks, in any order; one keeps its own.
     @Test("no node founds twice", arguments: UInt64(1)...50)
     func once(seed: UInt64) {
@@ -45,7 +60,7 @@ struct FoundingTests {
             guard words[node].founders == nil else { continue }
             let heard = words.indices.map { $0 == node || random.below(3) > 0 ? words[$0] : nil }
             switch Founding(of: node, among: heard) {
-            case .waits: break
+            case .waits, .goesOn, .foreign: break
             case .rejoins(let list): words[node].founders = list
             case .founds(let list):
                 #expect(founders.insert(node).inserted, "seed \(seed), step \(step)")

@@ -480,6 +480,7 @@ public enum CommandCatalog {
         --cluster-key FILE: by which nodes know each other, where the inside is closed
         --storage-keys FILE: what its data are encrypted with, where the topology says so
         --listen ADDRESS: where other hosts are let in, if the topology names any
+        --founding NAME: only nodes that have the same are of its cluster
         --clock-origin NS: added to the monotonic clock, so that hosts have the same
         --last-start N: refuse data that count fewer starts and stops
         --die-with-parent: end when standard input closes

@@ -40,10 +40,10 @@ struct DiskWipe: Sendable {
 
     /// Erases the disks of nodes that do not run.
     @FleetLoop func erase(in fleet: Supervisor) async throws(FaultError) {
-        for node in self.nodes { fleet.nodes[node].erased() }
         try await fleet.hosts?.erase(self.nodes)
         do throws(FileError) {
             for node in self.nodes where fleet.hosts == nil {
+                fleet.nodes[node].erased()
                 try fleet.directory.discard(fleet.directory.dataDirectory(fleet.nodes[node].name))
             }
         } catch {

@@ -11,6 +11,7 @@ public struct FreezeFault: Fault {
     }
 
     public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+        try fleet.hosts?.checkAgents(of: self.nodes)
         // What a fault killed runs again once that heals, and is frozen then.
         let isThere = self.nodes.contains {
             fleet.nodes[$0].pid != nil || fleet.plan.process(of: $0) == .killed

@@ -8,7 +8,6 @@ extension Supervisor {
         _ effect: ProcessEffect,
         _ nodes: [Int]
     ) async throws(FaultError) -> [Measurement] {
-        try self.hosts?.checkAgents(of: nodes)
         let before = await self.liveness(of: nodes)
         self.plan.add(fault: id, effect, nodes: nodes)
         try await self.settleProcesses(nodes, startsDead: false)

@@ -47,7 +47,9 @@ extension Supervisor {
                     "\(source) → \(self.nodes[link.target].name)",
                     before: before?[index]?.text ?? "not measured",
                     after: probe?.text ?? "\(source) does not answer",
-                    expected: expectation.text,
+                    expected: expectation.text
+                        + (probe?.distance == nil || probe?.roundTrips == []
+                            ? "" : ", beside the real distance"),
                     isAsExpected: probe.map(expectation.accepts) ?? false,
                     unproved: isTold ? nil : "no difference can be measured"
                 )

@@ -99,6 +99,10 @@ public final class HTTPClient {
     }
 
     private let loop: EventLoop
+    /// Round trips to ports of other hosts, in nanoseconds: patience is for what comes on top.
+    var detours: [UInt16: UInt64] = [:]
+    /// Connection, handshake and question take one each; and one is to spare.
+    private static let tripsPerQuestion: UInt64 = 4
 
     public init(_ loop: EventLoop) { self.loop = loop }
 
@@ -229,7 +233,8 @@ public final class HTTPClient {
         let open = loop.ask(
             port: request.port,
             question.bytes(body: request.body?.serialized() ?? []),
-            patience: request.timeoutMilliseconds * 1_000_000,
+            patience: request.timeoutMilliseconds * 1_000_000
+                + Self.tripsPerQuestion * (self.detours[request.port] ?? 0),
             read: { bytes in
                 parser.append(bytes)
                 do throws(HTTPError) {

@@ -104,6 +104,7 @@ import Primitives
 
     private func take(_ contact: Contact, _ answer: HTTPAnswer?, of sequence: UInt64) {
         let (now, former) = (self.desk.loop.now, self.contact)
+        let before = self.report
         if case .silent = contact, former == .heard, now - (self.heardAt ?? 0) < Self.silenceMin {
             return
         }
@@ -111,12 +112,17 @@ import Primitives
         if let answer, let report = answer.json.flatMap(AgentReport.init) {
             (self.report, self.heardAt) = (report, now)
             let (arrivedAt, trip) = (answer.arrivedAt, answer.roundTrip)
-            // This machine's time of day when the answer came.
-            let wall = TimeText.now - (self.desk.loop.now - arrivedAt)
+            // This machine's time of day when the answer came, at most; and by how much less.
+            let wall = TimeText.now - (now - arrivedAt)
+            let doubt = self.desk.loop.now - now
             self.clock.take(report.clock, own: arrivedAt, roundTrip: trip, now: now)
-            self.wall.take(report.wall, own: wall, roundTrip: trip, now: now)
+            self.wall.take(report.wall, own: wall, roundTrip: trip + doubt, now: now)
             self.roundTrips = self.roundTrips.suffix(Self.roundTripsKept - 1) + [trip]
         }
-        self.desk.follow(self, formerly: former)
+        // Its node may have missed what is in force, or forgotten it.
+        let isBehind =
+            former != .heard || self.report?.process != before?.process
+            || self.report?.healings != before?.healings
+        self.desk.follow(self, formerly: former, isBehind: isBehind)
     }
 }

@@ -30,6 +30,8 @@ public struct AgentReport: Equatable, Sendable {
     /// Why there is no process: what it waits for, or how the last one has ended.
     public var absence: String?
     public var isDamaged = false
+    /// Changes whenever it has undone faults on its node by itself.
+    public var healings = 0
     /// The clock that its node measures by, and its host's time of day; in nanoseconds.
     public var clock: UInt64 = 0
     public var wall: UInt64 = 0
@@ -49,6 +51,7 @@ public struct AgentReport: Equatable, Sendable {
         self.founders = json["founders"]?.array?.map { $0.string ?? "" }
         self.absence = json["absence"]?.string
         self.isDamaged = json["isDamaged"]?.bool ?? false
+        self.healings = json["healings"]?.int ?? 0
         self.isClockSet = json["isClockSet"]?.bool ?? false
         guard let id = json["process"]?.string, let pid = json["pid"]?.int else { return }
         self.process = Process(id: id, pid: Int32(clamping: pid))
@@ -60,7 +63,7 @@ public struct AgentReport: Equatable, Sendable {
             "shape": .string(self.shape), "file": .string(self.file), "keys": .string(self.keys),
             "disk": .string(self.disk), "isDamaged": .bool(self.isDamaged),
             "clockNs": .integer(self.clock), "wallNs": .integer(self.wall),
-            "isClockSet": .bool(self.isClockSet),
+            "isClockSet": .bool(self.isClockSet), "healings": .integer(self.healings),
         ]
         json["founders"] = self.founders.map { .array($0.map { .string($0) }) }
         json["absence"] = self.absence.map { .string($0) }

@@ -1,6 +1,8 @@
 import EventLoop
 import HTTP
+import KeyService
 import Primitives
+import TLS
 import Topology
 
 /// How `atoll up --attach` joins nodes that somebody else has started.
@@ -16,10 +18,25 @@ import Topology
     /// For nodes that run and do not serve, once others do.
     private static let latePatience: Nanoseconds = .seconds(20)
 
-    /// Returns when nodes serve; says which do not.
-    func complete() async throws(ClusterError) {
+    /// Before anything of the cluster's directory is deleted: `--fresh` may fail.
+    func begin() async throws(ClusterError) {
+        do throws(TLSError) {
+            let hosts = self.fleet.topology.hosts(portOffset: self.fleet.options.portOffset)
+            self.fleet.loop.hostBook = try HostsKey.book(of: hosts)
+        } catch {
+            throw ClusterError(error.message, hint: "")
+        }
         self.hosts.begin()
         if self.fleet.options.start.isFresh { try await self.beginAnew() }
+    }
+
+    /// Returns when nodes serve; says which do not.
+    func complete() async throws(ClusterError) {
+        // One that has never had any must not take away those of another supervisor.
+        let none: JSONValue? = self.fleet.options.start.isFresh ? [:] : nil
+        if let keys = self.fleet.makeShelf().load(RegionKeys.shelfName) ?? none {
+            self.hosts.keep(keys: keys)
+        }
         try await self.wait { waited in
             let late = self.fleet.nodes.filter { $0.condition != .ready }
             guard late.count < self.fleet.nodes.count else { return false }
@@ -37,13 +54,15 @@ import Topology
         )
     }
 
-    /// All are dead before any forgets, and all have forgotten before any begins.
+    /// All are dead before any is erased, all empty before any forgets, and so on to their start.
     private func beginAnew() async throws(ClusterError) {
         try await self.wait { _ in self.hosts.links.allSatisfy { $0.contact == .heard } }
         let all = Array(self.fleet.nodes.indices)
         for node in self.fleet.nodes { node.sendKill() }
         var troubles = await self.hosts.tell(all)
-        if troubles.isEmpty { troubles = await self.hosts.tell(all, .forget) }
+        for deed in [AgentOrder.Deed.erase, .forget] where troubles.isEmpty {
+            troubles = await self.hosts.tell(all, deed)
+        }
         guard troubles.isEmpty else {
             throw ClusterError(
                 "not all data are deleted: " + NameList.text(troubles, max: 3),

@@ -1,7 +1,6 @@
 import EventLoop
 import Glibc
 import HTTP
-import KeyService
 import Primitives
 import Topology
 import Views
@@ -13,6 +12,7 @@ import Views
 /// faults in force.
 @FleetLoop final class HostDesk {
     private static let pollMilliseconds: UInt64 = 250
+    private static let startPatience: Nanoseconds = .seconds(8)
 
     private unowned let fleet: Supervisor
     /// What agents call this supervisor when they refuse another.
@@ -48,7 +48,6 @@ import Views
 
     /// Asks every agent again and again from now on, each at its own pace.
     func begin() {
-        self.keep(keys: self.fleet.makeShelf().load(RegionKeys.shelfName) ?? [:])
         for link in self.links { self.repeating { await link.tell() } }
         self.repeating { await self.catchUp() }
     }
@@ -63,14 +62,15 @@ import Views
     }
 
     /// Makes what the supervisor thinks of a node what its agent has said.
-    func follow(_ link: AgentLink, formerly former: AgentLink.Contact) {
+    func follow(_ link: AgentLink, formerly former: AgentLink.Contact, isBehind: Bool) {
         guard !self.isDetached else { return }
         let node = self.fleet.nodes[link.node]
         let (before, wasAwaited) = (node.farProcess?.id, node.isAwaited)
         switch link.contact {
         case .heard:
             node.follow(link.report, at: self.loop.now)
-            if former != .heard || node.farProcess?.id != before { self.untold.insert(link.node) }
+            for port in [node.port, link.port] { self.http.detours[port] = link.roundTrip }
+            if isBehind { self.untold.insert(link.node) }
         case .gone: node.follow(nil, at: self.loop.now)
         case .unasked, .silent, .refusing: break
         }
@@ -143,10 +143,30 @@ import Views
             self.fleet.nodes[node].isAwaited = true
         }
         try Self.check(await self.tell(nodes, .start))
+        // An agent that has just been started asks the others first.
+        let deadline = self.loop.now + Self.startPatience
+        while self.loop.now < deadline, !self.fleet.isStopping,
+            nodes.map({ self.fleet.nodes[$0] }).contains(where: {
+                $0.pid == nil && !$0.isDamaged && $0.agent?.contact == .heard
+            })
+        {
+            await self.loop.sleep(milliseconds: 50)
+        }
     }
 
+    /// Has agents delete the data of nodes that do not run.
     func erase(_ nodes: [Int]) async throws(FaultError) {
-        try Self.check(await self.tell(nodes, .erase))
+        var troubles: [String] = []
+        for node in nodes {
+            let trouble = await self.tell([node], .erase)
+            if trouble.isEmpty { self.fleet.nodes[node].erased() }
+            troubles += trouble.map { $0 + "; whether its data are deleted is not known" }
+        }
+        // Only a fault in force keeps a node down.
+        for node in nodes where !troubles.isEmpty && self.fleet.plan.process(of: node) == nil {
+            self.links[node].wish = .running
+        }
+        try Self.check(troubles)
     }
 
     private static func check(_ troubles: [String]) throws(FaultError) {

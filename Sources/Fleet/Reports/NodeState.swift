@@ -22,9 +22,8 @@ public struct NodeState: Sendable {
 
     /// Of a node whose agent is not heard nothing is known but that it is silent.
     @FleetLoop mutating func take(_ node: NodeProcess) {
-        let isUnknown = node.agent.map { $0.trouble != nil && $0.contact != .gone } ?? false
-        self.isRunning = node.pid != nil || isUnknown
-        self.isFrozen = node.isStopped && !isUnknown
+        self.isRunning = node.pid != nil || node.isOutOfReach
+        self.isFrozen = node.isStopped && !node.isOutOfReach
     }
 
     public var text: String {

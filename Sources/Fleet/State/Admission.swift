@@ -35,6 +35,8 @@ public struct Admission: Equatable, Sendable {
         try directory.checkAccess()
         guard !topology.hasHosts else {
             self.beginsAnew = isFresh
+            // Whether a region is still to begin is known to its agents.
+            for region in topology.regions { self.charter.settle(region.name) }
             try Self.checkHoldsNoData(directory)
             return
         }

@@ -65,6 +65,8 @@ import Topology
     var localPid: Int32? { self.child?.pid }
     /// Runs, is not stopped and is within reach: it should answer.
     var answers: Bool { self.pid != nil && !self.isStopped && self.agent?.trouble == nil }
+    /// Whether it runs is not known: its agent is not heard, and not known to be gone.
+    var isOutOfReach: Bool { self.agent.map { $0.trouble != nil && $0.contact != .gone } ?? false }
     /// It does not run, or is to end as soon as its agent hears of that.
     var isDown: Bool { self.pid == nil || self.agent?.wish == .dead }
 

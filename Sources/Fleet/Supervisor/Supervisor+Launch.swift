@@ -2,7 +2,6 @@ import EventLoop
 import Glibc
 import HTTP
 import Primitives
-import TLS
 import Topology
 import Tracing
 import Views
@@ -11,7 +10,6 @@ import Views
 extension Supervisor {
     func start() async throws(ClusterError) {
         try await self.checkPorts()
-        try self.learnHosts()
         self.loop.acceptsOwnUserOnly = self.locks.isClosedInside && SocketOwner.isTold
         // Of two that start at once, one has this port; the other leaves the data alone.
         do throws(LoopError) {
@@ -28,6 +26,7 @@ extension Supervisor {
         } catch {
             throw ClusterError(error.description, hint: self.portHint([self.ports.control]))
         }
+        try await self.attachment?.begin()
         try self.prepareDirectory()
         self.wrongClocks.load()
         try self.options.recording?.prepare()
@@ -67,16 +66,7 @@ extension Supervisor {
         self.watchDirectory()
     }
 
-    /// From now on the ports of nodes that run elsewhere lead there.
-    private func learnHosts() throws(ClusterError) {
-        guard self.file.hasHosts else { return }
-        do throws(TLSError) {
-            let hosts = self.topology.hosts(portOffset: self.options.portOffset)
-            self.loop.hostBook = try HostsKey.book(of: hosts)
-        } catch {
-            throw ClusterError(error.message, hint: "")
-        }
-    }
+    private var attachment: Attachment? { self.hosts.map { Attachment(fleet: self, hosts: $0) } }
 
     /// Who has these ports and how to stop that; and how to start on others.
     private func portHint(_ taken: Set<UInt16>) -> String {
@@ -277,8 +267,8 @@ extension Supervisor {
     }
 
     private func waitUntilReady() async throws(ClusterError) {
-        if let hosts = self.hosts {
-            try await Attachment(fleet: self, hosts: hosts).complete()
+        if let attachment = self.attachment {
+            try await attachment.complete()
             let deadline = self.loop.now + self.options.readyMilliseconds * 1_000_000
             return try await self.waitUntilGatewayServes(deadline, without: [])
         }

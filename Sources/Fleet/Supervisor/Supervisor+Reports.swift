@@ -183,9 +183,7 @@ extension Supervisor {
         let earlier = self.options.admission.beginsAnew ? nil : self.startedAt
         var times: [String: UInt64] = [:]
         for (node, answer) in zip(self.nodes, answers) {
-            let isSilent =
-                answer == nil
-                && (node.pid != nil || node.agent?.heardAt == nil && node.agent != nil)
+            let isSilent = answer == nil && (node.pid != nil || node.isOutOfReach)
             guard let time = isSilent ? self.loop.now : node.endedAt ?? earlier else { continue }
             times[node.region] = max(time, times[node.region] ?? 0)
         }

@@ -158,7 +158,8 @@ final class UsageDesk {
                 hasLost = !node.isGone
             }
             // One that does not listen yet has had no request.
-            if node.pid != nil, mark?.hasEnded == false || node.condition == .ready {
+            let hasServed = node.pid != nil && (mark?.hasEnded == false || node.condition == .ready)
+            if hasServed || node.isOutOfReach {
                 round.silent.append(node.name)
             }
             return
