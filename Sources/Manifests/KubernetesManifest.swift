@@ -1,4 +1,5 @@
 import Fleet
+import Primitives
 import Topology
 
 /// A cluster for Kubernetes: a StatefulSet a region, and one whose pod attaches to them.
