@@ -23,11 +23,23 @@ public struct Film: Sendable {
         /// Its region's place among the film's regions.
         public var region: Int
         public var zone: String
+        /// Nil on one machine.
+        public var host: String?
 
-        public init(_ name: String, region: Int, zone: String) {
+        public init(_ name: String, region: Int, zone: String, host: String? = nil) {
             self.name = name
             self.region = region
             self.zone = zone
+            self.host = host
+        }
+
+        fileprivate var json: JSONValue {
+            var json: JSONValue = [
+                "name": .string(self.name), "region": .integer(self.region),
+                "zone": .string(self.zone),
+            ]
+            if let host = self.host { json["host"] = .string(host) }
+            return json
         }
     }
 
@@ -154,14 +166,7 @@ public struct Film: Sendable {
                     ["name": .string($0.name), "port": $0.port.map { .integer($0) } ?? .null]
                 }
             ),
-            "nodes": .array(
-                self.nodes.map {
-                    [
-                        "name": .string($0.name), "region": .integer($0.region),
-                        "zone": .string($0.zone),
-                    ]
-                }
-            ),
+            "nodes": .array(self.nodes.map(\.json)),
             "ways": .array(self.ways.map { .array([.integer($0.from), .integer($0.to)]) }),
         ]
     }

@@ -20,6 +20,12 @@ public struct FilmCopy: Sendable {
 
     public init() {}
 
+    /// In the order of a moment's clocks; none on one machine.
+    public var hosts: [String] {
+        var seen: Set<String> = []
+        return self.nodes.compactMap(\.host).filter { seen.insert($0).inserted }
+    }
+
     /// Reads the whole film; nil when this is none.
     public init?(_ json: JSONValue) {
         guard json["format"]?.int == 1, let regions = json["regions"]?.array else { return nil }
@@ -32,7 +38,8 @@ public struct FilmCopy: Sendable {
             Film.Node(
                 $0["name"]?.string ?? "",
                 region: $0["region"]?.int ?? 0,
-                zone: $0["zone"]?.string ?? ""
+                zone: $0["zone"]?.string ?? "",
+                host: $0["host"]?.string
             )
         }
         self.ways = (json["ways"]?.array ?? []).compactMap { way in

@@ -35,6 +35,7 @@ extension Moment {
         self.triggers = (json["triggers"]?.array ?? []).compactMap { Trigger($0, regions: regions) }
         self.caches = (json["caches"]?.array ?? []).compactMap { Cache($0, regions: regions) }
         self.route = json["route"].flatMap { Route($0, regions: regions) }
+        self.clocks = json["clocks"].map(Clocks.init)
         self.strong = (json["strong"]?.array ?? []).map { Strong($0, regions: regions) }
         self.strongUnshown = json["strongUnshown"]?.int ?? 0
         self.conflicts = json["conflicts"]?.uint64

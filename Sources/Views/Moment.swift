@@ -61,6 +61,8 @@ public struct Moment: Sendable {
     public var triggers: [Trigger] = []
     public var caches: [Cache] = []
     public var route: Route?
+    /// Nil on one machine.
+    public var clocks: Clocks?
     public internal(set) var strong: [Strong] = []
     /// How many more strong tables there are.
     public internal(set) var strongUnshown = 0
@@ -89,6 +91,7 @@ public struct Moment: Sendable {
         if !self.triggers.isEmpty { json["triggers"] = .array(self.triggers.map(\.json)) }
         if !self.caches.isEmpty { json["caches"] = .array(self.caches.map(\.json)) }
         if let route = self.route { json["route"] = route.json }
+        if let clocks = self.clocks { json["clocks"] = clocks.json }
         if !self.strong.isEmpty { json["strong"] = .array(self.strong.map(\.json)) }
         if self.strongUnshown > 0 { json["strongUnshown"] = .integer(self.strongUnshown) }
         return json

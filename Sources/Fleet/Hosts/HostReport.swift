@@ -2,18 +2,16 @@ import EventLoop
 import HTTP
 import Primitives
 import Topology
+import Views
 
 /// What is known of the hosts, and of their clocks.
 extension HostDesk {
     /// An entry a host, in the order of the topology.
     func report(_ nodes: [NodeProcess]) -> JSONValue {
         let now = self.loop.now
-        var seen: Set<String> = []
-        let hosts = self.links.map(\.host).filter { seen.insert($0).inserted }
         return .array(
-            hosts.map { host in
+            self.hosts.map { host in
                 let links = self.links.filter { $0.host == host }
-                let walls = links.compactMap { $0.wall.offset(now: now) }
                 let trips = links.filter { $0.contact == .heard }.compactMap(\.roundTrip)
                 let agents = links.map { link -> JSONValue in
                     [
@@ -27,7 +25,7 @@ extension HostDesk {
                     "host": .string(host), "agents": .array(agents),
                     "roundTripUs": trips.min().map { .integer($0 / 1_000) } ?? .null,
                 ]
-                return json.adding(ClockOffset.json(walls.min { $0.error < $1.error }))
+                return json.adding(ClockOffset.json(self.timeOfDay(on: host)))
             }
         )
     }
@@ -36,16 +34,39 @@ extension HostDesk {
     ///
     /// A lag is the destination's clock at the arrival minus the source's at the commit.
     func addClocks(to entries: [JSONValue], _ nodes: [NodeProcess]) -> [JSONValue] {
-        let now = self.loop.now
-        func clock(of region: JSONValue?) -> ClockOffset? {
-            let own = self.links.filter { nodes[$0.node].region == region?.string }
-            return ClockOffset(spanning: own.compactMap { $0.clock.offset(now: now) })
+        entries.map { entry in
+            let source = self.clock(of: entry["source"]?.string, nodes)
+            let target = self.clock(of: entry["destination"]?.string, nodes)
+            return entry.adding(ClockOffset.json(target.flatMap { own in source.map { own - $0 } }))
         }
-        return entries.map { entry in
-            let source = clock(of: entry["source"])
-            let offset = clock(of: entry["destination"]).flatMap { own in source.map { own - $0 } }
-            return entry.adding(ClockOffset.json(offset))
-        }
+    }
+
+    /// For a moment of this film.
+    func clocks(of film: Film, _ nodes: [NodeProcess]) -> Moment.Clocks {
+        let clocks = film.regions.map { self.clock(of: $0.name, nodes) }
+        // The loop's own clock is years from theirs, and only their differences matter.
+        let origin = ClockOffset(clocks.compactMap { $0 }.first?.nanoseconds ?? 0, error: 0)
+        return Moment.Clocks(
+            regions: clocks.map { $0.map { ($0 - origin).filmed } },
+            hosts: self.hosts.map { self.timeOfDay(on: $0)?.filmed }
+        )
+    }
+
+    private var hosts: [String] {
+        var seen: Set<String> = []
+        return self.links.map(\.host).filter { seen.insert($0).inserted }
+    }
+
+    /// By the best reading of any of its agents.
+    private func timeOfDay(on host: String) -> ClockOffset? {
+        self.links.filter { $0.host == host }.compactMap { $0.wall.offset(now: self.loop.now) }
+            .min { $0.error < $1.error }
+    }
+
+    /// What holds the clocks of all its nodes.
+    private func clock(of region: String?, _ nodes: [NodeProcess]) -> ClockOffset? {
+        let own = self.links.filter { nodes[$0.node].region == region }
+        return ClockOffset(spanning: own.compactMap { $0.clock.offset(now: self.loop.now) })
     }
 }
 
@@ -56,6 +77,11 @@ extension ClockOffset {
             "clockOffsetNs": offset.map { .integer($0.nanoseconds) } ?? .null,
             "clockErrorNs": offset.map { .integer($0.error) } ?? .null,
         ]
+    }
+
+    /// What rounding loses is within the error.
+    fileprivate var filmed: Moment.Clocks.Offset {
+        .init(ahead: Int(self.nanoseconds / 1_000), error: Int(self.error / 1_000) + 2)
     }
 
     init?(in json: JSONValue) {

@@ -29,6 +29,7 @@ struct Scrape {
             .map { (subject: $0, counts: self.totals.counts[$0] ?? UsageCounts()) }
         var page = Exposition()
         self.writeNodes(&page)
+        self.writeHosts(&page)
         self.writeCluster(&page)
         self.writeCapacity(subjects, &page)
         self.writeRequests(subjects, &page)
@@ -66,6 +67,31 @@ struct Scrape {
         }
         each("node_groups_led", .gauge, "Partitions and catalogs that it leads.") {
             $0["report"]?["groups"]?["leading"]
+        }
+    }
+
+    private func writeHosts(_ page: inout Exposition) {
+        let hosts = self.status.list("hosts").map {
+            (labels: [("host", $0["host"]?.string ?? "")] as Exposition.Labels, json: $0)
+        }
+        guard !hosts.isEmpty else { return }
+        func seconds(_ name: String, _ member: String, places: Int, _ help: String) {
+            page.begin("host_\(name)_seconds", .gauge, help)
+            for (labels, json) in hosts {
+                guard let value = json[member]?.int else { continue }
+                let digits = JSONValue.decimal(UInt64(value.magnitude), places: places).numberText
+                page.sample(labels, digits.map { .number(value < 0 ? "-" + $0 : $0) })
+            }
+        }
+        seconds("clock_offset", "clockOffsetNs", places: 9, "Its time of day is so far ahead.")
+        seconds("clock_error", "clockErrorNs", places: 9, "The offset may be wrong by so much.")
+        seconds("round_trip", "roundTripUs", places: 6, "From the supervisor and back.")
+        page.begin("agent_heard", .gauge, "Whether the node's agent answers and takes orders.")
+        for (labels, json) in hosts {
+            for agent in json.list("agents") {
+                let isHeard = agent["trouble"]?.string == nil
+                page.sample(labels + [("node", agent["node"]?.string ?? "")], isHeard ? 1 : 0)
+            }
         }
     }
 

@@ -19,6 +19,8 @@ struct MomentMaker {
         var outages: [String?]
         /// By way.
         var links: [Moment.Link]
+        /// Nil on one machine.
+        var clocks: Moment.Clocks?
     }
 
     private let regions: [String]
@@ -71,6 +73,7 @@ struct MomentMaker {
             return Moment.Node(state: state.text, leads: voices[index]?.leading)
         }
         moment.ways = self.wayFigures(census, voices, standing.links, now: now)
+        moment.clocks = standing.clocks
         moment.show(census.strongStandings.map { $0.figures(self.regions) })
         return moment
     }

@@ -40,7 +40,8 @@ extension Supervisor {
                     return endpoint.outage
                         ?? (endpoint.latency > 0 ? EndpointEffect.answersLate : nil)
                 },
-                links: self.plan.links(film, cast)
+                links: self.plan.links(film, cast),
+                clocks: self.hosts?.clocks(of: film, self.nodes)
             )
         }
     }
@@ -64,7 +65,8 @@ extension Supervisor {
             },
             nodes: cast.nodes.map { self.topology.nodes[$0] }.map { node in
                 let region = cast.regions.firstIndex(of: Int(node.region.rank))!
-                return Film.Node(node.name, region: region, zone: node.zone)
+                let host = self.file.hasHosts ? node.host : nil
+                return Film.Node(node.name, region: region, zone: node.zone, host: host)
             }
         )
     }

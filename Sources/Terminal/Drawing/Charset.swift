@@ -22,6 +22,7 @@ public enum Charset: Sendable {
         case "≥": ">="
         case "≤": "<="
         case "–", "·": "-"
+        case "±": "+-"
         case "×": "x"
         case "✓": "ok"
         case "✗": "NO"

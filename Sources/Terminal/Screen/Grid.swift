@@ -18,11 +18,14 @@ struct Grid: Equatable {
     /// Where the figures of ways end.
     let lag: Int
     let behind: Int
+    /// Nil on one machine.
+    let clocks: Int?
     let bars: Int
     let barCount: Int
     let hasTraffic: Bool
 
     private static let roomyFrom = 108
+    private static let clocksWidth = 15
 
     init(_ film: FilmCopy, _ area: Area) {
         let longest = max(7, film.regions.map { CellText.columns(of: $0.name) }.max() ?? 0)
@@ -40,7 +43,8 @@ struct Grid: Equatable {
         self.nodesWidth = last - 4 * width - self.nodes
         self.lag = self.hasTraffic ? self.figures[2] : self.link + 18
         self.behind = self.lag + 8
-        self.bars = self.behind + 2
+        self.clocks = film.hosts.isEmpty ? nil : self.behind + Self.clocksWidth
+        self.bars = (self.clocks ?? self.behind) + 2
         self.barCount = max(0, min(LagHistory.barsMax, end - 1 - self.bars))
     }
 

@@ -1,5 +1,6 @@
 import Fleet
 import HTTP
+import Views
 
 /// Numbers that change several times a second: short, and with as few digits as still tell.
 enum TopFigures {
@@ -20,6 +21,18 @@ enum TopFigures {
         case ..<100_000_000: "\(value / 1_000_000) s"
         default: self.span(value)
         }
+    }
+
+    /// `+0.1 ± 0.4 ms`, `-3000 ± 11 ms`, `+40 ± 1 s`; what rounding loses is within the error.
+    static func offset(_ offset: Moment.Clocks.Offset) -> String {
+        let size = abs(offset.ahead)
+        let most = max(size, offset.error)
+        let step = most < 10_000 ? 100 : most < 10_000_000 ? 1_000 : 1_000_000
+        let steps = (size + step / 2) / step
+        let error = (offset.error + abs(size - steps * step) + step - 1) / step
+        let digits = [steps, error].map { step == 100 ? "\($0 / 10).\($0 % 10)" : "\($0)" }
+        let sign = steps == 0 ? "" : offset.ahead < 0 ? "-" : "+"
+        return "\(sign)\(digits[0]) ± \(digits[1]) \(step == 1_000_000 ? "s" : "ms")"
     }
 
     /// `0:41`, `12:05`, `1:02:03`; of microseconds.

@@ -52,13 +52,16 @@ extension TopScreen {
         line("H", "heal all faults", &frame)
         line("q", "leave, as Esc and Ctrl-C do; the cluster runs on", &frame)
         row += 1
-        let notes = [
+        var notes = [
             "Faults last until they are healed; each is proved by a probe.",
             "lag     how long changes took, or the oldest has waited by now   – unknown",
             "behind  changes that have not arrived",
             "waits   requests without an answer for more than a second",
             "bars    " + self.legend,
         ]
+        if !self.film.hosts.isEmpty {
+            notes.insert("clocks  what a lag is too long by, as two hosts measure it", at: 3)
+        }
         for note in notes {
             frame.put(note, .dim, row: row, at: 3, width: self.size.columns - 4)
             row += 1

@@ -2,7 +2,7 @@ import Fleet
 import Views
 
 // The global endpoint and strong tables, a line each: where it leads, or who leads it; then the
-// regions with which something is the matter.
+// regions with which something is the matter. The hosts have a line, too.
 
 extension TopScreen {
     private typealias Words = (text: String, look: Look)
@@ -14,6 +14,7 @@ extension TopScreen {
         if moment.strongUnshown > 0 {
             lines.append([("STRONG", .dim), ("\(moment.strongUnshown) more: atoll status", .dim)])
         }
+        if let clocks = moment.clocks { lines.append(self.line(of: clocks)) }
         let (start, end) = (Grid(self.film, area).name, area.columns.upperBound)
         for (row, line) in zip(area.rows, lines) {
             var column = start
@@ -51,6 +52,23 @@ extension TopScreen {
         return line + (troubles.isEmpty ? [("all level", .dim)] : troubles)
     }
 
+    /// Names the host whose time of day is furthest off.
+    private func line(of clocks: Moment.Clocks) -> [Words] {
+        let known = zip(self.film.hosts, clocks.hosts).compactMap { host, offset in
+            offset.map { (host: host, offset: $0) }
+        }
+        let off = known.filter(\.offset.isCertain)
+        var line: [Words] = [("HOSTS", .dim), ("time of day", .dim)]
+        if let (host, offset) = off.max(by: { abs($0.offset.ahead) < abs($1.offset.ahead) }) {
+            line.append(("\(TopFigures.offset(offset)) on \(host)", .warning))
+            if off.count > 1 { line.append(("\(off.count - 1) more off", .warning)) }
+        } else if let most = known.map({ abs($0.offset.ahead) + $0.offset.error }).max() {
+            line.append((TopFigures.offset(.init(ahead: 0, error: most)), .dim))
+        }
+        let unknown = clocks.hosts.count - known.count
+        return line + (unknown > 0 ? [("\(unknown) unknown", .dim)] : [])
+    }
+
     private func names(_ regions: [Int]) -> String {
         regions.count > 2
             ? "\(regions.count) regions"
@@ -61,5 +79,6 @@ extension TopScreen {
 extension Moment {
     var standingLines: Int {
         (self.route == nil ? 0 : 1) + self.strong.count + (self.strongUnshown > 0 ? 1 : 0)
+            + (self.clocks == nil ? 0 : 1)
     }
 }

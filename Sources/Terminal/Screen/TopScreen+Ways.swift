@@ -14,8 +14,10 @@ extension TopScreen {
         frame.put("link", .dim, row: head, at: grid.link)
         frame.put("lag", .dim, row: head, at: grid.lag - 8, width: 8, .right)
         frame.put("behind", .dim, row: head, at: grid.behind - 7, width: 7, .right)
-        let long = "lag, last \(grid.span)"
-        frame.put(long, .dim, row: head, at: grid.bars, width: grid.barCount)
+        self.drawClocks("clocks", .dim, head, grid, &frame)
+        let spans = ["lag, last \(grid.span)", "last \(grid.span)"]
+        let span = spans.first { $0.count <= grid.barCount } ?? ""
+        frame.put(span, .dim, row: head, at: grid.bars, width: grid.barCount)
         let selected = ways.firstIndex { self.selection == .way($0) } ?? 0
         let shown = Window(count: ways.count, height: height, keeping: selected)
         for (row, place) in zip((head + 1)..., shown.range) {
@@ -68,11 +70,25 @@ extension TopScreen {
             width: 7,
             .right
         )
+        let offset = self.film.last?.clocks?.offset(from: from, to: to)
+        let look: Look = offset?.isCertain == true ? .warning : .dim
+        self.drawClocks(offset.map(TopFigures.offset) ?? "–", look, row, grid, &frame)
         let bars = LagHistory.bars(of: way, in: self.film, width: grid.barCount)
         for (place, bar) in bars.enumerated() {
             let (character, look) = self.character(of: bar)
             frame.put(character, look, row: row, at: grid.bars + place)
         }
+    }
+
+    private func drawClocks(
+        _ text: String,
+        _ look: Look,
+        _ row: Int,
+        _ grid: Grid,
+        _ frame: inout Frame
+    ) {
+        guard let end = grid.clocks else { return }
+        frame.put(text, look, row: row, at: grid.behind, width: end - grid.behind, .right)
     }
 
     private func character(of bar: LagHistory.Bar) -> (Character, Look) {

@@ -1,7 +1,7 @@
 // How late each region's changes arrive in the others, over time. Stands still under the pointer.
 
-import { countText, isKnown, lagText } from "atoll/film.js";
-import { make, put, regionColour, shape, wayDash } from "atoll/elements.js";
+import { countText, isKnown, isOff, lagText, offsetText } from "atoll/film.js";
+import { make, put, putWhole, regionColour, shape, wayDash } from "atoll/elements.js";
 import { drawPlot, gutter } from "atoll/plot.js";
 import { choicesOf, worstWays } from "atoll/ways.js";
 
@@ -50,6 +50,7 @@ class Chart {
     // A single region has nobody to be late for.
     this.root.hidden = !film.ways.length;
     if (this.root.hidden) return;
+    this.root.classList.toggle("has-hosts", film.hosts.length > 0);
     this.#show();
   }
 
@@ -124,30 +125,41 @@ class Chart {
     this.rows ??= this.#makeRows(film);
     put(this.rows.caption, isLive && this.#pointed === null ? "Now" : `At ${film.timeText(time)}`);
     this.ways.forEach((way, index) => {
-      const { row, delay, behind } = this.rows.ways[index];
+      const { row, delay, behind, clocks } = this.rows.ways[index];
       const isUsed = moment?.links?.[way] !== "no table";
       show(delay, isUsed ? film.delayOf(moment, way) : "–", isUsed ? lagText : String);
       show(behind, isUsed ? moment?.behind?.[way] : "–", isUsed ? countText : String);
+      if (clocks) {
+        show(clocks, film.offsetOf(moment, way), offsetText);
+        clocks.classList.toggle("is-off", isOff(film.offsetOf(moment, way)));
+      }
       row.classList.toggle("picked", way === this.#picked);
       this.#plot.lines[index].classList.toggle("faint", this.#picked !== null && way !== this.#picked);
     });
+    if (this.rows.note) put(this.rows.note, clocksNote(film, moment));
     this.#tell(film, time, moment);
   }
 
   #makeRows(film) {
+    const hasHosts = film.hosts.length > 0;
     const caption = make("caption");
     const ways = this.ways.map((way) => {
       const [delay, behind] = [make("td", { class: "number" }), make("td", { class: "number" })];
+      const clocks = hasHosts && make("td", { class: "number" });
       const stroke = { stroke: regionColour(film.ways[way][0]), "stroke-dasharray": wayDash(film.ways[way]) };
       const key = shape("svg", { class: "key", "aria-hidden": "true" }, shape("path", { class: "series", style: stroke, d: "M0,5H16" }));
+      const name = make("span");
+      putWhole(name, film.wayName(way));
       const row = make("tr", { onpointerenter: () => this.#pick(way), onpointerleave: () => this.#pick(null) },
-        make("th", { scope: "row" }, key, film.wayName(way)), delay, behind);
-      return { row, delay, behind };
+        make("th", { scope: "row" }, key, name), delay, behind, clocks);
+      return { row, delay, behind, clocks };
     });
-    const head = ["Way", "Lag", "Waiting"].map((title, index) => make("th", { scope: "col", class: index && "number" }, title));
+    const head = ["Way", "Lag", "Waiting", ...hasHosts ? ["Clocks"] : []]
+      .map((title, index) => make("th", { scope: "col", class: index && "number" }, title));
     this.figures.replaceChildren(make("table", {}, caption, make("thead", {}, make("tr", {}, head)),
       make("tbody", {}, ways.map(({ row }) => row))));
-    return { caption, ways };
+    const note = hasHosts && this.figures.appendChild(make("p", { class: "soft" }));
+    return { caption, ways, note };
   }
 
   #pick(way) {
@@ -231,4 +243,14 @@ function moveTo(mark, x) {
 function show(cell, value, write) {
   put(cell, write(value));
   cell.classList.toggle("unknown", !isKnown(value));
+}
+
+/** What the column means, and the host whose time of day is furthest off: that is another thing. */
+function clocksNote(film, moment) {
+  const meaning = "Clocks: what a lag is too long by, as two hosts measure it.";
+  const [worst, ...others] = film.hosts.map((host, place) => ({ host, offset: moment?.clocks?.hosts[place] }))
+    .filter(({ offset }) => isOff(offset)).sort((a, b) => Math.abs(b.offset[0]) - Math.abs(a.offset[0]));
+  if (!worst) return meaning;
+  const more = others.length ? `, and by less on ${others.length} more` : "";
+  return `${meaning} The time of day, which decides conflicts but not lag, is off by ${offsetText(worst.offset)} on ${worst.host}${more}.`;
 }

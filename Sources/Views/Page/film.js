@@ -48,6 +48,8 @@ export class Film {
     this.end = Math.max(json.end ?? 0, this.moments.at(-1)?.at ?? 0, this.events.at(-1)?.at ?? 0);
     /** Grows with every change: who drew this version need not draw it again. */
     this.version ??= 0;
+    /** In the order of a moment's clocks; none on one machine. */
+    this.hosts = [...new Set(this.nodes.map(({ host }) => host).filter(isKnown))];
     this.wayPlaces = new Map(this.ways.map(([from, to], way) => [`${from} ${to}`, way]));
   }
 
@@ -131,6 +133,12 @@ export class Film {
     return isKnown(age) && (!isKnown(lag) || age > Math.max(lag, usualMax)) ? age : lag ?? null;
   }
 
+  /** What a way's lag is too long by, and the error of that. Null: not known. */
+  offsetOf(moment, way) {
+    const [from, to] = this.ways[way].map((region) => moment?.clocks?.regions[region]);
+    return from && to ? [to[0] - from[0], to[1] + from[1]] : null;
+  }
+
   /** A time as people name it: by the clock on the wall for a cluster, with its day if that is over; else since the beginning. */
   timeText(time, places = 1) {
     if (this.kind === "cluster" && isKnown(this.beganAtMs)) {
@@ -158,6 +166,21 @@ export function lagText(time) {
   const seconds = Math.round(time / 1e6);
   if (seconds < 7200) return `${Math.floor(seconds / 60)}\u00a0min ${seconds % 60}\u00a0s`;
   return `${Math.floor(seconds / 3600)}\u00a0h ${Math.floor(seconds % 3600 / 60)}\u00a0min`;
+}
+
+/** Whether two clocks differ for certain. */
+export const isOff = (offset) => isKnown(offset) && Math.abs(offset[0]) > offset[1];
+
+/** "+0.1 ± 0.4 ms", "−3,000 ± 11 ms"; what rounding loses is within the error. */
+export function offsetText(offset) {
+  if (!isKnown(offset)) return "unknown";
+  const [size, error] = [Math.abs(offset[0]), offset[1]];
+  const most = Math.max(size, error);
+  const [step, unit, per] = most < 10e3 ? [100, "ms", 1e3] : most < 10e6 ? [1e3, "ms", 1e3] : [1e6, "s", 1e6];
+  const shown = Math.round(size / step) * step;
+  const bound = Math.ceil((error + Math.abs(size - shown)) / step) * step;
+  const sign = shown === 0 ? "" : offset[0] < 0 ? "−" : "+";
+  return [sign + digits(shown / per, 1), "±", digits(bound / per, 1), unit].join("\u00a0");
 }
 
 /** A count, or a bound like "≥1200" as it is. */

@@ -2,7 +2,7 @@
 
 import { makeCaches } from "atoll/caches.js";
 import { make, put, regionColour } from "atoll/elements.js";
-import { countText, isKnown } from "atoll/film.js";
+import { countText, isKnown, offsetText } from "atoll/film.js";
 import { nodeTone, regionState } from "atoll/state.js";
 import { makeTriggers } from "atoll/triggers.js";
 
@@ -41,7 +41,7 @@ export function makeRegion(film, region, actions) {
 }
 
 function makeNode(film, place, onclick) {
-  const { name, region } = film.nodes[place];
+  const { name, region, host } = film.nodes[place];
   const short = name.replace(`${film.regions[region].name}-`, "");
   const state = make("small");
   const box = make("button", { type: "button", class: "node", onclick }, make("b", { "aria-hidden": "true" }, short),
@@ -53,7 +53,8 @@ function makeNode(film, place, onclick) {
     const isReady = now === "ready";
     put(state, now === "leaderless" ? "no lead" : isReady ? isKnown(leads) ? `leads ${leads}` : "ready" : now ?? "–");
     box.dataset.tone = nodeTone(now);
-    box.title = `${name}: ${now ?? "unknown"}${isReady && isKnown(leads) ? `, leads ${leads} partitions` : ""}`;
+    const where = host ? `\non ${host}; its time of day: ${offsetText(moment?.clocks?.hosts[film.hosts.indexOf(host)])}` : "";
+    box.title = `${name}: ${now ?? "unknown"}${isReady && isKnown(leads) ? `, leads ${leads} partitions` : ""}${where}`;
   }
   return { box, draw };
 }
