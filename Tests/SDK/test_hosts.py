@@ -2,6 +2,7 @@
 
 The tests of this file go on with one cluster, in their order.
 """
+import json
 import os
 import secrets
 import shutil
@@ -77,6 +78,25 @@ def test_clocks_are_measured_and_lag_is_not_fooled_by_them(far):
         assert route["count"] == 20 and route["p50Us"] * 1000 >= 0.9 * least, route
         assert abs(route["clockOffsetNs"]) + route["clockErrorNs"] < WEST_CLOCK / 2 * SECOND, route
     assert "clocks" in far.atoll("lag").stdout.splitlines()[0]
+
+    west = far.hosts[FAR].address
+    with urllib.request.urlopen(f"http://127.0.0.1:{far.state['controlPort']}/v1/film?last=0") as answer:
+        film = json.load(answer)
+    assert {node["name"]: node["host"] for node in film["nodes"]} == {n: h.address for n, h in far.hosts.items()}
+    filmed = film["moments"][-1]["clocks"]
+    ahead, error = filmed["hosts"][-1]
+    assert abs(ahead - WEST_CLOCK * 10**6) <= error < 10**6, filmed
+    ahead, error = filmed["regions"][1]
+    assert abs(ahead) < 10**6 and error >= REAL_TRIP / 2 * 10**6, filmed
+    top = far.atoll("top", "--once").stdout
+    assert "behind         clocks" in top and f"ms on {west}" in top, top
+    samples = dict(line.rsplit(" ", 1) for line in far.metrics().splitlines())
+    ahead, error, trip = (
+        float(samples[f'atoll_host_{name}_seconds{{host="{west}"}}'])
+        for name in ("clock_offset", "clock_error", "round_trip")
+    )
+    assert abs(ahead - WEST_CLOCK) <= error < 1 and trip >= REAL_TRIP
+    assert samples[f'atoll_agent_heard{{host="{west}",node="{FAR}"}}'] == "1"
 
 
 def test_the_age_of_a_backlog_is_told_on_one_clock(far):
