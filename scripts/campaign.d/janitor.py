@@ -4,6 +4,10 @@ import subprocess
 
 # Removes a folder into which somebody may still write a last line.
 REMOVE = 'rm -rf "$1" || { sleep 2; rm -rf "$1"; }'
+# Kills all processes of the session $2; twice, for one that was being started.
+KILL = r"""for _ in 1 2; do
+  kill -9 $(grep -lE "\) . [0-9]+ [0-9]+ $2 " /proc/[0-9]*/stat | cut -d/ -f3)
+done"""
 
 
 @contextlib.contextmanager

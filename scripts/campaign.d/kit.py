@@ -50,6 +50,16 @@ class Kit:
         self.name = digest(self.sums)
 
     def write(self, folder):
+        try:
+            self._copy(folder)
+            # A build may have replaced the binary since it was summed.
+            verify(folder, self.name)
+        except BaseException:
+            # Half a kit is of no use, and may be what has filled the disk.
+            shutil.rmtree(folder, ignore_errors=True)
+            raise
+
+    def _copy(self, folder):
         shutil.rmtree(folder, ignore_errors=True)
         for name, source in {**self.files, SUMS: self.sums}.items():
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
@@ -57,8 +67,6 @@ class Kit:
                 (folder / name).write_bytes(source)
             else:
                 shutil.copy(source, folder / name)
-        # A build may have replaced the binary since it was summed.
-        verify(folder, self.name)
 
 
 def verify(folder, name):

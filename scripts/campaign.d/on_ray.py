@@ -10,7 +10,7 @@ import sys
 import tempfile
 import time
 
-from janitor import REMOVE, at_the_end
+from janitor import KILL, REMOVE, at_the_end
 from trouble import CampaignError
 
 # Ray asks itself many times a second how it is, which costs more than all tasks do.
@@ -68,7 +68,7 @@ def of_its_own(cpus):
         # Else it lowers their priority, and a busy machine would make seeds look hung.
         RAY_worker_niceness="0",
         RAY_AUTH_MODE="token", RAY_AUTH_TOKEN=secrets.token_hex(32))
-    # Not by ray.init, whose agents stay for minutes when the driver is killed: as a process group.
+    # Not by ray.init, whose agents and workers may outlive a driver that is killed: as a session.
     start = subprocess.Popen(
         [sys.executable, "-m", "ray.scripts.scripts", "start", "--head", "--port=0",
          "--min-worker-port=0", "--max-worker-port=0", f"--num-cpus={cpus}", "--num-gpus=0",
@@ -76,7 +76,7 @@ def of_its_own(cpus):
          "--disable-usage-stats", f"--object-store-memory={100 << 20}", f"--temp-dir={temporary}"],
         env=dict(os.environ, TMPDIR=temporary, RAY_TMPDIR=temporary), start_new_session=True,
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-    with at_the_end(f'kill -9 "-$2"; {REMOVE}', temporary, str(start.pid)):
+    with at_the_end(f"{KILL}; {REMOVE}", temporary, str(start.pid)):
         said, _ = start.communicate()
         if start.returncode != 0:
             raise CampaignError(f"Ray does not start:\n{said[-2000:]}")

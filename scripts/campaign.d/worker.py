@@ -81,6 +81,15 @@ def outcome(verdict, cause=None, detail=None, **more):
     return {"verdict": verdict, "cause": cause, "detail": detail and detail[:DETAIL_MAX], **more}
 
 
+def figures_of(report, kind=None):
+    """What an experiment measured, by name; one on both kinds of table has each twice."""
+    figures = {" ".join(filter(None, [kind, figure["name"], figure["scope"]])): figure["value"]
+               for figure in report.get("figures") or [] if figure["value"] is not None}
+    for one in report.get("kinds") or []:
+        figures.update(figures_of(one, one["consistency"]["kind"]))
+    return figures
+
+
 class Work:
     def __init__(self, folder, task):
         self.folder, self.task, self.cell = folder, task, task["cell"]
@@ -156,8 +165,7 @@ class Work:
     def reported(self, report, seed, runs):
         if report.get("isInterrupted"):
             raise Killed
-        figures = {" ".join(filter(None, [figure["name"], figure["scope"]])): figure["value"]
-                   for figure in report.get("figures") or [] if figure["value"] is not None}
+        figures = figures_of(report)
         verdict = VERDICTS.get(report["verdict"], "undecided")
         if verdict == "good":
             return outcome(verdict, figures=figures)
