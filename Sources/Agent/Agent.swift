@@ -20,11 +20,13 @@ import Topology
     private let http: HTTPClient
     private let keeper: NodeKeeper
     private let meeting: Meeting
+    private let witness: Witness
     private var folder: AgentFolder
     private var obedience: Obedience
     private var wish = AgentOrder.Wish.running
     /// The meeting is over: the node may be started.
     private var hasMet = false
+    private var resumedAt: UInt64?
     /// How often it has undone faults by itself.
     private var healings = 0
     /// Pages of the node that are still to be posted to.
@@ -41,6 +43,7 @@ import Topology
         self.keeper = NodeKeeper(log: folder.log, on: loop)
         self.obedience = Obedience(patience: settings.patience)
         self.meeting = Meeting(settings, on: loop)
+        self.witness = Witness(settings, folder, self.http)
     }
 
     /// Returns when it is told to stop; throws when it cannot go on.
@@ -64,8 +67,10 @@ import Topology
             tick += 1
         }
         self.isStopping = true
+        let hasServed = self.isReady
         self.folder.show(isReady: false)
         await self.keeper.end(inGoodOrder: true)
+        if hasServed { await self.witness.tell(self.folder) }
         try? self.folder.noteData()
         server.close()
         if let failure = self.failure { throw ClusterError(failure, hint: "") }
@@ -95,7 +100,9 @@ import Topology
             self.failure = "\(self.folder.data) was deleted while its node ran"
         }
         await self.tellNode()
-        if !isCalm || !self.isReady { await self.askNode() }
+        guard !isCalm || !self.isReady else { return }
+        await self.askNode()
+        if self.isReady { FleetLoop.start { await self.witness.tell(self.folder) } }
     }
 
     private func meet() async {
@@ -128,9 +135,12 @@ import Topology
         if self.wish != .dead, self.keeper.process == nil, mayStart, !self.isStopping {
             do throws(LoopError) {
                 try? self.folder.noteData()
+                let (origin, disk) = (self.meeting.origin, self.folder.word.disk)
+                let last = self.meeting.lastStart(of: disk)
                 try self.keeper.start(
-                    self.settings.nodeWords(in: self.folder, origin: self.meeting.origin)
+                    self.settings.nodeWords(in: self.folder, origin: origin, lastStart: last)
                 )
+                self.resumedAt = self.folder.hasBegun ? self.loop.now + origin : nil
             } catch {
                 self.failure = error.description
             }
@@ -183,10 +193,14 @@ import Topology
         (report.absence, report.healings) = (report.process == nil ? absence : nil, self.healings)
         (report.clock, report.wall) = (self.loop.now + self.meeting.origin, TimeText.now)
         (report.isClockSet, report.keys) = (self.meeting.isClockSet, self.folder.keys)
+        (report.starts, report.resumedAt) = (self.witness.ledger, self.resumedAt)
         return report
     }
 
     private func answer(_ request: ControlRequest) async -> ControlAnswer {
+        if request.method == .post, request.path == Witness.path {
+            return self.witness.take((try? JSONValue(parsing: request.body)) ?? .null)
+        }
         guard request.path == AgentOrder.path else { return .error(404, "has no such page") }
         guard request.method == .post else { return ControlAnswer(200, self.report.json) }
         guard let order = (try? JSONValue(parsing: request.body)).flatMap(AgentOrder.init) else {
@@ -195,7 +209,7 @@ import Topology
         guard order.shape == self.settings.shape else { return .error(409, AgentReport.otherShape) }
         var problem: String?
         switch self.obedience.take(order, now: self.loop.now) {
-        case .refuse(let other): return .error(409, "obeys another supervisor: \(other)")
+        case .refuse(let other): return .error(409, AgentReport.otherSupervisor + other)
         // Its wish is void, but a deed is asked only once.
         case .overtaken: if order.wish == self.wish { problem = await self.carryOut(order) }
         case .obey:
@@ -208,7 +222,8 @@ import Topology
             problem = await self.carryOut(order)
         }
         var json = self.report.json
-        json["founders"] = nil
+        // What only other agents want.
+        for member in ["founders", "starts"] { json[member] = nil }
         json["error"] = problem.map { .string($0) }
         return ControlAnswer(200, json)
     }

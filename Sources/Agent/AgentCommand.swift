@@ -1,5 +1,6 @@
 import EventLoop
 public import Fleet
+import Glibc
 import TLS
 import Topology
 
@@ -12,7 +13,7 @@ public enum AgentCommand {
             TOPOLOGY: a file that names hosts, the same on all; \(HostsKey.variable) is their key
             --node NAME: which of its nodes
             --host NAME: or the one that has this host
-            --data DIR: its own folder; DIR/ready is there while the node serves; needed
+            --data DIR: its own folder; it keeps DIR/ready while the node serves; needed
             --listen ADDRESS: where it and its node let in who has the key (default 0.0.0.0)
             --heal-after DURATION: undo faults when their supervisor is so long gone (default 60s)
             --port-offset N: add N to every port of the topology, as on all other hosts
@@ -31,6 +32,8 @@ public enum AgentCommand {
                 throw ClusterError("an agent needs a folder", hint: "Say --data DIR.")
             }
             raiseFileDescriptorLimit()
+            // What only the key may read over the network is no other user's to read here.
+            umask(0o077)
             let failure = try FleetLoop.run { await self.keep(settings, in: path, on: $0) }
             if let failure { throw failure }
             return ExitCode.done

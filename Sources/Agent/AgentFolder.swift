@@ -11,6 +11,7 @@ import Topology
 /// disk.json        whose folder it is, the name of this disk, and the cluster's founders
 /// topology.yaml    what the agent was started with, for the node
 /// charter, services/keys.json   as in a cluster's directory
+/// starts.json      how often the other nodes of its region were started
 /// node.log         what the node has printed lately
 /// ready            is there while the node serves
 /// ```
@@ -35,6 +36,14 @@ struct AgentFolder {
 
     /// Files that a first start leaves before it has made anything do not count.
     var holdsData: Bool { Files.exists(self.data + "/identity") }
+
+    /// How often the data were started and stopped.
+    var start: UInt32? {
+        guard let bytes = try? Files.read(self.data + "/start"), bytes.last == 0x0A else {
+            return nil
+        }
+        return UInt32(String(decoding: bytes.dropLast(), as: UTF8.self))
+    }
 
     /// Takes the folder for as long as this process lives, and makes what is missing.
     init(_ path: String, for node: String, of topology: Topology, text: [UInt8])
@@ -131,6 +140,8 @@ struct AgentFolder {
     /// Deletes the node's data in one step: an interruption leaves no half of them.
     mutating func erase() throws(FileError) {
         try self.noteData()
+        // Another disk, whose starts count anew. A founder that has not begun keeps its name.
+        if self.hasBegun { try self.change { $0.word.disk = randomName() } }
         try self.directory.discard(self.data)
     }
 

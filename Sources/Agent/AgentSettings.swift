@@ -97,12 +97,13 @@ struct AgentSettings: Sendable {
         return hosts
     }
 
-    func nodeWords(in folder: AgentFolder, origin: UInt64) -> [String] {
+    func nodeWords(in folder: AgentFolder, origin: UInt64, lastStart: UInt64) -> [String] {
         [
             "node", "--topology", folder.topologyFile, "--node", self.node.name, "--data",
             folder.data, "--cluster", self.topology.name, "--charter", folder.charterFile,
             "--port-offset", "\(self.portOffset)", "--listen", self.address.text, "--clock-origin",
-            "\(origin)", "--founding", folder.word.founders?.first ?? "lost", "--die-with-parent",
+            "\(origin)", "--founding", folder.word.founders?.first ?? "lost", "--last-start",
+            "\(lastStart)", "--die-with-parent",
         ] + (folder.hasBegun ? [] : ["--bootstrap"])
     }
 }

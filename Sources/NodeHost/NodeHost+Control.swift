@@ -207,7 +207,7 @@ extension NodeHost {
                     }
             ),
             "catalog": catalog,
-            "peers": .array(report.peers.map(self.json)),
+            "peers": .array(report.peers.map(self.json)), "unreached": self.unreached,
             "groups": [
                 "total": .integer(report.groups), "leading": .integer(report.leading),
             ],
@@ -222,6 +222,14 @@ extension NodeHost {
                 }
             ),
         ]
+    }
+
+    /// The nodes of all regions to which it has no stream.
+    private var unreached: JSONValue {
+        let others = self.topology.presentNodes.filter { $0.id != self.member.id }
+        return .array(
+            others.filter { !self.network.isConnected(to: $0.id) }.map { .string($0.name) }
+        )
     }
 
     var diskWord: String {

@@ -129,7 +129,8 @@ extension TopologyReader {
             nodes: [],
             replicationFactor: factor,
             partitionsPerTable: partitions ?? 4,
-            durability: durability ?? .process,
+            // One host may lose its power while the others go on, and hold it to its promises.
+            durability: durability ?? (hosts.isEmpty ? .process : .disk),
             stamps: stamps ?? .hybrid,
             defaultRegion: defaultRegion,
             gatewayPort: UInt16(ports.first("gateway")),

@@ -55,11 +55,12 @@ class Host(Namespace):
                 "FAKETIME": f"{wrong_by:+}s", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
             }
 
-    def cut(self):
-        """From now on its packets vanish, as behind a dead switch: nothing is refused."""
+    def cut(self, other=None):
+        """From now on what passes between it and another host, or all, vanishes: nothing is refused."""
+        far = other.address if other else "!= { 127.0.0.1, %s }" % self.address
         rules = "".join(
-            f'chain {hook} {{ type filter hook {hook} priority 0; {way} != "lo" drop; }}\n'
-            for hook, way in (("input", "iifname"), ("output", "oifname"))
+            f"chain {hook} {{ type filter hook {hook} priority 0; ip {end} {far} drop; }}\n"
+            for hook, end in (("input", "saddr"), ("output", "daddr"))
         )
         self.run("nft", "-f", "-", input=f"table inet cut {{\n{rules}}}\n")
 

@@ -9,6 +9,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import urllib.request
 
 import pytest
 
@@ -142,7 +143,7 @@ def test_a_node_that_its_host_starts_again_is_told_of_faults(far):
     assert far.agents[A].wait(30) == 1 and f"{A} ended: killed by signal 9" in far.agent_log(A)
     wait_for(far, A, "dead")
     refusal = far.atoll("fault", "restart", A, check=False)
-    assert refusal.returncode == 1 and f"the agent of {A} on {far.hosts[A].address} does not run" in refusal.stderr
+    assert refusal.returncode == 1 and f"{far.hosts[A].address}:{8700 + far.offset} does not run" in refusal.stderr
     far.start_agent(A)
     wait_for(far, A, "ready")
     wait_until(lambda: far.reports()[A]["clock"]["offsetNs"] == 2 * SECOND)
@@ -158,6 +159,31 @@ def test_a_host_that_has_lost_its_disk_does_not_found_the_cluster_again(far):
     assert wait_for(far, C, "ready")["report"]["incarnation"] > before
     wait_until(lambda: is_well(far), 60)
     far.converged("orders")
+
+
+def test_a_folder_that_is_put_back_counts_as_damaged(far):
+    assert far.stop_agent(C) == 0
+    shutil.copytree(far.folder(C), far.directory / "copy")
+    far.start_agent(C)
+    wait_until(lambda: far.serves(C))
+    assert far.stop_agent(C) == 0
+    shutil.rmtree(far.folder(C))
+    (far.directory / "copy").rename(far.folder(C))
+    far.start_agent(C)
+    wait_until(lambda: f"{C} does not run: its data are damaged" in far.atoll("status").stdout)
+    far.fault("restart", C, "--wipe")
+    wait_for(far, C, "ready")
+
+
+def test_a_cut_between_hosts_is_told(far):
+    east, west = far.hosts[A], far.hosts[FAR]
+    west.cut(east)
+    try:
+        wait_until(lambda: f"{east.address} does not reach {west.address}" in far.atoll("status").stdout)
+        assert far.json("status")["phase"] == "degraded"
+    finally:
+        west.mend()
+    wait_until(lambda: not far.json("status")["cuts"])
 
 
 def test_a_host_that_is_cut_off_is_silent_and_catches_up(far):
@@ -216,13 +242,26 @@ def test_nobody_comes_in_without_the_key_nor_beside_the_supervisor(far):
     assert far.get("orders", EAST, "east0")
 
 
-def test_faults_do_not_outlive_their_supervisor(far):
+def test_faults_do_not_outlive_their_supervisor_and_come_back_with_it(far):
+    def lapses():
+        return [far.agent_log(node).count("has lost its supervisor") for node in far.hosts]
+
+    def all_lapse(number):
+        before = lapses()
+        far.process.send_signal(number)
+        wait_until(lambda: all(now > then for now, then in zip(lapses(), before)))
+
+    far.fault("clock", B, "--offset", "+1s")
+    all_lapse(signal.SIGSTOP)
+    far.process.send_signal(signal.SIGCONT)
+    wait_until(lambda: (far.reports()[B] or {}).get("clock", {}).get("offsetNs") == SECOND)
+    wait_until(lambda: {node["state"] for node in far.standing().values()} == {"ready"})
     far.fault("kill", A)
     far.fault("pause-replication", EAST, WEST)
     far.put("orders", EAST, "left-behind")
-    far.stop(signal.SIGKILL)
+    all_lapse(signal.SIGKILL)
+    far.process.wait()
     wait_until(lambda: far.serves(A), 60, "the killed node serving again")
-    wait_until(lambda: all("undoes all faults" in far.agent_log(node) for node in far.hosts))
     # With nobody attached, only its disk can say that the change has come.
     west = far.folder(FAR) / "data"
     wait_until(lambda: any(b"left-behind" in file.read_bytes() for file in west.rglob("*") if file.is_file()))
@@ -235,6 +274,18 @@ def test_nodes_run_on_without_faults_after_a_detach_and_a_fresh_start_empties_th
     far.fault("freeze", B)
     assert "its nodes run on" in far.atoll("down").stdout
     assert all(process_state(pid) in "RS" for pid in pids.values())
+    assert far.stop_agent(A) == 0
+    shutil.copytree(far.folder(A), far.directory / "former")
+    far.start_agent(A)
     far.start("--fresh")
     assert [far.client(region).list_tables()["TableNames"] for region in (EAST, WEST)] == [[], []]
     assert {report["incarnation"] for report in far.reports().values()} == {1}
+
+
+def test_a_disk_of_the_time_before_is_not_let_in(far):
+    assert far.stop_agent(A) == 0
+    shutil.rmtree(far.folder(A))
+    (far.directory / "former").rename(far.folder(A))
+    far.start_agent(A)
+    wait_until(lambda: "before the cluster began anew" in (far.standing()[A]["lastExit"] or ""))
+    assert far.standing()[A]["state"] == "dead"

@@ -17,6 +17,7 @@ struct HostTests {
         )
         let ports = topology.hosts(portOffset: 1_000).filter { $0.value == "10.0.1.7" }.keys
         #expect(ports.sorted() == [9_105, 9_205, 9_705])
+        #expect(topology.durability == .disk)
         #expect(try read(Self.regions).hosts(portOffset: 0).isEmpty)
     }
 

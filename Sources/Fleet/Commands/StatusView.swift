@@ -22,6 +22,9 @@ public struct StatusView {
         let hosts = HostView(self.json, self.style).text()
         if !hosts.isEmpty { text += "\n" + hosts }
         for node in self.regions.flatMap({ $0.list("nodes") }) {
+            if let end = Self.longEnd(of: node) {
+                text += self.style.red("\(node["name"]?.string ?? "?") does not run: ") + end + "\n"
+            }
             guard let stall = NodeState.stall(node["report"]) else { continue }
             text += self.style.red("\(node["name"]?.string ?? "?") cannot write: ") + stall + "\n"
         }
@@ -158,9 +161,18 @@ public struct StatusView {
             }
             return .warning("refilling: \(copies["whole"]?.int ?? 0) of \(placed)")
         case "disk full", "disk fails": return .bad(state)
-        case "dead": return .bad("dead: \(node["lastExit"]?.string ?? "?")")
+        case "dead":
+            return .bad(
+                self.longEnd(of: node) == nil
+                    ? "dead: \(node["lastExit"]?.string ?? "?")" : "dead: see below"
+            )
         default: return .warning(state)
         }
+    }
+
+    /// Why a node is dead, where an agent has said more of that than a cell takes.
+    private static func longEnd(of node: JSONValue) -> String? {
+        node["lastExit"]?.string.flatMap { node["state"] == "dead" && $0.count > 30 ? $0 : nil }
     }
 
     /// A node's part of its region's ring: `33.1 %`.

@@ -47,6 +47,9 @@ extension Supervisor {
                 alive.filter { self.nodes[$0].isDown && !self.nodes[$0].isGone }
             )
         }
+        // An agent that was started anew has frozen its node before that listened.
+        let unborn = freed.filter { self.hosts != nil && self.nodes[$0].condition == .starting }
+        if !unborn.isEmpty { try await self.startAgain(unborn) }
         // What changed while they could not listen.
         let problems = await self.apply(toNodes: Set(freed))
         guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }

@@ -49,6 +49,8 @@ import Primitives
     /// The shortest of late: longer ones have waited for a processor.
     var roundTrip: Nanoseconds? { self.roundTrips.min() }
 
+    var isRefusing: Bool { if case .refusing = self.contact { true } else { false } }
+
     /// Why it cannot be given orders, to follow "its agent"; nil when it can.
     var trouble: String? { Self.trouble(of: self.contact) }
 

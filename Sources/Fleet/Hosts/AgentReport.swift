@@ -26,7 +26,11 @@ public struct AgentReport: Equatable, Sendable {
     public var disk = ""
     /// The disks that the cluster was founded with, by node; nil before.
     public var founders: [String]?
+    /// What it knows of the starts of its region's other nodes.
+    public var starts: JSONValue?
     public var process: Process?
+    /// When that was started, on ``clock``, if there had been one before.
+    public var resumedAt: UInt64?
     /// Why there is no process: what it waits for, or how the last one has ended.
     public var absence: String?
     public var isDamaged = false
@@ -49,6 +53,7 @@ public struct AgentReport: Equatable, Sendable {
         self.file = json["file"]?.string ?? ""
         self.keys = json["keys"]?.string ?? ""
         self.founders = json["founders"]?.array?.map { $0.string ?? "" }
+        (self.starts, self.resumedAt) = (json["starts"], json["resumedAtNs"]?.uint64)
         self.absence = json["absence"]?.string
         self.isDamaged = json["isDamaged"]?.bool ?? false
         self.healings = json["healings"]?.int ?? 0
@@ -66,6 +71,8 @@ public struct AgentReport: Equatable, Sendable {
             "isClockSet": .bool(self.isClockSet), "healings": .integer(self.healings),
         ]
         json["founders"] = self.founders.map { .array($0.map { .string($0) }) }
+        json["starts"] = self.starts
+        json["resumedAtNs"] = self.resumedAt.map { .integer($0) }
         json["absence"] = self.absence.map { .string($0) }
         json["process"] = self.process.map { .string($0.id) }
         json["pid"] = self.process.map { .integer($0.pid) }
@@ -81,6 +88,8 @@ public struct AgentReport: Equatable, Sendable {
 
     /// What is said of an agent whose shape is another.
     public static let otherShape = "has a topology with another name, other nodes or other copies"
+    /// What is said before the name of the one that it obeys.
+    public static let otherSupervisor = "obeys another supervisor: "
 
     public static func digest(_ bytes: [UInt8]) -> String {
         String(XXHash64.hash(bytes), radix: 16)

@@ -50,7 +50,7 @@ import Topology
         guard !others.isEmpty else { return }
         self.fleet.say(
             warning + "the topology of \(NameList.text(others.map(\.name), max: 4)) is not the "
-                + "same text as this one; links and clocks go by this one, all else by theirs"
+                + "same text as this one; nodes go by their own, but for links and clocks"
         )
     }
 
@@ -120,8 +120,4 @@ import Topology
         let more = lines.count > max ? " (and \(lines.count - max) more)" : ""
         return lines.prefix(max).joined(separator: "\n  ") + more
     }
-}
-
-extension AgentLink {
-    fileprivate var isRefusing: Bool { if case .refusing = self.contact { true } else { false } }
 }

@@ -75,6 +75,14 @@ import Views
         case .unasked, .silent, .refusing: break
         }
         guard self.fleet.phase == .ready else { return }
+        if let trouble = link.trouble, trouble.hasPrefix(AgentReport.otherSupervisor),
+            !self.links.contains(where: { $0.contact == .heard })
+        {
+            // Its faults are undone, and its gateway leads to a cluster that it knows nothing of.
+            return self.fleet.fail(
+                ClusterError(self.sentence(link.node, trouble), hint: "This one ends.")
+            )
+        }
         let (style, agent) = (self.fleet.style, "the agent of \(node.name) on \(link.host)")
         if let trouble = link.trouble, former == .heard {
             self.fleet.note(style.red("\(agent) \(trouble)"), .node)
@@ -85,7 +93,7 @@ import Views
         if node.pid == nil, link.wish != .dead {
             let fate = node.isDamaged ? "\n  it stays down; \(node.wayBack)" : ""
             self.fleet.note(
-                style.red("\(node.name) ended: ") + (node.lastExit ?? "?") + fate,
+                style.red("\(node.name) does not run: ") + (node.lastExit ?? "?") + fate,
                 .node
             )
         } else if node.pid != nil, !wasAwaited {
@@ -126,7 +134,8 @@ import Views
     }
 
     func sentence(_ node: Int, _ trouble: String) -> String {
-        "the agent of \(self.fleet.nodes[node].name) on \(self.links[node].host) \(trouble)"
+        let (name, link) = (self.fleet.nodes[node].name, self.links[node])
+        return "the agent of \(name) on \(link.host):\(link.port) \(trouble)"
     }
 
     /// Refuses a fault on processes that could not be brought about, nor undone.
@@ -179,7 +188,7 @@ import Views
     /// - Returns: the agents that could not be told; they heal by themselves in time.
     func detach() async -> [String] {
         self.isDetached = true
-        let known = self.links.filter { $0.heardAt != nil && $0.contact != .gone }
+        let known = self.links.filter { $0.heardAt != nil && $0.contact != .gone && !$0.isRefusing }
         return await self.tell(known.map(\.node), .detach)
     }
 

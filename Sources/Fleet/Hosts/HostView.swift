@@ -3,15 +3,17 @@ public import HTTP
 /// The hosts of an attached cluster for people; nothing for a cluster on one machine.
 public struct HostView {
     private let hosts: [JSONValue]
+    private let cuts: [JSONValue]
     private let style: TextStyle
 
     /// Of an answer that may have the member `hosts`.
     public init(_ json: JSONValue, _ style: TextStyle) {
         self.hosts = json.list("hosts")
+        self.cuts = json.list("cuts")
         self.style = style
     }
 
-    /// A row a host, and a line for each agent that is not heard.
+    /// A row a host, and a line for each agent that is not heard and each cut.
     public func text(indent: Int = 0) -> String {
         guard !self.hosts.isEmpty else { return "" }
         var table = ReportTable(
@@ -32,6 +34,12 @@ public struct HostView {
             ])
             troubles += unheard.map { String(repeating: " ", count: indent) + self.line($0) }
                 .joined()
+        }
+        for cut in self.cuts {
+            let names = ["from", "to", "source", "target"].map { cut[$0]?.string ?? "?" }
+            troubles += self.style.red("\(names[0]) does not reach \(names[1])")
+            troubles +=
+                ": \(names[2]) has no stream to \(names[3]), port \(cut["port"]?.int ?? 0)\n"
         }
         return table.rendered(self.style) + troubles
     }

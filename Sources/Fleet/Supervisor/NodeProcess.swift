@@ -112,7 +112,12 @@ import Topology
     func follow(_ report: AgentReport?, at now: UInt64) {
         let process = report?.process
         if process?.id != self.farProcess?.id {
-            if self.farProcess != nil { self.endedAt = now }
+            if self.farProcess != nil {
+                self.endedAt = now
+            } else if let report, let resumedAt = report.resumedAt, self.endedAt == nil {
+                // Before anybody was attached.
+                self.endedAt = now - min(now, report.clock - min(report.clock, resumedAt))
+            }
             self.condition = .dead
             if process != nil { self.begin(at: now) }
         }

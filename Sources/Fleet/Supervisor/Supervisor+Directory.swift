@@ -102,11 +102,7 @@ extension Supervisor {
 
     /// Nodes would go on with files that they have open, and acknowledge what nobody finds again.
     private func keepDirectory() {
-        guard !self.hasLostDirectory else {
-            self.failure = self.lossOfDirectory.message
-            Console().error(self.lossOfDirectory.message, hint: self.lossOfDirectory.hint)
-            return self.requestStop()
-        }
+        guard !self.hasLostDirectory else { return self.fail(self.lossOfDirectory) }
         for node in self.nodes
         where node.condition == .ready && node.agent == nil
             && Files.isGone(self.directory.dataDirectory(node.name))

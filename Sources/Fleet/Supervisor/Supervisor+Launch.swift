@@ -322,7 +322,8 @@ extension Supervisor {
     func renewal(of region: String) -> String {
         let start = self.options.start.line(
             without: StartCommand.aboutData,
-            adding: [("--fresh-region", region)]
+            // Nodes on other hosts begin anew only all together.
+            adding: [self.hosts == nil ? ("--fresh-region", region) : ("--fresh", "")]
         )
         return "atoll down\(ClusterDirectory.choice(of: self.options.cluster)); \(start)"
     }

@@ -50,6 +50,7 @@ extension Supervisor {
         }
         let (now, told) = (self.loop.now, LeaderlessGroups.told(of: leaderless))
         let strong = StrongTable.all(in: regions)
+        let cuts = self.hosts?.cuts(among: self.nodes, answers) ?? []
         return [
             "cluster": .string(self.options.cluster),
             "phase": .string(
@@ -57,12 +58,13 @@ extension Supervisor {
                     phase: self.phase.rawValue,
                     regions: regions,
                     gateway: gateway,
-                    hasLeaderless: !told.isEmpty || strong.contains(where: \.isRefusing),
+                    hasLeaderless: !told.isEmpty || !cuts.isEmpty
+                        || strong.contains(where: \.isRefusing),
                     dax: dax
                 )
             ),
             "topology": .string(self.topology.path), "hosts": self.hosts?.report(self.nodes) ?? [],
-            "uptimeMs": .integer((now - self.startedAt) / 1_000_000),
+            "cuts": .array(cuts), "uptimeMs": .integer((now - self.startedAt) / 1_000_000),
             "gatewayPort": .integer(self.ports.gateway), "scheme": .string(self.scheme),
             "gateway": gateway, "regions": .array(regions), "dax": .array(dax),
             "programs": self.programs.json(
@@ -74,12 +76,16 @@ extension Supervisor {
             "stranded": self.stranded(), "leaderless": self.json(told),
             "shortStreams": await streams.shortened,
             "faults": .array(self.inForce.map { $0.json(now: now) }),
-            "events": .array(
-                self.events.suffix(10).map {
-                    ["agoMs": .integer((now - $0.at) / 1_000_000), "text": .string($0.text)]
-                }
-            ),
+            "events": self.latestEvents(now: now),
         ]
+    }
+
+    private func latestEvents(now: UInt64) -> JSONValue {
+        .array(
+            self.events.suffix(10).map {
+                ["agoMs": .integer((now - $0.at) / 1_000_000), "text": .string($0.text)]
+            }
+        )
     }
 
     /// What the supervisor knows of a process, and what the node says of itself.
@@ -180,7 +186,7 @@ extension Supervisor {
 
     /// By region, until when what its nodes measured may be missing in their answers.
     private func blindness(_ answers: [JSONValue?]) -> [String: UInt64] {
-        let earlier = self.options.admission.beginsAnew ? nil : self.startedAt
+        let earlier = self.options.admission.beginsAnew || self.hosts != nil ? nil : self.startedAt
         var times: [String: UInt64] = [:]
         for (node, answer) in zip(self.nodes, answers) {
             let isSilent = answer == nil && (node.pid != nil || node.isOutOfReach)

@@ -201,6 +201,14 @@ public struct SupervisorOptions: Sendable {
         return self.failure == nil ? ExitCode.done : ExitCode.failed
     }
 
+    /// Says why it cannot go on, and begins to stop.
+    func fail(_ error: ClusterError) {
+        guard !self.isStopping else { return }
+        self.failure = error.message
+        Console().error(error.message, hint: error.hint)
+        self.requestStop()
+    }
+
     /// Begins to stop; a second request kills at once.
     func requestStop() {
         if self.isStopping {
