@@ -114,6 +114,9 @@ public enum LaboratoryCommands {
             --bug NAME: with one of the zoo's bugs in the core
             --zoo: find every bug of the zoo; say what caught it
             --placement NODES: only the ring of so many nodes: balance and moves beside theory
+            --scale RxN: what R regions of N nodes cost in messages and memory, step by step
+            --replicas N: with --scale: regions of the table that is written to (default: all)
+            --idle N: with --scale: so many more tables in the first region
             --stride N: run only every Nth of the seeds
             (--worker): print records for a parent process
             $ atoll sim --seeds 1..100 --jobs 2 # a hundred clusters, two at a time

@@ -28,6 +28,7 @@ public enum SimCommand {
         case .shrink: return SimShrink.run(options, console)
         case .replay(let file): return self.replay(file, options, console)
         case .placement(let nodes): return SimPlacement.run(nodes: nodes, options, console)
+        case .scale(let size): return SimScale.run(size, options, console)
         case .zoo: return SimZoo.run(options, console)
         }
     }

@@ -11,6 +11,7 @@ struct SimOptions: Sendable {
         case replay(String)
         case zoo
         case placement(Int)
+        case scale(ScaleStudy.Size)
     }
 
     var mode = Mode.seeds
@@ -175,7 +176,15 @@ struct SimOptions: Sendable {
             }
             self.mode = .placement(nodes)
         }
-        let modes = ["--replay", "--shrink", "--zoo", "--placement"].filter { command.has($0) }
+        if let text = command.value("--scale") {
+            self.mode = .scale(try self.size(text, command))
+        } else if command.has("--replicas") || command.has("--idle") {
+            throw UsageError(
+                "--replicas and --idle go with --scale",
+                hint: "For example: atoll sim --scale 10x3 --replicas 2"
+            )
+        }
+        let modes = ["--replay", "--shrink", "--zoo", "--placement", "--scale"].filter(command.has)
         guard !self.isTraced || !self.isDrawn else {
             throw UsageError("--trace and --draw do not go together", hint: "Run it twice.")
         }
@@ -198,6 +207,34 @@ struct SimOptions: Sendable {
                 hint: "For example: atoll sim --seed 17 --trace"
             )
         }
+    }
+
+    private func size(
+        _ text: String,
+        _ command: ParsedCommand
+    ) throws(UsageError) -> ScaleStudy.Size {
+        typealias Size = ScaleStudy.Size
+        let parts = text.split(separator: "x").map { Int($0) ?? 0 }
+        guard parts.count == 2, (1...Size.regionsMax).contains(parts[0]),
+            (1...Size.nodesPerRegionMax).contains(parts[1]), parts[0] * parts[1] <= Size.nodesMax
+        else {
+            throw UsageError(
+                "--scale \(text) is not understood",
+                hint: "For example: --scale 10x3 (at most \(Size.regionsMax) regions, "
+                    + "\(Size.nodesPerRegionMax) nodes in each and \(Size.nodesMax) in all)"
+            )
+        }
+        var size = Size(regions: parts[0], nodesPerRegion: parts[1])
+        if let text = command.value("--replicas") {
+            size.replicas = try Self.number(text, "--replicas", 1...size.regions)
+        }
+        if let text = command.value("--idle") {
+            size.idleTables = try Self.number(text, "--idle", 0...Size.idleTablesMax)
+        }
+        if let text = command.value("--rate") {
+            size.writesPerSecond = try Self.number(text, "--rate", 1...Size.writesPerSecondMax)
+        }
+        return size
     }
 
     private mutating func readSeeds(_ command: ParsedCommand) throws(UsageError) {

@@ -1,0 +1,104 @@
+import Fleet
+import Glibc
+import HTTP
+import Primitives
+import Simulation
+
+/// `atoll sim --scale RxN`: what a cluster of that size costs, step by step.
+enum SimScale {
+    static func run(_ size: ScaleStudy.Size, _ options: SimOptions, _ console: Console) -> Int32 {
+        var steps: [JSONValue] = []
+        var began = processorSeconds()
+        let study = ScaleStudy(size)
+        if !options.isJSON {
+            console.print(self.row(["step", "took", "counted", "for", "messages", "bytes"]))
+        }
+        do throws(ScaleStudy.Failure) {
+            try study.run { cost in
+                steps.append(self.json(cost, seconds: processorSeconds() - began))
+                began = processorSeconds()
+                if !options.isJSON { console.print(self.rows(cost)) }
+            }
+        } catch {
+            console.error(error.text)
+            return ExitCode.failed
+        }
+        let (streams, record) = (study.streams, study.recordBytes)
+        let before = self.heapBytes()
+        study.endProcesses()
+        let heap = (before - self.heapBytes()) / (size.regions * size.nodesPerRegion)
+        if options.isJSON {
+            let whole: JSONValue = [
+                "steps": .array(steps), "streams": .integer(streams.open),
+                "streamsUsed": .integer(streams.used), "recordBytes": .integer(record),
+                "heapBytesPerNode": .integer(heap),
+                "writes": .integer(size.writesPerSecond * ScaleStudy.writeSeconds),
+            ]
+            console.print(whole)
+        } else {
+            console.print(
+                "\n\(self.text(streams.open)) streams, \(self.text(streams.used)) of them used; "
+                    + "the table's record has \(self.text(record)) bytes; "
+                    + "a node holds \(self.text(heap / 1_000)) kB\n"
+            )
+        }
+        return ExitCode.done
+    }
+
+    private static func text(_ number: Int) -> String { SimOutcome.grouped(UInt64(max(0, number))) }
+
+    private static func row(_ cells: [String]) -> String {
+        let rest = zip(cells.dropFirst(), [11, 11, 13, 13, 16]).map { SimOutcome.right($0, $1) }
+        return SimOutcome.left(cells[0], 9) + rest.joined() + "\n"
+    }
+
+    private static func rows(_ cost: ScaleStudy.Cost) -> String {
+        let times = [cost.took, cost.counted].map { self.text(Int($0 / 1_000_000)) + " ms" }
+        var head = [cost.step.rawValue] + times
+        var rows = ""
+        for purpose in MessageCount.Purpose.allCases where cost.sent[purpose].messages > 0 {
+            let sum = cost.sent[purpose]
+            rows += self.row(head + ["\(purpose)", self.text(sum.messages), self.text(sum.bytes)])
+            head = ["", "", ""]
+        }
+        return rows.isEmpty ? self.row(head) : rows
+    }
+
+    private static func json(_ cost: ScaleStudy.Cost, seconds: Double) -> JSONValue {
+        let sent: [JSONValue] = MessageCount.Purpose.allCases.map {
+            [
+                "for": .string("\($0)"), "messages": .integer(cost.sent[$0].messages),
+                "bytes": .integer(cost.sent[$0].bytes),
+            ]
+        }
+        return [
+            "step": .string(cost.step.rawValue), "tookNanoseconds": .integer(cost.took),
+            "countedNanoseconds": .integer(cost.counted),
+            "processorNanoseconds": .integer(UInt64(seconds * 1e9)), "sent": .array(sent),
+        ]
+    }
+
+    /// What the C library has handed out and not got back; it knows nothing of other allocators.
+    private static func heapBytes() -> Int {
+        // Swift's Glibc leaves out malloc.h.
+        typealias Report = @convention(c) (Int32, UnsafeMutablePointer<FILE>) -> Int32
+        var text: UnsafeMutablePointer<CChar>?
+        var length = 0
+        guard let symbol = dlsym(nil, "malloc_info") else { return 0 }
+        withUnsafeMutablePointer(to: &text) { text in
+            withUnsafeMutablePointer(to: &length) { length in
+                guard let file = open_memstream(text, length) else { return }
+                _ = unsafeBitCast(symbol, to: Report.self)(0, file)
+                fclose(file)
+            }
+        }
+        guard let text else { return 0 }
+        defer { free(text) }
+        // `<total type="fast" count="1" size="32"/>`; the last of a type is of all arenas.
+        let lines = String(cString: text).split(separator: "\n").map { $0.split(separator: "\"") }
+        func size(_ type: Substring) -> Int {
+            lines.last { $0.count > 3 && $0[1] == type }.flatMap { Int($0[$0.count - 2]) } ?? 0
+        }
+        return size("current") + size("mmap") - size("fast") - size("rest")
+    }
+}
