@@ -2,7 +2,7 @@
 import collections
 
 # Long beside the start of a process, and short enough to lose.
-BATCH_SECONDS = 5
+BATCH_SECONDS = 10
 BATCH_SEEDS_MAX = 2000
 LOSSES_MAX = 3
 
@@ -38,7 +38,7 @@ class Schedule:
         seeds, seconds = self.seen[span.cell]
         # Batches grow with what is known; and shrink in the end, so that all workers end together.
         return max(1, int(min(BATCH_SECONDS * seeds / max(seconds, 1e-3), 2 * seeds,
-                              self.left / (3 * width), BATCH_SEEDS_MAX)))
+                              self.left / (2 * width), BATCH_SEEDS_MAX)))
 
     def settle(self, batch, done, seconds, is_lost=False):
         """Takes back all but its first `done` seeds. Returns the seed that is given up, if one is."""
