@@ -112,6 +112,14 @@ struct KubernetesManifest {
             labels: self.labels("attach"),
             container: """
                 args: \(Container.attach)
+                # The gateway listens before any node serves.
+                startupProbe:
+                  exec:
+                    command: [grep, -q, '"phase": *"ready"',
+                      \(Container.volume)/\(self.name)/cluster.json]
+                  periodSeconds: 2
+                  timeoutSeconds: 5
+                  failureThreshold: 60
                 readinessProbe:
                   tcpSocket: {port: \(self.topology.gatewayPort)}
                   periodSeconds: 2

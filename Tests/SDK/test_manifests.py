@@ -159,7 +159,7 @@ def test_kubernetes(odd, sandbox, tmp_path):
             entry["name"]: name if "fieldRef" in entry["valueFrom"] else KEY for entry in container["env"]
         }
         words = [re.sub(r"\$\((\w+)\)", lambda m: environment[m[1]], w) for w in container["args"]]
-        for kind in ("readinessProbe", "livenessProbe"):
+        for kind in ("startupProbe", "readinessProbe", "livenessProbe"):
             if command := container.get(kind, {}).get("exec", {}).get("command"):
                 probes.append((mounted(command, mounts), environment))
                 # Each asks for its own pod, and not for one that runs already.

@@ -394,6 +394,14 @@ spec:
           image: "atoll"
           imagePullPolicy: IfNotPresent
           args: [up, /etc/atoll/topology.yaml, --attach, --listen, 0.0.0.0]
+          # The gateway listens before any node serves.
+          startupProbe:
+            exec:
+              command: [grep, -q, '"phase": *"ready"',
+                /data/three-regions/cluster.json]
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 60
           readinessProbe:
             tcpSocket: {port: 8000}
             periodSeconds: 2
