@@ -1,4 +1,5 @@
 """Seeds an hour of `scripts/campaign` on a Ray of its own, beside `atoll sim --jobs`."""
+import collections
 import contextlib
 import ctypes
 import json
@@ -22,54 +23,73 @@ PR_SET_CHILD_SUBREAPER = 36
 
 
 def used():
+    """Seconds of the processor for all that this program has started, ended or not."""
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return usage.ru_utime + usage.ru_stime
+    children, ticks = collections.defaultdict(list), {}
+    for file in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):
+            fields = file.read_text().rpartition(")")[2].split()
+            children[int(fields[1])].append(int(file.parent.name))
+            ticks[int(file.parent.name)] = sum(map(int, fields[11:15]))
+    family = children[os.getpid()]
+    for pid in family:
+        family += children[pid]
+    return usage.ru_utime + usage.ru_stime + sum(map(ticks.get, family)) / os.sysconf("SC_CLK_TCK")
 
 
-def measured(words):
-    """What it printed, its seconds, and those of the processor for all that it started."""
+def measured(words, is_started=None):
+    """What it printed; and its times, before and after the line of its log that `is_started`."""
     prctl = ctypes.CDLL(None).prctl
-    # Ray does not wait for all its processes; this way they are counted all the same.
+    # Ray does not wait for its processes; this way they are counted all the same.
     prctl(PR_SET_CHILD_SUBREAPER, 1)
-    before, began = used(), time.monotonic()
-    done = subprocess.run(list(map(str, words)), capture_output=True, text=True)
-    seconds = time.monotonic() - began
-    with contextlib.suppress(ChildProcessError):
-        while True:
-            os.wait()
-    prctl(PR_SET_CHILD_SUBREAPER, 0)
-    if done.returncode != 0:
-        raise BenchError(f"{words[0]} ended with {done.returncode}: {done.stderr}{done.stdout[-2000:]}")
-    return done.stdout, seconds, used() - before
+    first = start = time.monotonic(), used()
+    with tempfile.TemporaryFile("w+") as output:
+        with subprocess.Popen(
+                list(map(str, words)), stdout=output, stderr=subprocess.PIPE, text=True) as process:
+            said = ""
+            for line in process.stderr:
+                said += line
+                if is_started and is_started(line):
+                    start = time.monotonic(), used()
+        seconds = time.monotonic() - start[0]
+        with contextlib.suppress(ChildProcessError):
+            while True:
+                os.wait()
+        prctl(PR_SET_CHILD_SUBREAPER, 0)
+        output.seek(0)
+        printed = output.read()
+    if process.returncode != 0:
+        raise BenchError(f"{words[0]} ended with {process.returncode}: {said}{printed[-2000:]}")
+    return printed, {"seconds": seconds, "processor": used() - start[1],
+                     "startSeconds": start[0] - first[0], "startProcessor": start[1] - first[1]}
 
 
 def plain(binary, seeds, workers):
-    output, seconds, processor = measured(
+    output, times = measured(
         [binary, "sim", "--seeds", f"1..{seeds}", "--jobs", workers, "--json", *SEEDS])
     simulating = sum(map(int, re.findall(r'"processorNanoseconds": (\d+)', output))) / 1e9
-    return {"seconds": seconds, "working": seconds, "processor": processor, "simulating": simulating}
+    return {**times, "simulating": simulating}
 
 
 def on_ray(binary, seeds, workers):
     with tempfile.TemporaryDirectory(prefix="atoll-bench-") as folder:
-        output, seconds, processor = measured(
+        output, times = measured(
             [SCRIPTS / "campaign", "--binary", binary, "--seeds", f"1..{seeds}", "--address", "local",
-             "--workers", workers, "--output", folder, "--json", "--", *SEEDS])
+             "--workers", workers, "--output", folder, "--json", "--", *SEEDS],
+            is_started=lambda line: line.startswith("on a Ray"))
         told = json.loads(output)
         with contextlib.closing(sqlite3.connect(told["results"])) as results:
             simulating, = results.execute(
                 "SELECT sum(figures ->> 'processorNanoseconds') / 1e9 FROM results").fetchone()
-    return {"seconds": seconds, "working": told["sitting"]["seconds"], "processor": processor,
-            "simulating": simulating}
+    return {**times, "simulating": simulating}
 
 
-def percent_more(ours, theirs, start, figure):
-    """How much more of it a second of simulating takes, once the campaign has started.
+def percent_more(ours, theirs, figure):
+    """How much more of it a second of simulating takes, once Ray has started.
 
-    The same seeds take a few percent more or less each time: by their own time that cancels out.
+    The same seeds take some percent more or less each time: by their own time that cancels out.
     """
-    steady = (ours[figure] - start[figure]) / (ours["simulating"] - start["simulating"])
-    return (steady / (theirs[figure] / theirs["simulating"]) - 1) * 100
+    return (ours[figure] / ours["simulating"] / (theirs[figure] / theirs["simulating"]) - 1) * 100
 
 
 def run(settings):
@@ -80,21 +100,20 @@ def run(settings):
     for workers in WORKERS:
         seeds = max(4 * workers, round(settings.seconds * workers / pace))
         settings.progress(f"campaign: {seeds} seeds, {workers} at a time")
-        # A seed for each worker: all that a campaign costs only once.
-        start = on_ray(settings.binary, workers, workers)
         pairs = [(on_ray(settings.binary, seeds, workers), plain(settings.binary, seeds, workers))
                  for _ in range(settings.rounds)]
         one = results[f"{workers} workers"] = {
-            "seeds": seeds, "start": start, "pairs": pairs,
-            "anHour": median([seeds / ours["working"] * 3600 for ours, _ in pairs]),
-            "plainAnHour": median([seeds / theirs["working"] * 3600 for _, theirs in pairs]),
-            "timePercent": median([percent_more(*pair, start, "working") for pair in pairs]),
-            "processorPercent": median([percent_more(*pair, start, "processor") for pair in pairs])}
+            "seeds": seeds, "pairs": pairs,
+            "anHour": median([seeds / ours["seconds"] * 3600 for ours, _ in pairs]),
+            "plainAnHour": median([seeds / theirs["seconds"] * 3600 for _, theirs in pairs]),
+            "timePercent": median([percent_more(*pair, "seconds") for pair in pairs]),
+            "processorPercent": median([percent_more(*pair, "processor") for pair in pairs])}
         rows.append([workers, text(one["plainAnHour"], "", 0), text(one["anHour"], "", 0),
                      text(one["timePercent"], "%"), text(one["processorPercent"], "%"),
-                     text(start["seconds"], "s"), text(start["processor"], "s")])
+                     *(text(median([ours[key] for ours, _ in pairs]), "s")
+                       for key in ("startSeconds", "startProcessor"))])
         for name, key in (("time", "timePercent"), ("processor time", "processorPercent")):
             targets.at_most(f"campaign: {name} over plain processes, {workers} at a time", one[key], 3, "%")
     print(table(["workers", "plain, seeds/h", "campaign, seeds/h", "more time", "more processor",
-                 "start and end", "their processor"], rows))
+                 "start", "its processor"], rows))
     return results, targets, time.monotonic() - started
