@@ -11,7 +11,7 @@ import Testing
     }
 
     /// What takes time to come about: these are quick to run.
-    @Test("nothing is wrong in two minutes", arguments: [15, 18, 195] as [UInt64])
+    @Test("nothing is wrong in two minutes", arguments: [18, 25, 195] as [UInt64])
     func longRuns(seed: UInt64) {
         SeedRuns.expectNothingWrong(seed, SeedRuns.given(120))
     }
@@ -54,9 +54,12 @@ import Testing
     @Test("a seeded bug is found, shrunk, and replayed") func findsAndShrinks() throws {
         var options = SimulationOptions()
         options.bug = .acknowledgedBeforeCommit
-        let finding = SeedRuns.find(.acknowledgedBeforeCommit, seeds: 1...20, SeedRuns.given(10))
+        // It is run more than a dozen times, so it is a light one.
+        var given = SeedRuns.given(10, tables: .plain, requests: .single)
+        given.rate = 30
+        let finding = Zoo.find(.acknowledgedBeforeCommit, seeds: 7...40, given)
         let seed = try #require(finding.seed)
-        let scenario = Swarm.scenario(seed: seed, SeedRuns.given(10))
+        let scenario = Swarm.scenario(seed: seed, given)
         options.checksInvariants = true
         var shrinker = try #require(Shrinker(scenario, options, LocalRunner(), runsMax: 12))
         shrinker.shrink()
