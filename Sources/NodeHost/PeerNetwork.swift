@@ -51,7 +51,7 @@ public final class PeerNetwork {
     private var alarm: LoopAlarm?
     private var listener: TCPListener?
     private var isSuspended = false
-    /// When the message that is being delivered entered its link: from another host, at its arrival.
+    /// When the message being delivered entered its link: from another host, at its arrival.
     @exclusivity(unchecked) private(set) var enteredAt = Instant.zero
 
     /// One dialled stream.

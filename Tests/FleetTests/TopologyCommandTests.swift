@@ -63,7 +63,7 @@ struct TopologyCommandTests {
             result.output
                 == "topology 'three-region': unknown; there are cached, closed, five-regions, "
                 + "global-ten, "
-                + "one-region, three-regions, two-small, or name a file; "
+                + "one-region, three-hosts, three-regions, two-small, or name a file; "
                 + "did you mean 'three-regions'?\n"
         )
         #expect(

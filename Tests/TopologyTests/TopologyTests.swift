@@ -31,7 +31,7 @@ struct TopologyTests {
         #expect(topology.regions.count == regions)
         #expect(topology.nodes.count == nodes)
         #expect(topology.replicationFactor == factor)
-        #expect(topology.durability == .process)
+        #expect(topology.durability == (name == "three-hosts" ? .disk : .process))
         #expect(topology.stamps == .hybrid)
         #expect(topology.partitionsPerTable == 4)
         #expect(topology.tables.eventualReads == .any)
@@ -68,8 +68,8 @@ struct TopologyTests {
     @Test("no topology is shipped that is not tested")
     func allShipped() {
         let tested = [
-            "cached", "closed", "five-regions", "global-ten", "one-region", "three-regions",
-            "two-small",
+            "cached", "closed", "five-regions", "global-ten", "one-region", "three-hosts",
+            "three-regions", "two-small",
         ]
         #expect(Self.files.names == tested)
     }

@@ -2,7 +2,7 @@ import HTTP
 import Primitives
 import Topology
 
-/// Where the real network is cut between hosts that the supervisor reaches, which no fault tells of.
+/// Where the real network is cut between hosts that the supervisor reaches: no fault tells of it.
 extension HostDesk {
     /// A node that is younger may not have been dialled yet.
     private static let diallingMilliseconds: UInt64 = 5_000

@@ -34,10 +34,7 @@ public struct Admission: Equatable, Sendable {
         self.beginsAnew = true
         try directory.checkAccess()
         guard !topology.hasHosts else {
-            self.beginsAnew = isFresh
-            // Whether a region is still to begin is known to its agents.
-            for region in topology.regions { self.charter.settle(region.name) }
-            try Self.checkHoldsNoData(directory)
+            try self.attach(in: directory, isFresh: isFresh)
             return
         }
         guard !isFresh, let known = try Self.charter(in: directory, reader) else { return }
@@ -95,7 +92,11 @@ public struct Admission: Equatable, Sendable {
     }
 
     /// The data of nodes on other hosts are there; any here are those of another cluster.
-    private static func checkHoldsNoData(_ directory: ClusterDirectory) throws(ClusterError) {
+    private mutating func attach(in directory: ClusterDirectory, isFresh: Bool) throws(ClusterError)
+    {
+        self.beginsAnew = isFresh
+        // Whether a region is still to begin is known to its agents.
+        for region in self.charter.regions { self.charter.settle(region.name) }
         guard Files.names(in: directory.nodesDirectory).contains(where: directory.holdsData) else {
             return
         }
