@@ -20,7 +20,7 @@ import Topology
     private let http: HTTPClient
     private let keeper: NodeKeeper
     private let meeting: Meeting
-    private let witness: Witness
+    private let starts: RegionStarts
     private var folder: AgentFolder
     private var obedience: Obedience
     private var wish = AgentOrder.Wish.running
@@ -43,7 +43,7 @@ import Topology
         self.keeper = NodeKeeper(log: folder.log, on: loop)
         self.obedience = Obedience(patience: settings.patience)
         self.meeting = Meeting(settings, on: loop)
-        self.witness = Witness(settings, folder, self.http)
+        self.starts = RegionStarts(settings, folder, self.http)
     }
 
     /// Returns when it is told to stop; throws when it cannot go on.
@@ -70,7 +70,7 @@ import Topology
         let hasServed = self.isReady
         self.folder.show(isReady: false)
         await self.keeper.end(inGoodOrder: true)
-        if hasServed { await self.witness.tell(self.folder) }
+        if hasServed { await self.starts.tell(self.folder) }
         try? self.folder.noteData()
         server.close()
         if let failure = self.failure { throw ClusterError(failure, hint: "") }
@@ -102,7 +102,7 @@ import Topology
         await self.tellNode()
         guard !isCalm || !self.isReady else { return }
         await self.askNode()
-        if self.isReady { FleetLoop.start { await self.witness.tell(self.folder) } }
+        if self.isReady { FleetLoop.start { await self.starts.tell(self.folder) } }
     }
 
     private func meet() async {
@@ -193,13 +193,13 @@ import Topology
         (report.absence, report.healings) = (report.process == nil ? absence : nil, self.healings)
         (report.clock, report.wall) = (self.loop.now + self.meeting.origin, TimeText.now)
         (report.isClockSet, report.keys) = (self.meeting.isClockSet, self.folder.keys)
-        (report.starts, report.resumedAt) = (self.witness.ledger, self.resumedAt)
+        (report.starts, report.resumedAt) = (self.starts.ledger, self.resumedAt)
         return report
     }
 
     private func answer(_ request: ControlRequest) async -> ControlAnswer {
-        if request.method == .post, request.path == Witness.path {
-            return self.witness.take((try? JSONValue(parsing: request.body)) ?? .null)
+        if request.method == .post, request.path == RegionStarts.path {
+            return self.starts.take((try? JSONValue(parsing: request.body)) ?? .null)
         }
         guard request.path == AgentOrder.path else { return .error(404, "has no such page") }
         guard request.method == .post else { return ControlAnswer(200, self.report.json) }

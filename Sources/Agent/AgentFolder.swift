@@ -10,7 +10,7 @@ import Topology
 /// data/            the node's
 /// disk.json        whose folder it is, the name of this disk, and the cluster's founders
 /// topology.yaml    what the agent was started with, for the node
-/// charter, services/keys.json   as in a cluster's directory
+/// charter, services/kms.json    as in a cluster's directory
 /// starts.json      how often the other nodes of its region were started
 /// node.log         what the node has printed lately
 /// ready            is there while the node serves
@@ -38,12 +38,7 @@ struct AgentFolder {
     var holdsData: Bool { Files.exists(self.data + "/identity") }
 
     /// How often the data were started and stopped.
-    var start: UInt32? {
-        guard let bytes = try? Files.read(self.data + "/start"), bytes.last == 0x0A else {
-            return nil
-        }
-        return UInt32(String(decoding: bytes.dropLast(), as: UTF8.self))
-    }
+    var start: UInt32? { StartLedger.number(in: self.data) }
 
     /// Takes the folder for as long as this process lives, and makes what is missing.
     init(_ path: String, for node: String, of topology: Topology, text: [UInt8])

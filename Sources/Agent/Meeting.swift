@@ -23,7 +23,7 @@ import Topology
     private(set) var origin: UInt64
     private(set) var isClockSet = false
     /// The last start that the others know of the disk that it was held for.
-    private var witnessed: (disk: String, start: UInt64) = ("", 0)
+    private var known: (disk: String, start: UInt64) = ("", 0)
     /// Why it is not over, to follow "its agent".
     private(set) var hindrance = "is asking the others"
     private var absent: (node: Int, times: Int)?
@@ -69,8 +69,8 @@ import Topology
             return await self.pause(milliseconds: 2_000)
         case .founds, .rejoins, .goesOn:
             let (node, ledgers) = (self.settings.node.name, reports.compactMap { $0?.starts })
-            self.witnessed = (
-                report.disk, Witness.lastStart(of: node, disk: report.disk, in: ledgers)
+            self.known = (
+                report.disk, RegionStarts.lastStart(of: node, disk: report.disk, in: ledgers)
             )
             if !self.isClockSet { await self.setClock(among: reports) }
             return self.isClockSet ? founding : nil
@@ -78,7 +78,7 @@ import Topology
     }
 
     func lastStart(of disk: String) -> UInt64 {
-        self.witnessed.disk == disk ? self.witnessed.start : 0
+        self.known.disk == disk ? self.known.start : 0
     }
 
     private func pause(milliseconds: UInt64) async -> Founding? {

@@ -26,12 +26,14 @@ enum SimScale {
         let (streams, record) = (study.streams, study.recordBytes)
         let before = self.heapBytes()
         study.endProcesses()
-        let heap = (before - self.heapBytes()) / (size.regions * size.nodesPerRegion)
+        let freed = (before - self.heapBytes()) / (size.regions * size.nodesPerRegion)
+        // Under another allocator nothing is seen to come back.
+        let heap = freed > 0 ? freed : nil
         if options.isJSON {
             let whole: JSONValue = [
                 "steps": .array(steps), "streams": .integer(streams.open),
                 "streamsUsed": .integer(streams.used), "recordBytes": .integer(record),
-                "heapBytesPerNode": .integer(heap),
+                "heapBytesPerNode": heap.map { .integer($0) } ?? .null,
                 "writes": .integer(size.writesPerSecond * ScaleStudy.writeSeconds),
             ]
             console.print(whole)
@@ -39,7 +41,8 @@ enum SimScale {
             console.print(
                 "\n\(self.text(streams.open)) streams, \(self.text(streams.used)) of them used; "
                     + "the table's record has \(self.text(record)) bytes; "
-                    + "a node holds \(self.text(heap / 1_000)) kB\n"
+                    + (heap.map { "a node holds \(self.text($0 / 1_000)) kB\n" }
+                        ?? "what a node holds is unknown\n")
             )
         }
         return ExitCode.done

@@ -81,11 +81,7 @@ struct SystemdManifest {
     }
 
     private var head: String {
-        var hosts: [String] = []
-        for case let host? in self.topology.nodes.map(\.host) where !hosts.contains(host) {
-            hosts.append(host)
-        }
-        let calls = hosts.lines { host in
+        let calls = self.topology.hostNames.lines { host in
             let nodes = self.topology.nodes.filter { $0.host == host }
             return "  visit \(host) " + nodes.map(\.name).joined(separator: " ")
         }

@@ -1,5 +1,4 @@
 import Fleet
-import Primitives
 import Topology
 
 /// A topology with the text that it was read from.
@@ -8,7 +7,7 @@ struct TopologySource {
     let bytes: [UInt8]
 
     var text: String { String(decoding: self.bytes, as: UTF8.self) }
-    var digest: String { String(XXHash64.hash(self.bytes), radix: 16) }
+    var digest: String { AgentReport.digest(self.bytes) }
 }
 
 extension TopologySource {

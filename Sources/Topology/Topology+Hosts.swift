@@ -2,6 +2,9 @@ extension Topology {
     /// Whether its nodes run elsewhere, kept by agents; then each of them has a host.
     public var hasHosts: Bool { self.nodes.contains { $0.host != nil } }
 
+    /// Each once, in the order of their nodes.
+    public var hostNames: [String] { self.nodes.compactMap(\.host).distinct }
+
     /// The host of each port of its nodes and their agents; nothing on one machine.
     public func hosts(portOffset: Int) -> [UInt16: String] {
         var hosts: [UInt16: String] = [:]

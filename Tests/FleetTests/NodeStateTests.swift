@@ -66,7 +66,7 @@ import Testing
         _ states: [JSONValue],
         gateway: JSONValue = "ready",
         outage: JSONValue = .null,
-        hasLeaderless: Bool = false
+        isImpaired: Bool = false
     ) -> String {
         let nodes = states.map { state -> JSONValue in
             // Whatever a node says of itself meanwhile.
@@ -76,7 +76,7 @@ import Testing
             phase: "ready",
             regions: [["outage": outage, "nodes": .array(nodes)]],
             gateway: ["state": gateway],
-            hasLeaderless: hasLeaderless
+            isImpaired: isImpaired
         )
     }
 
@@ -88,7 +88,7 @@ import Testing
         }
         #expect(self.word(["ready"], gateway: "dead") == "degraded")
         #expect(self.word(["ready"], outage: "never answers") == "degraded")
-        #expect(self.word(["ready"], hasLeaderless: true) == "degraded")
+        #expect(self.word(["ready"], isImpaired: true) == "degraded")
     }
 }
 

@@ -272,7 +272,7 @@ def test_faults_do_not_outlive_their_supervisor_and_come_back_with_it(far):
 def test_nodes_run_on_without_faults_after_a_detach_and_a_fresh_start_empties_them(far):
     pids = {name: node["pid"] for name, node in far.standing().items()}
     far.fault("freeze", B)
-    assert "its nodes run on" in far.atoll("down").stdout
+    assert "no node was stopped" in far.atoll("down").stdout
     assert all(process_state(pid) in "RS" for pid in pids.values())
     assert far.stop_agent(A) == 0
     shutil.copytree(far.folder(A), far.directory / "former")

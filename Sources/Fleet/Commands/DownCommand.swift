@@ -48,7 +48,7 @@ public enum DownCommand {
     /// What there is to know of a cluster that has just stopped.
     public static func text(_ state: ClusterState, directory: String) -> String {
         var text = "stopped \(state.name); its data stays in \(directory)\n"
-        if state.isAttached { text = "detached from \(state.name); its nodes run on\n" }
+        if state.isAttached { text = "detached from \(state.name); no node was stopped\n" }
         if state.start != "atoll up" { text += "go on with it: \(state.start)\n" }
         guard let gap = state.historyGap else { return text }
         return text + "the history ends without final states: \(gap); \"atoll check\" cannot "

@@ -86,17 +86,19 @@ import Primitives
                 timeoutMilliseconds: isSlow ? Self.deedMilliseconds : Self.patienceMilliseconds
             )
         )
-        let contact = self.contact(by: result)
         let answer = try? result.get()
+        let json = answer?.json
+        let (report, error) = (json.flatMap(AgentReport.init), json?["error"]?.string)
+        let contact = report == nil ? Self.contact(by: result, error) : .heard
         // What was overtaken tells of the past.
-        if order.sequence > self.answered { self.take(contact, answer, of: order.sequence) }
-        return contact == .heard ? answer?.json?["error"]?.string : Self.trouble(of: contact)
+        if order.sequence > self.answered { self.take(contact, answer, report, of: order.sequence) }
+        return contact == .heard ? error : Self.trouble(of: contact)
     }
 
-    private func contact(by result: HTTPResult) -> Contact {
+    /// Of a question that has brought no report.
+    private static func contact(by result: HTTPResult, _ error: String?) -> Contact {
         switch result {
-        case .success(let answer) where answer.json.flatMap(AgentReport.init) != nil: .heard
-        case .success(let answer): .refusing(answer.json?["error"]?.string ?? "is none")
+        case .success: .refusing(error ?? "gives no report")
         case .failure(.refused): .gone
         case .failure(.otherKey): .refusing("has another key")
         case .failure(.timedOut): .silent("does not answer")
@@ -104,14 +106,19 @@ import Primitives
         }
     }
 
-    private func take(_ contact: Contact, _ answer: HTTPAnswer?, of sequence: UInt64) {
+    private func take(
+        _ contact: Contact,
+        _ answer: HTTPAnswer?,
+        _ report: AgentReport?,
+        of sequence: UInt64
+    ) {
         let (now, former) = (self.desk.loop.now, self.contact)
         let before = self.report
         if case .silent = contact, former == .heard, now - (self.heardAt ?? 0) < Self.silenceMin {
             return
         }
         (self.contact, self.answered) = (contact, sequence)
-        if let answer, let report = answer.json.flatMap(AgentReport.init) {
+        if let answer, let report {
             (self.report, self.heardAt) = (report, now)
             let (arrivedAt, trip) = (answer.arrivedAt, answer.roundTrip)
             // This machine's time of day when the answer came, at most; and by how much less.

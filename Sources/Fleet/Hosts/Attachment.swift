@@ -112,7 +112,8 @@ import Topology
         return unheard
             + late.map { node in
                 "\(node.name) does not serve: "
-                    + (node.stall ?? node.lastExit ?? "it runs, and lacks a majority of its region")
+                    + (node.stall ?? node.lastExit
+                        ?? "it was started, and has not said that it is ready")
             }
     }
 

@@ -18,6 +18,7 @@ import Views
     /// What agents call this supervisor when they refuse another.
     let name: String
     let shape: String
+    let hosts: [String]
     /// By node.
     private(set) var links: [AgentLink] = []
     /// Nodes that may not know what the plan says of them.
@@ -36,6 +37,7 @@ import Views
             "process \(getpid()) of \(String(decoding: host.prefix { $0 != 0 }, as: UTF8.self)), "
             + "since \(TimeText.moment(TimeText.now))"
         self.shape = AgentReport.shape(of: fleet.file)
+        self.hosts = fleet.file.hostNames
         for node in fleet.nodes {
             let port = UInt16(clamping: Int(node.node.agentPort) + fleet.options.portOffset)
             let link = AgentLink(self, node: node.index, host: node.node.host ?? "", port: port)

@@ -52,11 +52,6 @@ extension HostDesk {
         )
     }
 
-    private var hosts: [String] {
-        var seen: Set<String> = []
-        return self.links.map(\.host).filter { seen.insert($0).inserted }
-    }
-
     /// By the best reading of any of its agents.
     private func timeOfDay(on host: String) -> ClockOffset? {
         self.links.filter { $0.host == host }.compactMap { $0.wall.offset(now: self.loop.now) }

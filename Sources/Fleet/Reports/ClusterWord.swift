@@ -5,16 +5,17 @@ public enum ClusterWord {
     /// `ready` when the gateway and every region serve and every node is called ready.
     ///
     /// So the word never says more than the count of nodes beside it. `phase` is how far the
-    /// supervisor is.
+    /// supervisor is; `isImpaired` stands for what no node's state shows, such as a group without
+    /// a leader or a cut between hosts.
     public static func text(
         phase: String,
         regions: [JSONValue],
         gateway: JSONValue,
-        hasLeaderless: Bool,
+        isImpaired: Bool,
         dax: [JSONValue] = []
     ) -> String {
         let isWhole =
-            gateway["state"]?.string == "ready" && !hasLeaderless
+            gateway["state"]?.string == "ready" && !isImpaired
             && (regions + dax).allSatisfy { region in
                 (region["outage"] ?? .null) == .null
                     && region.list("nodes").allSatisfy { $0["state"] == "ready" }

@@ -2,7 +2,7 @@
 ///
 /// A node refuses data with a smaller one. Only what was seen on a disk that served is entered, so
 /// a node that missed a start is let in, and a ledger that is lost or old refuses nobody.
-struct StartLedger {
+public struct StartLedger {
     private let directory: ClusterDirectory
     private var numbers: [String: UInt32] = [:]
 
@@ -36,7 +36,12 @@ struct StartLedger {
     }
 
     private func number(of node: String) -> UInt32? {
-        let bytes = try? Files.read(self.directory.dataDirectory(node) + "/start")
+        Self.number(in: self.directory.dataDirectory(node))
+    }
+
+    /// What a node's data directory says of itself.
+    public static func number(in data: String) -> UInt32? {
+        let bytes = try? Files.read(data + "/start")
         guard let bytes, bytes.last == 0x0A else { return nil }
         return UInt32(String(decoding: bytes.dropLast(), as: UTF8.self))
     }

@@ -58,7 +58,7 @@ extension Supervisor {
                     phase: self.phase.rawValue,
                     regions: regions,
                     gateway: gateway,
-                    hasLeaderless: !told.isEmpty || !cuts.isEmpty
+                    isImpaired: !told.isEmpty || !cuts.isEmpty
                         || strong.contains(where: \.isRefusing),
                     dax: dax
                 )

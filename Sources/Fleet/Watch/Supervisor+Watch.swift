@@ -65,8 +65,7 @@ extension Supervisor {
             },
             nodes: cast.nodes.map { self.topology.nodes[$0] }.map { node in
                 let region = cast.regions.firstIndex(of: Int(node.region.rank))!
-                let host = self.file.hasHosts ? node.host : nil
-                return Film.Node(node.name, region: region, zone: node.zone, host: host)
+                return Film.Node(node.name, region: region, zone: node.zone, host: node.host)
             }
         )
     }

@@ -7,7 +7,7 @@ import Topology
 ///
 /// A folder that was put back from a copy counts fewer, and its node, which has promised things
 /// since, takes its data for damaged. On one machine the supervisor keeps this ledger.
-@FleetLoop final class Witness {
+@FleetLoop final class RegionStarts {
     static let path = "/starts"
 
     private let settings: AgentSettings
