@@ -13,6 +13,8 @@ import Topology
     private static let tickMilliseconds: UInt64 = 100
     /// A node that serves is asked only every so many ticks.
     private static let calmTicks = 10
+    /// While too few have confirmed its list of founders, it asks again every so many.
+    private static let doubtTicks = 20
     private static let healPage = "/_atoll/heal"
 
     private let loop: EventLoop
@@ -26,6 +28,7 @@ import Topology
     private var wish = AgentOrder.Wish.running
     /// The meeting is over: the node may be started.
     private var hasMet = false
+    private var isMeeting = false
     private var resumedAt: UInt64?
     /// How often it has undone faults by itself.
     private var healings = 0
@@ -63,6 +66,7 @@ import Topology
         var tick = 0
         while !self.isStopping, self.failure == nil, !self.keeper.hasFailed {
             await self.step(isCalm: tick % Self.calmTicks != 0)
+            if tick % Self.doubtTicks == 0 { FleetLoop.start { await self.meetAgain() } }
             await self.loop.sleep(milliseconds: Self.tickMilliseconds)
             tick += 1
         }
@@ -89,7 +93,7 @@ import Topology
             self.heal()
         }
         // One that was made to forget waits until all others have forgotten too.
-        if !self.hasMet, self.wish != .dead || self.folder.word.founders != nil {
+        if !self.hasMet, !self.isMeeting, self.wish != .dead || self.folder.word.founders != nil {
             await self.meet()
         }
         await self.settle()
@@ -113,17 +117,36 @@ import Topology
         guard self.folder.word == word else { return }
         do throws(FileError) {
             switch founding {
-            case nil, .waits, .foreign: return
+            case nil, .waits, .doubts, .foreign: return
             case .founds(let list): try self.folder.join(list, hasBegun: false)
             case .goesOn(let list): try self.folder.join(list, hasBegun: self.folder.hasBegun)
             case .rejoins(let list):
                 self.say("has an empty disk in a cluster that is older: its region refills it")
                 try self.folder.join(list, hasBegun: true)
             }
+            // A copy of the time before its first start: its name has had data since.
+            if !self.folder.holdsData, self.meeting.lastStart(of: word.disk) > 0 {
+                try self.folder.becomeAnother()
+            }
             self.hasMet = true
         } catch {
             self.failure = error.description
         }
+    }
+
+    /// Ends a node that was started among too few to know that its list is not the cluster's.
+    private func meetAgain() async {
+        guard self.hasMet, !self.meeting.isConfirmed, !self.isMeeting else { return }
+        let word = self.folder.word
+        self.isMeeting = true
+        defer { self.isMeeting = false }
+        let founding = await self.meeting.hold(as: self.report)
+        guard self.folder.word == word else { return }
+        if case .goesOn(let list) = founding, list == word.founders { return }
+        guard founding != nil else { return }
+        self.say(founding == .foreign ? self.meeting.hindrance : "has learnt of the founders")
+        self.hasMet = false
+        await self.keeper.end(inGoodOrder: true)
     }
 
     // MARK: The node
@@ -192,8 +215,8 @@ import Topology
         let absence = self.hasMet ? self.keeper.lastEnd : "its agent " + self.meeting.hindrance
         (report.absence, report.healings) = (report.process == nil ? absence : nil, self.healings)
         (report.clock, report.wall) = (self.loop.now + self.meeting.origin, TimeText.now)
-        (report.isClockSet, report.keys) = (self.meeting.isClockSet, self.folder.keys)
-        (report.starts, report.resumedAt) = (self.starts.ledger, self.resumedAt)
+        (report.isClockSet, report.keysAt) = (self.meeting.isClockSet, self.folder.keys.savedAt)
+        (report.starts, report.resumedAt) = (self.starts.known.json, self.resumedAt)
         return report
     }
 
@@ -201,6 +224,7 @@ import Topology
         if request.method == .post, request.path == RegionStarts.path {
             return self.starts.take((try? JSONValue(parsing: request.body)) ?? .null)
         }
+        if request.path == SavedKeys.path { return ControlAnswer(200, self.folder.keys.json) }
         guard request.path == AgentOrder.path else { return .error(404, "has no such page") }
         guard request.method == .post else { return ControlAnswer(200, self.report.json) }
         guard let order = (try? JSONValue(parsing: request.body)).flatMap(AgentOrder.init) else {
@@ -237,12 +261,15 @@ import Topology
         if order.deed != nil { self.keeper.isDamaged = false }
         await self.settle()
         do throws(FileError) {
-            if let keys = order.keys {
-                try self.folder.keep(keys: keys)
-                self.owed.insert("/_atoll/keys")
-            }
             if order.deed == .detach { await self.tellNode() }
-            guard order.deed == .erase || order.deed == .forget else { return nil }
+            guard order.deed == .erase || order.deed == .forget else {
+                guard let keys = order.keys, keys.savedAt > self.folder.keys.savedAt else {
+                    return nil
+                }
+                try self.folder.keep(keys)
+                self.owed.insert("/_atoll/keys")
+                return nil
+            }
             guard self.keeper.process == nil else { return "deletes no data of a node that runs" }
             self.say("deletes the data of its node")
             try self.folder.erase()

@@ -23,8 +23,8 @@ struct AgentFolder {
     private(set) var word: Founding.Word
     /// A node has had data here: if there are none, they are lost.
     private(set) var hasBegun = false
-    /// A digest of the keys of KMS.
-    private(set) var keys = ""
+    /// Those of KMS.
+    private(set) var keys = SavedKeys()
 
     private var directory: ClusterDirectory { ClusterDirectory(path: self.path) }
     private var diskFile: String { self.path + "/disk.json" }
@@ -52,13 +52,13 @@ struct AgentFolder {
         try self.read()
         do throws(FileError) {
             try self.save()
-            try Files.write(text, to: self.topologyFile)
+            try Files.keep(text, in: self.topologyFile)
             let charter = Charter(founding: topology, cluster: topology.name)
-            try Files.write(Array(charter.text.utf8), to: self.charterFile)
+            try Files.keep(Array(charter.text.utf8), in: self.charterFile)
         } catch {
             throw ClusterError(error.description, hint: Self.elsewhere)
         }
-        self.keys = (try? Files.read(self.keysFile)).map(AgentReport.digest) ?? ""
+        self.keys = SavedKeys((try? JSONValue(parsing: Files.read(self.keysFile))) ?? [:])
         self.show(isReady: false)
     }
 
@@ -110,9 +110,7 @@ struct AgentFolder {
             "disk": .string(self.word.disk), "hasBegun": .bool(self.hasBegun),
         ]
         json["founders"] = self.word.founders.map { .array($0.map { .string($0) }) }
-        let bytes = json.serialized()
-        // What is as it should be needs no room on the disk.
-        if (try? Files.read(self.diskFile)) != bytes { try Files.write(bytes, to: self.diskFile) }
+        try Files.keep(json.serialized(), in: self.diskFile)
     }
 
     /// Nothing has changed when it throws.
@@ -134,21 +132,29 @@ struct AgentFolder {
 
     /// Deletes the node's data in one step: an interruption leaves no half of them.
     mutating func erase() throws(FileError) {
-        try self.noteData()
-        // Another disk, whose starts count anew. A founder that has not begun keeps its name.
-        if self.hasBegun { try self.change { $0.word.disk = randomName() } }
+        // A disk that is full has room only afterwards.
+        try? self.noteData()
+        self.hasBegun = self.hasBegun || self.holdsData
         try self.directory.discard(self.data)
+        // A founder that has not begun keeps its name.
+        if self.hasBegun { try self.becomeAnother() }
+    }
+
+    /// Makes an empty disk one that has taken a lost one's place, and whose starts count anew.
+    mutating func becomeAnother() throws(FileError) {
+        try self.change { ($0.word.disk, $0.hasBegun) = (randomName(), true) }
     }
 
     /// Makes an erased disk one that has never been in a cluster.
     mutating func forget() throws(FileError) {
+        try self.keep(SavedKeys())
         try self.change { ($0.word, $0.hasBegun) = (Founding.Word(disk: randomName()), false) }
     }
 
-    mutating func keep(keys: JSONValue) throws(FileError) {
+    mutating func keep(_ keys: SavedKeys) throws(FileError) {
         try Files.createDirectory(self.directory.services)
-        try Files.write(keys.serialized(), to: self.keysFile)
-        self.keys = AgentReport.digest(keys.serialized())
+        try Files.keep(keys.json.serialized(), in: self.keysFile)
+        self.keys = keys
     }
 
     /// For whoever watches without a key, as the probes of Kubernetes do.

@@ -87,6 +87,8 @@ struct AgentSettings: Sendable {
     var port: UInt16 { self.moved(self.node.agentPort) }
     var clientPort: UInt16 { self.moved(self.node.clientPort) }
     var agentPorts: [UInt16] { self.topology.nodes.map { self.moved($0.agentPort) } }
+    /// The nodes of its region, its own among them.
+    var region: [Int] { self.topology.region(self.node.region).nodes.map { Int($0.index) } }
 
     /// Whom the agent talks to; its node is on its own host, whatever others call that.
     var hosts: [UInt16: String] {
@@ -97,7 +99,7 @@ struct AgentSettings: Sendable {
         return hosts
     }
 
-    func nodeWords(in folder: AgentFolder, origin: UInt64, lastStart: UInt64) -> [String] {
+    func nodeWords(in folder: AgentFolder, origin: UInt64, lastStart: UInt32) -> [String] {
         [
             "node", "--topology", folder.topologyFile, "--node", self.node.name, "--data",
             folder.data, "--cluster", self.topology.name, "--charter", folder.charterFile,

@@ -6,6 +6,8 @@ import Topology
 
 /// What an agent asks the others before it starts its node: what its disk is, and what time it is.
 @FleetLoop final class Meeting {
+    private typealias Answer = (report: AgentReport?, trouble: String)
+
     private static let patienceMilliseconds: UInt64 = 3_000
     /// Of a clock; the fastest counts.
     private static let readings = 5
@@ -23,10 +25,12 @@ import Topology
     private(set) var origin: UInt64
     private(set) var isClockSet = false
     /// The last start that the others know of the disk that it was held for.
-    private var known: (disk: String, start: UInt64) = ("", 0)
+    private var known: (disk: String, start: UInt32) = ("", 0)
     /// Why it is not over, to follow "its agent".
     private(set) var hindrance = "is asking the others"
     private var absent: (node: Int, times: Int)?
+    /// Its list is beyond doubt; until then it is held again from time to time.
+    private(set) var isConfirmed = false
 
     init(_ settings: AgentSettings, on loop: EventLoop) {
         self.settings = settings
@@ -39,7 +43,7 @@ import Topology
         self.origin = UInt64(clamping: Int128(wall) - Int128(Self.clockZero + before))
     }
 
-    /// Asks once; nil, after a pause, while the node cannot be started.
+    /// Asks once; nil, after a pause, while that is not known.
     func hold(as report: AgentReport) async -> Founding? {
         if let (node, times) = self.absent, times < Self.roundsApart,
             await self.ask([node])[0].report == nil
@@ -52,33 +56,42 @@ import Topology
         answers[self.own].report = report
         let reports = answers.map(\.report)
         let words = reports.map { $0.map { Founding.Word(disk: $0.disk, founders: $0.founders) } }
-        let founding = Founding(of: self.own, among: words)
+        let founding = Founding(of: self.own, in: self.settings.region, among: words)
+        self.isConfirmed = Founding.isConfirmed(self.own, among: words)
         switch founding {
         case .waits(let absent):
-            let first = self.settings.topology.nodes[absent[0]]
-            self.hindrance =
-                "waits to found the cluster for the agent of \(first.name) on \(first.host ?? "?") "
-                + "(\(answers[absent[0]].trouble))"
-                + (absent.count > 1 ? ", and for \(absent.count - 1) more" : "")
+            self.hindrance = "waits to found the cluster for " + self.names(absent, answers)
             self.absent = (absent[0], 0)
             // All ask all.
             return await self.pause(milliseconds: 10 * UInt64(reports.count))
+        case .doubts(let apart):
+            self.hindrance = "waits for most of its region, such as " + self.names(apart, answers)
+            return await self.pause(milliseconds: 200 + 10 * UInt64(reports.count))
         case .foreign:
             self.hindrance =
                 "has a folder of the time before the cluster began anew: stop it, and delete that"
-            return await self.pause(milliseconds: 2_000)
+            await self.loop.sleep(milliseconds: 2_000)
+            return .foreign
         case .founds, .rejoins, .goesOn:
             let (node, ledgers) = (self.settings.node.name, reports.compactMap { $0?.starts })
             self.known = (
-                report.disk, RegionStarts.lastStart(of: node, disk: report.disk, in: ledgers)
+                report.disk,
+                ledgers.map { KnownStarts($0).last(of: node, disk: report.disk) }.max() ?? 0
             )
             if !self.isClockSet { await self.setClock(among: reports) }
             return self.isClockSet ? founding : nil
         }
     }
 
-    func lastStart(of disk: String) -> UInt64 {
+    func lastStart(of disk: String) -> UInt32 {
         self.known.disk == disk ? self.known.start : 0
+    }
+
+    private func names(_ nodes: [Int], _ answers: [Answer]) -> String {
+        let (first, answer) = (self.settings.topology.nodes[nodes[0]], answers[nodes[0]])
+        let trouble = answer.report == nil ? answer.trouble : "it is of another founding"
+        return "the agent of \(first.name) on \(first.host ?? "?") (\(trouble))"
+            + (nodes.count > 1 ? ", and for \(nodes.count - 1) more" : "")
     }
 
     private func pause(milliseconds: UInt64) async -> Founding? {
@@ -92,7 +105,7 @@ import Topology
     }
 
     /// What agents of this cluster report, and why one does not.
-    private func ask(_ nodes: [Int]) async -> [(report: AgentReport?, trouble: String)] {
+    private func ask(_ nodes: [Int]) async -> [Answer] {
         await self.http.gather(nodes.map(self.question)).map { result in
             switch result {
             case .failure(let failure): return (nil, failure.description)

@@ -13,8 +13,7 @@ import Topology
     private let settings: AgentSettings
     private let http: HTTPClient
     private let file: String
-    /// By node: the name of its disk, and the last start or stop that was seen there.
-    private(set) var ledger: JSONValue
+    private(set) var known: KnownStarts
     private var word: JSONValue = .null
     /// The ports of those who have not heard it yet.
     private var untold: [UInt16] = []
@@ -24,41 +23,36 @@ import Topology
         self.settings = settings
         self.http = http
         self.file = folder.path + "/starts.json"
-        self.ledger = (try? JSONValue(parsing: Files.read(self.file))) ?? [:]
-    }
-
-    /// The greatest that any of these ledgers has of a node's disk; zero where none has.
-    static func lastStart(of node: String, disk: String, in ledgers: [JSONValue]) -> UInt64 {
-        ledgers.compactMap { $0[node] }.filter { $0["disk"]?.string == disk }
-            .compactMap { $0["start"]?.uint64 }.max() ?? 0
+        self.known = KnownStarts((try? JSONValue(parsing: Files.read(self.file))) ?? [:])
     }
 
     /// Enters what another agent says.
     func take(_ word: JSONValue) -> ControlAnswer {
-        guard let node = word["node"]?.string, self.settings.topology.node(named: node) != nil
+        guard let node = word["node"]?.string, self.settings.topology.node(named: node) != nil,
+            let disk = word["disk"]?.string, let start = word["start"]?.uint64
         else { return .error(400, "has no such node") }
-        var ledger = self.ledger
-        ledger[node] = ["disk": word["disk"] ?? .null, "start": word["start"] ?? .null]
+        var known = self.known
+        known.take(UInt32(clamping: start), of: node, disk: disk)
         do throws(FileError) {
-            try Files.write(ledger.serialized(), to: self.file)
+            try Files.keep(known.json.serialized(), in: self.file)
         } catch {
             return .error(500, error.description)
         }
-        self.ledger = ledger
+        self.known = known
         return ControlAnswer(200, ["ok": true])
     }
 
     /// Tells the region what the data say, which must have served; again who has not heard it.
     func tell(_ folder: AgentFolder) async {
         guard let start = folder.start else { return }
-        let (own, topology) = (self.settings.node, self.settings.topology)
+        let own = self.settings.node
         let word: JSONValue = [
             "node": .string(own.name), "disk": .string(folder.word.disk), "start": .integer(start),
         ]
         if word != self.word {
             let ports = self.settings.agentPorts
-            let others = topology.region(own.region).nodes.filter { $0 != own.id }
-            (self.word, self.untold) = (word, others.map { ports[Int($0.index)] })
+            let others = self.settings.region.filter { $0 != Int(own.id.index) }
+            (self.word, self.untold) = (word, others.map { ports[$0] })
         } else if self.isTelling {
             return
         }

@@ -12,7 +12,7 @@ extension RegionKeys {
 
     /// Leaves out what cannot be read.
     public static func all(saved: JSONValue) -> [RegionKeys] {
-        (saved.members ?? []).map { member in
+        (saved.members ?? []).filter { $0.value.members != nil }.map { member in
             func list(_ name: String) -> [JSONValue] { member.value[name]?.array ?? [] }
             var region = RegionKeys(region: member.name)
             region.keys = list("keys").prefix(KeyQuotas.keys).compactMap(KeyRecord.init)

@@ -29,6 +29,13 @@ def far():
                 cluster.start_agent(node)
         wait_until(lambda: f"for the agent of {C} on" in cluster.agent_log(A), what="a word of who lacks")
         assert not (cluster.folder(A) / "data").exists(), "a cluster is founded by all its nodes"
+        # Others may found it with the name of a disk whose agent does not hear of that.
+        disk = (cluster.folder(A) / "disk.json").read_text()
+        assert cluster.stop_agent(A) == 0
+        shutil.copytree(cluster.folder(A), cluster.directory / "image")
+        cluster.start_agent(A)
+        wait_until(lambda: cluster.agent_log(A).count("listens at") == 2)
+        assert (cluster.folder(A) / "disk.json").read_text() == disk
         cluster.start_agent(C)
         # Nobody is attached yet.
         wait_until(lambda: all(map(cluster.serves, cluster.hosts)), 60, "all nodes serving")
@@ -49,6 +56,12 @@ def wait_for(far, node, state):
 def is_well(far):
     """Nothing is left of any fault, by the cluster's own probes."""
     return far.atoll("heal", "--all", check=False).returncode == 0
+
+
+def put_back(far, node, copy):
+    shutil.rmtree(far.folder(node))
+    (far.directory / copy).rename(far.folder(node))
+    far.start_agent(node)
 
 
 def attach_beside(far, *options, topology=None, **environment):
@@ -166,13 +179,25 @@ def test_a_folder_that_is_put_back_counts_as_damaged(far):
     shutil.copytree(far.folder(C), far.directory / "copy")
     far.start_agent(C)
     wait_until(lambda: far.serves(C))
-    assert far.stop_agent(C) == 0
-    shutil.rmtree(far.folder(C))
-    (far.directory / "copy").rename(far.folder(C))
-    far.start_agent(C)
+    assert [far.stop_agent(node) for node in (C, B, A)] == [0, 0, 0]
+    put_back(far, C, "copy")
+    wait_until(lambda: "waits for most of its region" in far.agent_log(C))
+    far.start_agent(A)
+    far.start_agent(B)
     wait_until(lambda: f"{C} does not run: its data are damaged" in far.atoll("status").stdout)
+    wait_until(lambda: far.serves(A) and far.serves(B))
     far.fault("restart", C, "--wipe")
     wait_for(far, C, "ready")
+
+
+def test_a_copy_of_the_time_before_the_founding_does_not_found_again(far):
+    wait_until(lambda: is_well(far), 60)
+    before = far.reports()[A]["incarnation"]
+    assert far.stop_agent(A) == 0
+    wait_for(far, A, "dead")
+    put_back(far, A, "image")
+    assert wait_for(far, A, "ready")["report"]["incarnation"] > before
+    wait_until(lambda: is_well(far), 60)
 
 
 def test_a_cut_between_hosts_is_told(far):
@@ -269,6 +294,25 @@ def test_faults_do_not_outlive_their_supervisor_and_come_back_with_it(far):
     wait_until(lambda: is_well(far), 60)
 
 
+def test_a_supervisor_that_was_replaced_ends_and_its_keys_stay(far):
+    key = far.client(EAST, service="kms").create_key()["KeyMetadata"]["KeyId"]
+    keys = far.client(EAST, service="kms").list_keys()["Keys"]
+    first, home = far.process, far.directory / "second"
+    first.send_signal(signal.SIGSTOP)
+    second = attach_beside(far, ATOLL_DIR=str(home))
+    try:
+        assert any("leaves the nodes running" in line for line in second.stdout)
+        assert key in (home / "far/services/kms.json").read_text()
+        first.send_signal(signal.SIGCONT)
+        assert first.wait(30) == 1 and "This one ends" in far.output()
+    finally:
+        first.send_signal(signal.SIGCONT)
+        second.terminate()
+        second.communicate(timeout=30)
+    far.start()
+    assert far.client(EAST, service="kms").list_keys()["Keys"] == keys
+
+
 def test_nodes_run_on_without_faults_after_a_detach_and_a_fresh_start_empties_them(far):
     pids = {name: node["pid"] for name, node in far.standing().items()}
     far.fault("freeze", B)
@@ -283,9 +327,8 @@ def test_nodes_run_on_without_faults_after_a_detach_and_a_fresh_start_empties_th
 
 
 def test_a_disk_of_the_time_before_is_not_let_in(far):
+    assert len(far.client(EAST, service="kms").list_keys()["Keys"]) == 1, "only that of AWS"
     assert far.stop_agent(A) == 0
-    shutil.rmtree(far.folder(A))
-    (far.directory / "former").rename(far.folder(A))
-    far.start_agent(A)
+    put_back(far, A, "former")
     wait_until(lambda: "before the cluster began anew" in (far.standing()[A]["lastExit"] or ""))
     assert far.standing()[A]["state"] == "dead"

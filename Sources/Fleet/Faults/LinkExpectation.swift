@@ -98,9 +98,10 @@ public struct LinkExpectation: Equatable, Sendable {
         guard let throughput = probe.throughput, throughput != .nothing else {
             return self.mayOutlast
         }
+        // A real line has a limit of its own, and TCP needs round trips to reach it.
+        let mayBeSlower = limit < Self.idleBytesPerSecond || probe.distance != nil
         // What waited for a lost frame comes all at once.
-        return self.forward.lossPerMillion > 0
-            || throughput.fits(limit, mayBeSlower: limit < Self.idleBytesPerSecond)
+        return self.forward.lossPerMillion > 0 || throughput.fits(limit, mayBeSlower: mayBeSlower)
     }
 
     private var isUnbounded: Bool {

@@ -19,6 +19,8 @@ import Primitives
     /// One question that is lost is no silence.
     private static let silenceMin: Nanoseconds = .seconds(2)
     private static let patienceMilliseconds: UInt64 = 2_000
+    /// Until the way is measured, and allowed for.
+    private static let firstMilliseconds: UInt64 = 6_000
     /// A deed may take its time: a disk is deleted.
     private static let deedMilliseconds: UInt64 = 30_000
     private static let roundTripsKept = 12
@@ -51,6 +53,14 @@ import Primitives
 
     var isRefusing: Bool { if case .refusing = self.contact { true } else { false } }
 
+    /// The supervisor that it obeys instead.
+    var rival: String? {
+        guard let trouble = self.trouble, trouble.hasPrefix(AgentReport.otherSupervisor) else {
+            return nil
+        }
+        return String(trouble.dropFirst(AgentReport.otherSupervisor.count))
+    }
+
     /// Why it cannot be given orders, to follow "its agent"; nil when it can.
     var trouble: String? { Self.trouble(of: self.contact) }
 
@@ -75,15 +85,16 @@ import Primitives
             sequence: self.sequence
         )
         (order.wish, order.deed) = (self.wish, deed)
-        if let report = self.report { order.keys = self.desk.keys(unless: report.keys) }
+        if self.report?.keysAt ?? .max < self.desk.keys.savedAt { order.keys = self.desk.keys }
         let isSlow = deed == .erase || deed == .forget
+        let patience = self.roundTrip == nil ? Self.firstMilliseconds : Self.patienceMilliseconds
         let result = await self.desk.http.send(
             HTTPClient.Request(
                 "POST",
                 AgentOrder.path,
                 port: self.port,
                 body: order.json,
-                timeoutMilliseconds: isSlow ? Self.deedMilliseconds : Self.patienceMilliseconds
+                timeoutMilliseconds: isSlow ? Self.deedMilliseconds : patience
             )
         )
         let answer = try? result.get()

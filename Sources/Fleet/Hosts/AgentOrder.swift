@@ -32,8 +32,8 @@ public struct AgentOrder: Equatable, Sendable {
     public var sequence: UInt64
     public var wish = Wish.running
     public var deed: Deed?
-    /// All that KMS has, while the agent reports something else.
-    public var keys: JSONValue?
+    /// While the agent reports earlier ones.
+    public var keys: SavedKeys?
 
     public init(from supervisor: String, shape: String, sequence: UInt64) {
         self.shape = shape
@@ -47,7 +47,7 @@ public struct AgentOrder: Equatable, Sendable {
         else { return nil }
         self.init(from: supervisor, shape: shape, sequence: sequence)
         self.wish = wish
-        self.keys = json["keys"]
+        self.keys = json["keys"].map(SavedKeys.init)
         guard let word = json["deed"]?.string else { return }
         guard let deed = Deed(rawValue: word) else { return nil }
         self.deed = deed
@@ -59,7 +59,7 @@ public struct AgentOrder: Equatable, Sendable {
             "shape": .string(self.shape), "wish": .string(self.wish.rawValue),
         ]
         json["deed"] = self.deed.map { .string($0.rawValue) }
-        json["keys"] = self.keys
+        json["keys"] = self.keys?.json
         return json
     }
 }

@@ -19,9 +19,10 @@ public struct AgentReport: Equatable, Sendable {
 
     /// Of the nodes that its topology has: ``shape(of:)``.
     public var shape = ""
-    /// Digests of its topology's file, and of the keys of KMS that it has.
+    /// A digest of its topology's file.
     public var file = ""
-    public var keys = ""
+    /// Of the keys of KMS that it has: ``SavedKeys/savedAt``.
+    public var keysAt: UInt64 = 0
     /// Names its disk; one that is lost comes back under another name.
     public var disk = ""
     /// The disks that the cluster was founded with, by node; nil before.
@@ -51,7 +52,7 @@ public struct AgentReport: Equatable, Sendable {
         else { return nil }
         (self.shape, self.disk, self.clock, self.wall) = (shape, disk, UInt64(clock), UInt64(wall))
         self.file = json["file"]?.string ?? ""
-        self.keys = json["keys"]?.string ?? ""
+        self.keysAt = json["keysAtNs"]?.uint64 ?? 0
         self.founders = json["founders"]?.array?.map { $0.string ?? "" }
         (self.starts, self.resumedAt) = (json["starts"], json["resumedAtNs"]?.uint64)
         self.absence = json["absence"]?.string
@@ -65,7 +66,8 @@ public struct AgentReport: Equatable, Sendable {
 
     public var json: JSONValue {
         var json: JSONValue = [
-            "shape": .string(self.shape), "file": .string(self.file), "keys": .string(self.keys),
+            "shape": .string(self.shape), "file": .string(self.file),
+            "keysAtNs": .integer(self.keysAt),
             "disk": .string(self.disk), "isDamaged": .bool(self.isDamaged),
             "clockNs": .integer(self.clock), "wallNs": .integer(self.wall),
             "isClockSet": .bool(self.isClockSet), "healings": .integer(self.healings),

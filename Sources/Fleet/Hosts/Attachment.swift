@@ -1,6 +1,5 @@
 import EventLoop
 import HTTP
-import KeyService
 import Primitives
 import TLS
 import Topology
@@ -32,17 +31,13 @@ import Topology
 
     /// Returns when nodes serve; says which do not.
     func complete() async throws(ClusterError) {
-        // One that has never had any must not take away those of another supervisor.
-        let none: JSONValue? = self.fleet.options.start.isFresh ? [:] : nil
-        if let keys = self.fleet.makeShelf().load(RegionKeys.shelfName) ?? none {
-            self.hosts.keep(keys: keys)
-        }
         try await self.wait { waited in
             let late = self.fleet.nodes.filter { $0.condition != .ready }
             guard late.count < self.fleet.nodes.count else { return false }
             let isComing = late.contains { $0.agent?.contact == .heard && !$0.isDamaged }
             return late.isEmpty || waited > (isComing ? Self.latePatience : Self.absentPatience)
         }
+        await self.hosts.learnKeys()
         let warning = self.fleet.style.yellow("warning: ")
         for line in self.missing { self.fleet.say(warning + line) }
         let file = AgentReport.digest(self.fleet.topologyText)

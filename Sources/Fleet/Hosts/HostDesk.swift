@@ -23,7 +23,8 @@ import Views
     private(set) var links: [AgentLink] = []
     /// Nodes that may not know what the plan says of them.
     private var untold: Set<Int> = []
-    private var savedKeys: (json: JSONValue, digest: String)?
+    /// Nodes read them from a file, which their agents write.
+    var keys = SavedKeys()
     private var isDetached = false
 
     var loop: EventLoop { self.fleet.loop }
@@ -77,9 +78,7 @@ import Views
         case .unasked, .silent, .refusing: break
         }
         guard self.fleet.phase == .ready else { return }
-        if let trouble = link.trouble, trouble.hasPrefix(AgentReport.otherSupervisor),
-            !self.links.contains(where: { $0.contact == .heard })
-        {
+        if let trouble = link.trouble, let rival = link.rival, self.isOutnumbered(by: rival) {
             // Its faults are undone, and its gateway leads to a cluster that it knows nothing of.
             return self.fleet.fail(
                 ClusterError(self.sentence(link.node, trouble), hint: "This one ends.")
@@ -103,8 +102,15 @@ import Views
         }
     }
 
+    /// Of two that have some agents each, one must give way.
+    private func isOutnumbered(by rival: String) -> Bool {
+        let own = self.links.count { $0.contact == .heard }
+        return (own, self.name) < (self.links.count { $0.rival != nil }, rival)
+    }
+
     private func catchUp() async {
         guard self.fleet.phase == .ready else { return }
+        await self.learnKeys()
         await self.fleet.refreshReadiness()
         guard self.untold.contains(where: { self.fleet.nodes[$0].answers }) else { return }
         await self.fleet.faultTurn.enter()
@@ -196,10 +202,17 @@ import Views
 
     // MARK: Keys of KMS
 
-    /// Nodes read them from a file, which their agents write.
-    func keep(keys: JSONValue) { self.savedKeys = (keys, AgentReport.digest(keys.serialized())) }
-
-    func keys(unless digest: String) -> JSONValue? {
-        self.savedKeys.flatMap { $0.digest == digest ? nil : $0.json }
+    /// Takes those that another supervisor has left with an agent.
+    func learnKeys() async {
+        let host = self.fleet.services.keys
+        let link = self.links.first {
+            $0.contact == .heard && $0.report?.keysAt ?? 0 > self.keys.savedAt
+        }
+        guard let link else { return }
+        let result = await self.http.send(.init("GET", SavedKeys.path, port: link.port))
+        guard let json = try? result.get().json, SavedKeys(json).savedAt > self.keys.savedAt else {
+            return
+        }
+        host?.adopt(SavedKeys(json))
     }
 }

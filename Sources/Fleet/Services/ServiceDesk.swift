@@ -52,6 +52,8 @@ import Protocols
         self.hosts = [self.monitoring, backups, dax]
     }
 
+    var keys: KeyHost? { self.hosts.lazy.compactMap { $0 as? KeyHost }.first }
+
     func add(_ host: any ServiceHost) { self.hosts.append(host) }
 
     /// Ticks the hosts, in the order in which they were added, until the cluster stops.

@@ -83,6 +83,20 @@ public enum Files {
     /// Replaces the file in one step, so that no reader sees half of it; writes into what is there
     /// and is no file, such as a pipe.
     public static func write(_ bytes: [UInt8], to path: String) throws(FileError) {
+        try self.replace(path, by: bytes, syncs: false)
+    }
+
+    /// Has the file hold this also after a power cut; if it does already, that needs no room.
+    public static func keep(_ bytes: [UInt8], in path: String) throws(FileError) {
+        guard (try? self.read(path)) != bytes else { return }
+        try self.replace(path, by: bytes, syncs: true)
+        let above = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
+        let folder = open(above, O_RDONLY | O_CLOEXEC)
+        defer { close(folder) }
+        guard fsync(folder) == 0 else { throw self.failure("write", path) }
+    }
+
+    private static func replace(_ path: String, by bytes: [UInt8], syncs: Bool) throws(FileError) {
         let path = self.withoutLinks(path)
         var status = stat()
         if stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG {
@@ -91,7 +105,7 @@ public enum Files {
         let temporary = path + ".new"
         let file = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
         guard file >= 0 else { throw self.failure("write", temporary) }
-        guard self.write(bytes, to: file) else {
+        guard self.write(bytes, to: file), !syncs || fsync(file) == 0 else {
             let error = self.failure("write", temporary)
             close(file)
             unlink(temporary)

@@ -25,7 +25,9 @@ import Topology
         self.context = context
         self.fleet = fleet
         self.backups = backups
-        self.regions = RegionKeys.all(saved: context.shelf.load(RegionKeys.shelfName) ?? [:])
+        let saved = context.shelf.load(RegionKeys.shelfName) ?? [:]
+        self.regions = RegionKeys.all(saved: saved)
+        fleet.hosts?.keys = SavedKeys(saved)
         backups.keys = KeyBook(self.regions)
     }
 
@@ -37,10 +39,18 @@ import Topology
         }
     }
 
+    /// Goes on with those of another supervisor.
+    func adopt(_ keys: SavedKeys) {
+        self.fleet.hosts?.keys = keys
+        self.keep(RegionKeys.all(saved: keys.json))
+    }
+
     private func keep(_ regions: [RegionKeys]) {
         self.regions = regions
-        self.isSaved = self.context.shelf.save(RegionKeys.saved(regions), as: RegionKeys.shelfName)
-        if self.isSaved { self.fleet.hosts?.keep(keys: RegionKeys.saved(regions)) }
+        let saved = RegionKeys.saved(regions)
+        let shared = self.fleet.hosts?.keys.replaced(by: saved, at: TimeText.now)
+        self.isSaved = self.context.shelf.save(shared?.json ?? saved, as: RegionKeys.shelfName)
+        if self.isSaved, let shared { self.fleet.hosts?.keys = shared }
         let book = KeyBook(regions)
         if book != self.backups.keys { self.revision += 1 }
         self.backups.keys = book
