@@ -47,9 +47,13 @@ struct KubernetesManifest {
 
     // MARK: Objects
 
+    /// Another topology makes other pods, and those that are not replaced yet keep theirs.
+    private var mapName: String { "\(self.name)-\(self.source.digest)" }
+
     private var configMap: String {
         """
-        \(self.head("v1", "ConfigMap", self.name))
+        \(self.head("v1", "ConfigMap", self.mapName))
+        immutable: true
         data:
           \(Container.topologyName): |
         \(self.source.text.indented(by: 4))
@@ -198,8 +202,6 @@ struct KubernetesManifest {
                 metadata:
                   labels:
             \(labels.indented(by: 8))
-                  # Another topology makes other pods.
-                  annotations: {atoll/topology: "\(self.source.digest)"}
                 spec:
             \((self.pod(container) + (replicas > 1 ? spread : "")).indented(by: 6))
             """
@@ -235,7 +237,7 @@ struct KubernetesManifest {
               - {name: topology, mountPath: \(Container.topologyFolder), readOnly: true}
               - {name: tmp, mountPath: /tmp}
         volumes:
-          - {name: topology, configMap: {name: "\(self.name)"}}
+          - {name: topology, configMap: {name: "\(self.mapName)"}}
           - {name: tmp, emptyDir: {}}
         """
     }

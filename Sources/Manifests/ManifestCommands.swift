@@ -41,6 +41,7 @@ public enum ManifestCommands {
                 case .compose: try ComposeManifest(source, image: image).manifest
                 case .systemd: try SystemdManifest(source).manifest
                 }
+            if kind != .systemd { self.warn(of: source.topology, for: kind, console) }
             if let folder = command.value("--output") {
                 try self.write(manifest, into: folder, console)
             } else {
@@ -51,6 +52,19 @@ public enum ManifestCommands {
             console.error(error.message, hint: error.hint)
             return ExitCode.failed
         }
+    }
+
+    /// What runs in a container, and cannot be used from outside it.
+    private static func warn(of topology: Topology, for kind: Kind, _ console: Console) {
+        let warnings = [
+            topology.regions.allSatisfy { $0.dax == nil }
+                ? nil : "DAX listens only within the container of the endpoints",
+            topology.routing == nil
+                ? nil : "the global endpoint listens only within the container of the endpoints",
+            kind == .kubernetes && topology.security.tls != .off
+                ? "the certificate is not for the Service's name: use kubectl port-forward" : nil,
+        ]
+        for case let text? in warnings { console.error("warning: \(text)") }
     }
 
     private static func kind(of command: ParsedCommand) throws(UsageError) -> Kind {
@@ -87,10 +101,14 @@ public enum ManifestCommands {
     private static func write(_ manifest: Manifest, into folder: String, _ console: Console)
         throws(ClusterError)
     {
-        let main = (try? Files.read("\(folder)/\(manifest.main.name)")) ?? []
-        if !String(decoding: main.prefix(200), as: UTF8.self).split(separator: "\n")
-            .contains(Manifest.mark[...]),
-            let file = manifest.files.first(where: { Files.exists("\(folder)/\($0.name)") })
+        func head(of file: Manifest.File) -> [Substring] {
+            let bytes = (try? Files.read("\(folder)/\(file.name)")) ?? []
+            return String(decoding: bytes.prefix(1_000), as: UTF8.self).split(separator: "\n")
+        }
+        // The topology beside `deploy` is its author's own text, and has no mark.
+        for file in manifest.files
+        where Files.exists("\(folder)/\(file.name)") && !head(of: file).contains(Manifest.mark[...])
+            && !head(of: manifest.main).contains("topology=\(file.name)")
         {
             throw ClusterError(
                 "\(folder)/\(file.name) is there, and not from an earlier export",

@@ -90,7 +90,8 @@ struct SystemdManifest {
             \(Manifest.mark)
             #
             #   export ATOLL_HOSTS_KEY=$(openssl rand -hex 32)   # once; keep it, to attach
-            #   ./deploy install PROGRAM   copies that binary, the topology, the key and the unit
+            #   ./deploy install PROGRAM   copies that binary, the topology, the key and the unit,
+            #                              and restarts the nodes that run, one by one
             #   ./deploy start             all nodes, now and whenever their host starts
             #   ./deploy stop              all nodes, until the next "start"; their data stay
             #   ./deploy status
@@ -107,31 +108,55 @@ struct SystemdManifest {
     }
 
     private static let verbs = #"""
-        # Runs a line, which has no single quotes, as root on the host.
+        # Runs commands, which have no single quotes, as root on the host.
         remote() {
           ssh -- "$host" "\$([ \$(id -u) = 0 ] || echo sudo -n) sh -ec 'umask 022; $1'"
         }
 
         on_install() {
-          tar -C "$stage" -c . |
-            remote "mkdir -p /opt/$label /etc/$label; tar -C /opt/$label -xmo" &&
-            remote "/opt/$label/atoll version" </dev/null &&
+          local key="ATOLL_HOSTS_KEY=$ATOLL_HOSTS_KEY" new=/opt/$label.new patience=${PATIENCE:-90}
+          # Under another key no node serves before its peers have it too.
+          remote "cmp -s - /etc/$label/key" <<<"$key" || patience=0
+          tar -C "$stage" -c . | remote "rm -rf $new; mkdir -p $new /opt/$label /etc/$label
+              tar -C $new -xmo; $new/atoll version; mv $new/* /opt/$label; rmdir $new" &&
             remote "cat >/etc/$label/$topology" <"$here/$topology" &&
             remote "cat >/etc/systemd/system/$label@.service" <"$here/$label@.service" &&
-            echo "ATOLL_HOSTS_KEY=$ATOLL_HOSTS_KEY" | remote "umask 077; cat >/etc/$label/key" &&
-            remote "systemctl daemon-reload; systemctl try-restart $units" </dev/null
+            remote "umask 077; cat >/etc/$label/key" <<<"$key" &&
+            remote "systemctl daemon-reload" </dev/null && stop_strays || return
+          for node; do
+            restart "$node" "$patience" && continue
+            echo "deploy: $node does not serve again, so no other is restarted: $0 status" >&2
+            exit 1
+          done
         }
+
+        # Nodes that the topology has moved to another host.
+        stop_strays() {
+          remote "for unit in /etc/systemd/system/*.wants/$label@*; do
+              [ -L \$unit ] || continue; unit=\$(basename \$unit .service)
+              case \" $units\" in *\" \$unit \"*) ;; *) systemctl disable --now \$unit ;; esac
+            done" </dev/null
+        }
+
+        # One that has served is given so many seconds to serve again.
+        restart() {
+          remote "ready=/var/lib/$label/$1/ready; [ -e \$ready ] && left=$2 || left=0
+            systemctl try-restart $label@$1
+            [ \$left != 0 ] || exit 0
+            until [ -e \$ready ]; do [ \$((left -= 1)) -gt 0 ]; sleep 1; done" </dev/null
+        }
+
         on_start() { remote "systemctl --quiet enable --now $units" </dev/null; }
         on_stop() { remote "systemctl --quiet disable --now $units" </dev/null; }
         on_status() { remote "systemctl --no-pager --lines 3 status $units" </dev/null; }
 
-        # A host that fails keeps no other from its turn.
+        # A host that is down keeps no other from its turn.
         visit() {
           host=$1
           shift
           units=$(printf "$label@%s " "$@")
           echo "$host: $verb $*"
-          "on_$verb" || failed+=" $host"
+          "on_$verb" "$@" || failed+=" $host"
         }
 
         refuse() { echo "deploy: $1" >&2; exit 2; }

@@ -27,8 +27,11 @@ extension TopologySource {
     func placed(_ host: (Topology.Node) -> String) throws(ClusterError) -> TopologySource {
         guard case .mapping(let entries) = (try? YAMLParser.document(in: self.bytes))?.content
         else { preconditionFailure("a topology is a mapping") }
-        let kept = entries.filter { $0.key != "name" && $0.key != "hosts" }
+        // What was chosen for one machine does not reckon with hosts that lose their power.
+        let dropped = ["name", "hosts"] + (self.topology.hasHosts ? [] : ["durability"])
+        let kept = entries.filter { !dropped.contains($0.key) }
         let text = """
+            \(Manifest.mark)
             name: \(self.topology.name)
             \(kept.lines(Self.block))
             hosts:

@@ -39,13 +39,13 @@ def odd(tmp_path):
 
 
 class Sandbox:
-    """A network of its own, in which what is written to /etc and /opt is gone afterwards."""
+    """A network of its own, in which what is written to /etc, /opt and /var is gone afterwards."""
 
     def __init__(self, folder):
         self.folder, self.processes = folder, []
         (folder / "layers").mkdir()
         script = """ip link set lo up; mount -t tmpfs none "$PWD"; cd "$PWD"
-            for d in etc opt; do
+            for d in etc opt var; do
               mkdir $d $d.work; mount -t overlay none -o lowerdir=/$d,upperdir=$d,workdir=$d.work /$d
             done; echo; exec cat"""
         self.holder = subprocess.Popen(
@@ -145,7 +145,10 @@ def test_kubernetes(odd, sandbox, tmp_path):
     assert [chosen(labels) for labels in budgets] == [["yes-no-0", "yes-no-1"], ["yes-on-0"]]
     sandbox.resolve(f"{name}.{pods[name]['serviceName']}" for name in chosen(names["selector"]))
     (tmp_path / "topology").mkdir()
-    for name, text in of("ConfigMap")["yes"]["data"].items():
+    [(map_name, kept)] = of("ConfigMap").items()
+    for pod in pods.values():
+        assert {"name": "topology", "configMap": {"name": map_name}} in pod["template"]["spec"]["volumes"]
+    for name, text in kept["data"].items():
         (tmp_path / "topology" / name).write_text(text)
         assert {**yaml.safe_load(ODD), "hosts": 0, "name": "yes"}.keys() == yaml.safe_load(text).keys()
         assert yaml.safe_load(text)["capacity"] == "×0.5"
@@ -209,13 +212,14 @@ def test_systemd(odd, sandbox, tmp_path):
     (tmp_path / "bin").mkdir()
     for name, text in {
         "ssh": f'echo "$@" >>{tmp_path}/argv; [ "$2" != "$DOWN" ] && HOST=$2 exec sh -c "$3"',
-        "systemctl": f'echo "$HOST $*" >>{tmp_path}/calls',
+        "systemctl": f'echo "$HOST $*" >>{tmp_path}/calls; [ $1 != try-restart ] || rm -f /var/lib/*/${{2#*@}}/ready',
     }.items():
         (tmp_path / "bin" / name).write_text(f"#!/bin/sh\n{text}\n")
         (tmp_path / "bin" / name).chmod(0o755)
     path = f"{tmp_path}/bin:{os.environ['PATH']}"
     deploy = lambda *words, key=KEY, down="": sandbox.run(
-        tmp_path / "out" / "deploy", *words, environment=dict(PATH=path, ATOLL_HOSTS_KEY=key, DOWN=down)
+        tmp_path / "out" / "deploy", *words,
+        environment=dict(PATH=path, ATOLL_HOSTS_KEY=key, DOWN=down, PATIENCE="1"),
     )
     assert "64 hexadecimal" in deploy("install", BINARY, key="short").stderr
     done = deploy("install", BINARY, down="one.example")
@@ -227,6 +231,20 @@ def test_systemd(odd, sandbox, tmp_path):
     assert started == {
         "one.example": ["atoll-yes@no-a", "atoll-yes@no-b"], "two.example": ["atoll-yes@on-a"],
     }
+
+    assert "has failed" in deploy("install", "/usr/bin/false").stderr
+    assert sandbox.run("/opt/atoll-yes/atoll", "version").returncode == 0
+    (tmp_path / "calls").write_text("")
+    sandbox.run("sh", "-ec", """install -D /dev/null /var/lib/atoll-yes/no-a/ready
+        cd /etc/systemd/system; mkdir -p multi-user.target.wants
+        for node in no-b on-a; do ln -s ../atoll-yes@.service multi-user.target.wants/atoll-yes@$node.service; done
+        """, check=True)
+    done = deploy("install", BINARY)
+    assert done.returncode == 1 and "no-a does not serve again" in done.stderr
+    assert (tmp_path / "calls").read_text().splitlines() == [
+        f"one.example {call}"
+        for call in ("daemon-reload", "disable --now atoll-yes@on-a", "try-restart atoll-yes@no-a")
+    ]
 
     file = "/etc/systemd/system/atoll-yes@.service"
     text = sandbox.run("cat", file).stdout
@@ -261,6 +279,10 @@ def test_what_cannot_be_exported_is_refused(tmp_path):
     assert (tmp_path / "topology.yaml").read_text() == long % "n"
     for _ in "again", "and again":
         export("--compose", "--output", tmp_path / "out")
+    assert "durability" not in (tmp_path / "out" / "topology.yaml").read_text()
+    (tmp_path / "out" / "topology.yaml").write_text("# mine")
+    assert "not from an earlier export" in export("--compose", "--output", tmp_path / "out", status=1)
+    assert "warning: DAX listens only" in export("cached", "--kubernetes")
     assert "one of --kubernetes" in export("--kubernetes", "--compose", status=2)
     assert "needs a folder" in export("--compose", status=2)
     assert "--image" in export("--kubernetes", "--image", 'a"\nb: $c', status=2)

@@ -8,7 +8,7 @@ name: "three-regions"
 x-every: &every
   image: "atoll"
   # Another topology makes other containers.
-  labels: {atoll.topology: "fe69ca4519296b3b"}
+  labels: {atoll.topology: "fa5483735406ea85"}
   restart: unless-stopped
   stop_grace_period: 30s
   read_only: true

@@ -1,10 +1,10 @@
+# Written by "atoll topology export"; Atoll's docs/HOSTS.md says more.
 name: three-regions
 regions:
   - us-east-1
   - eu-west-1
   - ap-northeast-1
 replication-factor: 3
-durability: process
 network:
   latency: aws
 hosts:

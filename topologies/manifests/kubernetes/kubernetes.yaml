@@ -8,19 +8,20 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: "three-regions"
+  name: "three-regions-584272c5ab001710"
   labels:
     app.kubernetes.io/name: atoll
     app.kubernetes.io/instance: "three-regions"
+immutable: true
 data:
   topology.yaml: |
+    # Written by "atoll topology export"; Atoll's docs/HOSTS.md says more.
     name: three-regions
     regions:
       - us-east-1
       - eu-west-1
       - ap-northeast-1
     replication-factor: 3
-    durability: process
     network:
       latency: aws
     hosts:
@@ -79,8 +80,6 @@ spec:
         app.kubernetes.io/instance: "three-regions"
         app.kubernetes.io/component: node
         atoll/region: "us-east-1"
-      # Another topology makes other pods.
-      annotations: {atoll/topology: "85747fdeef89a4f7"}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -121,7 +120,7 @@ spec:
             - {name: topology, mountPath: /etc/atoll, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - {name: topology, configMap: {name: "three-regions"}}
+        - {name: topology, configMap: {name: "three-regions-584272c5ab001710"}}
         - {name: tmp, emptyDir: {}}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -179,8 +178,6 @@ spec:
         app.kubernetes.io/instance: "three-regions"
         app.kubernetes.io/component: node
         atoll/region: "eu-west-1"
-      # Another topology makes other pods.
-      annotations: {atoll/topology: "85747fdeef89a4f7"}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -221,7 +218,7 @@ spec:
             - {name: topology, mountPath: /etc/atoll, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - {name: topology, configMap: {name: "three-regions"}}
+        - {name: topology, configMap: {name: "three-regions-584272c5ab001710"}}
         - {name: tmp, emptyDir: {}}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -279,8 +276,6 @@ spec:
         app.kubernetes.io/instance: "three-regions"
         app.kubernetes.io/component: node
         atoll/region: "ap-northeast-1"
-      # Another topology makes other pods.
-      annotations: {atoll/topology: "85747fdeef89a4f7"}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -321,7 +316,7 @@ spec:
             - {name: topology, mountPath: /etc/atoll, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - {name: topology, configMap: {name: "three-regions"}}
+        - {name: topology, configMap: {name: "three-regions-584272c5ab001710"}}
         - {name: tmp, emptyDir: {}}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -377,8 +372,6 @@ spec:
         app.kubernetes.io/name: atoll
         app.kubernetes.io/instance: "three-regions"
         app.kubernetes.io/component: attach
-      # Another topology makes other pods.
-      annotations: {atoll/topology: "85747fdeef89a4f7"}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -419,7 +412,7 @@ spec:
             - {name: topology, mountPath: /etc/atoll, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - {name: topology, configMap: {name: "three-regions"}}
+        - {name: topology, configMap: {name: "three-regions-584272c5ab001710"}}
         - {name: tmp, emptyDir: {}}
 ---
 apiVersion: v1
