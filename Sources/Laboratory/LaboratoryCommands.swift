@@ -27,6 +27,7 @@ public enum LaboratoryCommands {
             --repeat N: so many runs, to tell habit from luck
             --simulate: in virtual time; for experiments with a load
             --seeds A..B: simulated runs with these seeds; the first that fails is made small
+            --no-shrink: with --seeds: it is not
             --both: simulated and real, side by side
             --json: print the report as JSON for programs
             $ atoll run -- npm test # what if the region that it uses most fell silent?

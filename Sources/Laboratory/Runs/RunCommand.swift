@@ -299,7 +299,9 @@ public struct RunCommand {
         let shown = worst?["seed"]?.string.flatMap { UInt64($0) }
         let kept = KeptScenario(scenario: series.run.scenario(seed: shown ?? seeds.lowerBound))
         try? kept.write(to: directory.scenario)
-        guard let seed = broken?["seed"]?.string.flatMap({ UInt64($0) }) else { return reports }
+        guard let seed = broken?["seed"]?.string.flatMap({ UInt64($0) }),
+            !self.command.has("--no-shrink")
+        else { return reports }
         self.say("making seed \(seed) small")
         guard let scenario = series.shrunk(seed: seed) else { return reports }
         let path = "\(directory.path)/seed-\(seed).json"
