@@ -1,5 +1,6 @@
 """`scripts/campaign`: each seed exactly once, whatever dies; and commands that repeat failures."""
 import contextlib
+import errno
 import json
 import os
 import pathlib
@@ -10,6 +11,7 @@ import signal
 import sqlite3
 import subprocess
 import sys
+import types
 
 import pytest
 from conftest import BINARY, ROOT, end_with_parent, is_running, port_offset, wait_until
@@ -17,7 +19,17 @@ from conftest import BINARY, ROOT, end_with_parent, is_running, port_offset, wai
 sys.path.append(str(ROOT / "scripts" / "campaign.d"))
 
 import causes  # noqa: E402
+import matrix  # noqa: E402
+import on_ray  # noqa: E402
+import pilot  # noqa: E402
 import schedule  # noqa: E402
+import telling  # noqa: E402
+import worker  # noqa: E402
+from driver import LOSSES_IN_A_ROW, Driver  # noqa: E402
+from folder import Folder  # noqa: E402
+from kit import Kit  # noqa: E402
+from results import Results  # noqa: E402
+from trouble import CampaignError  # noqa: E402
 
 SMALL = ["--for", "2s", "--shape", "2x3", "--rate", "20", "--tables", "plain", "--requests", "single"]
 
@@ -173,6 +185,114 @@ def test_a_crash_is_known_by_its_innermost_frame_of_atoll():
              "1 [ra] 0x000055d198832161 Census.allows(_:) + 480 in atoll at /a/Sources/S/Census.swift:6:3\n")
     assert causes.of_crash(-signal.SIGILL, stack) == (
         "illegal instruction in S/Census.swift: Census.allows(_:)")
+
+
+class Here:
+    """An engine of one worker in this process, with a shell script for a binary."""
+
+    def __init__(self, path, script, experiments=()):
+        (path / "binary").write_text(f'#!/bin/sh\n[ "$1" = version ] && exit\n{script}\n')
+        (path / "binary").chmod(0o755)
+        cells, files = matrix.cells(experiments, [], {}, [], [], False)
+        self.folder = Folder.made(path / "out", Kit(path / "binary", files), cells, (1, 20))
+        self.tasks = []
+
+    def width(self):
+        return 1
+
+    def send(self, ticket, task):
+        self.tasks.append((ticket, task))
+
+    def receive(self, _):
+        ticket, task = self.tasks.pop(0)
+        return [(ticket, worker.perform(self.folder.kit, task))]
+
+    def run(self, again=()):
+        self.tasks, self.results = [], Results(self.folder, again)
+        limits = types.SimpleNamespace(stop_after=99, timeout=60, shrink=1, shrink_for=60)
+        Driver(self.folder, self.results, limits, telling.Progress()).run(self, lambda: False)
+        return self.results.counts()[0]
+
+
+@pytest.mark.parametrize("script", ["exit 127", "echo 'setpriv: no' >&2; exit 1", "kill -KILL $$"])
+def test_a_machine_that_loses_all_tasks_stops_the_campaign(tmp_path, monkeypatch, script):
+    monkeypatch.setattr(worker, "REST_SECONDS", 0)
+    here = Here(tmp_path, script)
+    with pytest.raises(CampaignError, match=f"the last {LOSSES_IN_A_ROW} tasks were all lost"):
+        here.run()
+    assert set(here.results.counts()[0]) == ({"abandoned"} if "KILL" in script else set())
+
+
+def test_a_mishap_costs_no_seed_and_a_verdict_can_be_tried_again(tmp_path, monkeypatch):
+    monkeypatch.setattr(worker, "REST_SECONDS", 0)
+    monkeypatch.setenv("HERE", str(tmp_path))
+    here = Here(tmp_path, 'mkdir "$HERE/mishap" 2>/dev/null && exit 126\n'
+                r"""for seed in $(seq "${3%..*}" "${3#*..}"); do
+  [ $seed = 7 ] && mkdir "$HERE/crash" 2>/dev/null && exit 3
+  printf '{\n"seed": %s, "verdict": "good", "traceHash": "0", "failures": []\n}\n' "$seed"
+done""")
+    assert here.run() == here.run(again=["hung"]) == {"good": 19, "crashed": 1}
+    assert here.run(again=["crashed"]) == {"good": 20}
+    assert not here.results.database.execute("SELECT * FROM examples").fetchall()
+
+
+def test_one_broken_seed_of_an_experiment_is_shrunk_with_only_the_summed_files(tmp_path):
+    (tmp_path / "cut.yaml").write_text(EXPERIMENT)
+    here = Here(tmp_path, rf"""[ -e cells/0/stray ] && exit 3
+[ "$3" = --no-shrink ] || {{ mkdir -p runs/1; echo small >runs/1/seed-$4.json; echo $4 >>{tmp_path}/shrunk; }}
+printf '{{\n"name": "cut", "verdict": "broken", "reason": "no"\n}}\n'""", [tmp_path / "cut.yaml"])
+    (here.folder.kit / "cells" / "0" / "stray").touch()
+    assert here.run() == {"wrong": 20}
+    assert (tmp_path / "shrunk").read_text() == "1\n"
+    assert (here.folder.failures / "cell-0-seed-1.json").read_text() == "small\n"
+
+
+def test_the_scratch_of_a_killed_worker_goes():
+    killed = subprocess.run(
+        [sys.executable, "-Bc", "import os, worker\nwith worker.scratch_folder() as path:\n"
+         "  print(path, flush=True); os.kill(os.getpid(), 9)"],
+        cwd=ROOT / "scripts" / "campaign.d", capture_output=True, text=True)
+    assert "atoll-campaign-" in killed.stdout
+    wait_until(lambda: not os.path.exists(killed.stdout.strip()), what="its removal")
+
+
+@pytest.mark.parametrize("names", [["lock", "results.db"], ["lock", "kit", "notes"], ["kit"]])
+def test_a_folder_without_tasks_is_not_taken_over(tmp_path, names):
+    for name in names:
+        (tmp_path / name).touch()
+    with pytest.raises(CampaignError, match="neither empty nor a campaign's"):
+        Folder.made(tmp_path, types.SimpleNamespace(name="kit"), [], (1, 1))
+
+
+def test_a_pilot_outlasts_a_stale_folder(monkeypatch, capsys):
+    monkeypatch.setattr(pilot, "PULSE_SECONDS", 0)
+    errors = [errno.ESTALE, errno.EIO]
+
+    def read():
+        if errors:
+            raise OSError(errors.pop(), "for now")
+        return "read"
+    assert pilot.patiently(read) == "read"
+    assert capsys.readouterr().err.count("for now") == 2
+
+
+def test_a_ray_that_does_not_answer_is_told_of(tmp_path, monkeypatch):
+    monkeypatch.delenv("RAY_ADDRESS", raising=False)
+    monkeypatch.setenv("RAY_TMPDIR", str(tmp_path))
+    assert "--address HOST:PORT" in on_ray.running("auto")[1]
+    (tmp_path / "ray").mkdir()
+    (tmp_path / "ray" / on_ray.NOTE).write_text("127.0.0.1:1")
+    assert on_ray.running("auto") == (None, " (the one at 127.0.0.1:1 does not answer)")
+
+
+def test_topologies_replace_all_regions_and_have_their_variables(tmp_path):
+    (tmp_path / "pair.yaml").write_text("nodes: ${n}\n")
+    (tmp_path / "listed.yaml").write_text("regions:\n  - a\n\n# and\n  - b\nload: x\n")
+    (tmp_path / "naming.yaml").write_text("topology: ${which}.yaml\n")
+    _, files = matrix.cells([tmp_path / "listed.yaml"], [tmp_path / "pair.yaml"], {}, [], [], False)
+    assert files["cells/0/listed.yaml"] == b'load: x\ntopology: "topologies/pair.yaml"\n'
+    _, files = matrix.cells([tmp_path / "naming.yaml"], [], {"which": ["pair"], "n": ["1", "2"]}, [], [], False)
+    assert [files[f"cells/{cell}/topologies/pair.yaml"] for cell in (0, 1)] == [b"nodes: 1\n", b"nodes: 2\n"]
 
 
 def test_failures_are_grouped_shrunk_and_repeated_by_their_commands(place):

@@ -17,6 +17,10 @@ from worker import outcome
 Shrinking = collections.namedtuple("Shrinking", "cause cell seed losses", defaults=[0])
 # One runs and one waits, so that no worker waits for the driver.
 TASKS_A_WORKER = 2
+# So many losses for each worker, and nothing between them, are not the fault of seeds.
+LOSSES_IN_A_ROW = 10
+# The kinds of cell and the verdicts of which a smaller scenario can be had.
+SHRINKABLE = {("sim", "wrong"), ("sim", "crashed"), ("run", "wrong")}
 
 
 class Driver:
@@ -32,7 +36,9 @@ class Driver:
         # For each ticket: its batch or shrinking, and when it was sent. The oldest is first.
         self.sent = {}
         self.tickets = itertools.count()
-        self.losses = 0
+        self.losses = self.losses_in_a_row = 0
+        self.widest = 1
+        self.troubled_hosts = set()
 
     @property
     def wants_seeds(self):
@@ -46,13 +52,17 @@ class Driver:
     def run(self, engine, is_interrupted):
         while self.has_work and not is_interrupted():
             width = engine.width()
+            self.widest = max(self.widest, width)
             self._send(engine, width)
-            answers = engine.receive(0.5)
+            answers = engine.receive(1)
             # Ctrl-C reaches workers too: what it does to them is no result.
             if is_interrupted():
                 return
             for ticket, answer in answers:
                 self._take(ticket, answer)
+            if self.losses_in_a_row >= LOSSES_IN_A_ROW * self.widest:
+                raise CampaignError(f"the last {self.losses_in_a_row} tasks were all lost: "
+                                    "do the workers lack memory, or room for files?")
             self._withdraw_overdue(engine)
             self.progress.show(self.counts, self.total, width)
 
@@ -89,8 +99,8 @@ class Driver:
             return
         work, _ = self.sent.pop(ticket)
         answer = answer or {"host": None, "rows": [], "isKilled": True}
-        is_lost = answer.get("isKilled", False)
-        self.losses += is_lost
+        is_killed, is_lost = "isKilled" in answer, "isKilled" in answer or "mishap" in answer
+        self._count(answer, is_lost)
         if "refusal" in answer:
             raise CampaignError(
                 f"{matrix.label(self.cells[work.cell])} on {answer['host']}: {answer['refusal']}")
@@ -99,14 +109,22 @@ class Driver:
                 self._take_shrunk(work, answer.get("kept", {}), is_lost)
                 return
             rows = answer["rows"]
+            # A seed may be what kills; a machine's mishap is not held against it.
             given_up = self.schedule.settle(
-                work, len(rows), sum(row["seconds"] for row in rows), is_lost)
+                work, len(rows), sum(row["seconds"] for row in rows), is_killed)
             if given_up is not None:
                 rows.append({"seed": given_up, **outcome(
                     "abandoned", "it is killed, or its worker is",
                     f"lost {LOSSES_MAX} times; does it take all memory?")})
             for row in rows:
                 self._take_row(work.cell, answer["host"], row)
+
+    def _count(self, answer, is_lost):
+        self.losses += is_lost
+        self.losses_in_a_row = self.losses_in_a_row + 1 if is_lost and not answer["rows"] else 0
+        if "mishap" in answer and answer["host"] not in self.troubled_hosts:
+            self.troubled_hosts.add(answer["host"])
+            self.progress.say(f"{answer['host']} loses tasks: {answer['mishap']}")
 
     def _take_row(self, cell, host, row):
         cause, seed = row["cause"], row["seed"]
@@ -115,7 +133,7 @@ class Driver:
         self.counts[row["verdict"]] += 1
         if is_new:
             self.progress.found(row["verdict"], cause, self.results.command(cell, seed))
-        can_shrink = self.cells[cell]["kind"] == "sim" and row["verdict"] in ("wrong", "crashed")
+        can_shrink = (self.cells[cell]["kind"], row["verdict"]) in SHRINKABLE
         if (can_shrink or row.get("kept")) and self.results.lacks_example(cause, self.limits.shrink):
             if can_shrink:
                 self.results.set_example(cause, cell, seed, is_due=True)

@@ -14,6 +14,8 @@ from kit import digest
 from trouble import CampaignError
 
 FORMAT = 1
+# What a driver leaves that is killed while it makes the folder.
+HALF_MADE = {"lock", "kit", "tasks.new"}
 
 
 class Folder:
@@ -33,7 +35,9 @@ class Folder:
         folder = cls(path or pathlib.Path(
             os.environ.get("ATOLL_DIR", ".atoll"), "campaigns", digest(text.encode())[:12]))
         folder.path.mkdir(parents=True, exist_ok=True)
-        if not (folder.path / "lock").exists() and any(folder.path.iterdir()):
+        names = set(os.listdir(folder.path))
+        # Results without their tasks would count for a binary that never ran.
+        if names and not ("lock" in names and ("tasks.json" in names or names <= HALF_MADE)):
             raise CampaignError(f"{folder.path} is neither empty nor a campaign's")
         folder._lock()
         if not folder.task_file.exists():

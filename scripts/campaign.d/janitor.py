@@ -13,9 +13,11 @@ done"""
 @contextlib.contextmanager
 def at_the_end(script, *arguments):
     """Has a shell run the script when this block is left, or this process is gone."""
+    # Slurm sends its TERM to all processes of a job.
     shell = subprocess.Popen(
-        ["sh", "-c", f"read _; {script}", "janitor", *arguments], stdin=subprocess.PIPE,
-        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
+        ["sh", "-c", f"trap '' TERM; read _; {script}", "janitor", *arguments],
+        stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+        start_new_session=True)
     try:
         yield
     finally:

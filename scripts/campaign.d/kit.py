@@ -15,7 +15,8 @@ import subprocess
 from trouble import CampaignError
 
 SUMS = "SHA256SUMS"
-CODE = ["causes.py", "child.py", "kit.py", "pilot.py", "spool.py", "trouble.py", "worker.py"]
+CODE = ["causes.py", "child.py", "janitor.py", "kit.py", "pilot.py", "spool.py", "trouble.py",
+        "worker.py"]
 # These belong to the machine's own loader.
 C_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv|util))\.so")
 
@@ -69,13 +70,24 @@ class Kit:
                 shutil.copy(source, folder / name)
 
 
+def contents(folder):
+    """Each file of a kit, as its sum and its name."""
+    return [line.split("  ", 1) for line in (folder / SUMS).read_bytes().decode().splitlines()]
+
+
+def copy_part(folder, part, target):
+    """Only what is summed: a command that repeats a run may have written more there."""
+    for _, name in contents(folder):
+        if name.startswith(f"{part}/"):
+            (target / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(folder / name, target / name)
+
+
 def verify(folder, name):
     """Raises unless the folder holds the kit of that name, byte for byte."""
-    sums = (folder / SUMS).read_bytes()
-    if digest(sums) != name:
+    if digest(folder / SUMS) != name:
         raise CampaignError(f"{folder} is the kit of another campaign")
-    for line in sums.decode().splitlines():
-        wanted, file = line.split("  ", 1)
+    for wanted, file in contents(folder):
         if digest(folder / file) != wanted:
             raise CampaignError(f"{folder / file} is not the file that the campaign began with")
 

@@ -9,7 +9,7 @@ from trouble import CampaignError
 HOME = pathlib.Path(__file__).resolve().parents[2]
 CELLS_MAX = 10_000
 # The key that says which cluster an experiment has, with the lines that belong to it.
-CLUSTER = re.compile(r"^(?:regions|topology):.*\n(?:[ \t-].*\n)*", re.MULTILINE)
+CLUSTER = re.compile(r"^(?:regions|topology):.*\n(?:[ \t#-].*\n|\n)*", re.MULTILINE)
 TOPOLOGY = re.compile(r"""^topology:\s*["']?([^\s"'#]+)""", re.MULTILINE)
 
 
@@ -28,13 +28,18 @@ def filled(text, values):
     return text
 
 
+def named_topology(experiment, values):
+    """The file of the topology that an experiment names, if it names one."""
+    named = experiment and TOPOLOGY.search(filled(experiment.read_text(), values))
+    if not named:
+        return None
+    beside = experiment.parent / named[1]
+    return beside if beside.is_file() else found(named[1], "topologies")
+
+
 def experiment_files(path, text, topology, included):
     """Its name in the cell, and all files by theirs: those that it names keep their places."""
     text += "" if text.endswith("\n") else "\n"
-    named = TOPOLOGY.search(text)
-    if not topology and named and not os.path.isfile(path.parent / named[1]):
-        file = found(named[1], "topologies")
-        topology = file.name, file.read_bytes()
     made = {}
     if topology:
         text = CLUSTER.sub("", text) + f'topology: "topologies/{topology[0]}"\n'
@@ -60,15 +65,25 @@ def everything_in(words):
                 yield file
 
 
+def choices(variables, files, options=()):
+    """All ways to give values to those of the variables that the files and options have."""
+    texts = [*options, *(path.read_text() for path in files if path)]
+    names = [name for name in variables if any(f"${{{name}}}" in text for text in texts)]
+    for values in itertools.product(*(variables[name] for name in names)):
+        yield dict(zip(names, values))
+
+
 def combinations(experiments, topologies, variables, options):
     """Each of them is multiplied only by the variables that it has."""
     unused = set(variables)
-    for experiment, topology in itertools.product(experiments or [None], topologies or [None]):
-        texts = [*options, *(path.read_text() for path in (experiment, topology) if path)]
-        names = [name for name in variables if any(f"${{{name}}}" in text for text in texts)]
-        unused -= set(names)
-        for values in itertools.product(*(variables[name] for name in names)):
-            yield experiment, topology, dict(zip(names, values))
+    for experiment, given in itertools.product(experiments or [None], topologies or [None]):
+        for values in choices(variables, [experiment], options):
+            # Which one it names may depend on a variable.
+            topology = given or named_topology(experiment, values)
+            others = {name: variables[name] for name in variables if name not in values}
+            for more in choices(others, [topology]):
+                unused -= {*values, *more}
+                yield experiment, topology, {**values, **more}
     if unused:
         raise CampaignError(f"--set {min(unused)}: no file and no option has ${{{min(unused)}}}")
 

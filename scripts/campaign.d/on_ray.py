@@ -4,6 +4,7 @@ import logging
 import os
 import pathlib
 import secrets
+import signal
 import socket
 import subprocess
 import sys
@@ -16,13 +17,19 @@ from trouble import CampaignError
 # Ray asks itself many times a second how it is, which costs more than all tasks do.
 QUIET = {
     "enable_metrics_collection": 0, "event_stats": 0, "task_events_report_interval_ms": 0,
-    "raylet_report_resources_period_milliseconds": 2000, "memory_monitor_refresh_ms": 1000,
+    "raylet_report_resources_period_milliseconds": 2000, "debug_dump_period_milliseconds": 0,
     "gcs_pull_resource_loads_period_milliseconds": 10_000, "raylet_check_gc_period_milliseconds": 2000,
     "kill_idle_workers_interval_ms": 2000, "local_fs_monitor_interval_ms": 2000,
-    "report_worker_backlog_interval_ms": 10_000,
+    "report_worker_backlog_interval_ms": 10_000, "object_manager_timer_freq_ms": 5000,
+    "core_worker_internal_heartbeat_ms": 5000, "health_check_period_ms": 10_000,
+    "ray_syncer_message_refresh_interval_ms": 30_000, "free_objects_period_milliseconds": 10_000,
+    "io_context_monitor_probe_interval_ms": 10_000,
+    # It would kill workers for the memory that other programs take.
+    "memory_monitor_refresh_ms": 0,
 }
 # A socket's path has 107 bytes, and Ray needs the rest.
 TEMPORARY_PATH_MAX = 20
+COUNT_SECONDS = 10
 # Where `ray start` notes its address.
 NOTE = "ray_current_cluster"
 
@@ -37,7 +44,7 @@ def answers(address):
 
 
 def running(address):
-    """The address of the Ray to join; None where the campaign needs its own.
+    """The address of the Ray to join; or None, and why the campaign needs its own.
 
     Ray's own "auto" would also take the one of another campaign, which ends with that.
     """
@@ -46,13 +53,24 @@ def running(address):
     if address == "auto":
         temporary = os.environ.get("RAY_TMPDIR") or os.environ.get("TMPDIR") or "/tmp"
         note = pathlib.Path(temporary, "ray", NOTE)
-        noted = note.read_text().strip() if note.exists() else ""
-        return noted if answers(noted) else None
+        if not note.exists():
+            return None, f" (there is no {note}; for another one say --address HOST:PORT)"
+        noted = note.read_text().strip()
+        return (noted, "") if answers(noted) else (None, f" (the one at {noted} does not answer)")
     if address == "local":
-        return None
+        return None, ""
     if not answers(address):
         raise CampaignError(f"no Ray answers at {address}; that is HOST:PORT of its head")
-    return address
+    return address, ""
+
+
+def end_dashboard(session):
+    """It runs also when it is not included, only to report usage; and that is off."""
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            pid = int(process.name)
+            if os.getsid(pid) == session and b"/dashboard.py\0" in (process / "cmdline").read_bytes():
+                os.kill(pid, signal.SIGKILL)
 
 
 @contextlib.contextmanager
@@ -80,12 +98,13 @@ def of_its_own(cpus):
         said, _ = start.communicate()
         if start.returncode != 0:
             raise CampaignError(f"Ray does not start:\n{said[-2000:]}")
+        end_dashboard(start.pid)
         yield pathlib.Path(temporary, NOTE).read_text().strip()
 
 
 @contextlib.contextmanager
 def engine(folder, address, workers, cpus):
-    address = running(address)
+    address, why = running(address)
     if address and workers:
         raise CampaignError(f"--workers is for a Ray of the campaign's own, and one runs at {address}\n"
                             "  Leave it out to use all of that one, or say --address local")
@@ -95,7 +114,7 @@ def engine(folder, address, workers, cpus):
             # Ray takes it to each node once, and removes it when room is needed.
             kit, shipped, where = ".", {"working_dir": str(folder.kit)}, f"the Ray at {address}"
         else:
-            kit, shipped, where = str(folder.kit), None, "a Ray of its own"
+            kit, shipped, where = str(folder.kit), None, f"a Ray of its own{why}"
             workers = workers or max(1, len(os.sched_getaffinity(0)) // cpus)
             address = stack.enter_context(of_its_own(workers * cpus))
         # Not before: it reads the environment.
@@ -131,7 +150,7 @@ class Engine:
 
     def width(self):
         """At least one: a task that waits is what makes an autoscaler add nodes."""
-        if self.counted_at is None or time.monotonic() - self.counted_at > 5:
+        if self.counted_at is None or time.monotonic() - self.counted_at > COUNT_SECONDS:
             self.counted_at = time.monotonic()
             self.slots = sum(int(node["Resources"].get("CPU", 0)) // self.cpus for node in self._nodes())
         return max(1, self.slots)

@@ -30,7 +30,7 @@ CREATE VIEW IF NOT EXISTS results AS
 class Results:
     """Changes are made inside `with results.database:`, so that they count whole or not at all."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, again):
         self.database = sqlite3.connect(folder.results, timeout=60)
         self.database.executescript(SCHEMA)
         with self.database:
@@ -42,8 +42,14 @@ class Results:
                     number, cell["experiment"], cell["topology"], json.dumps(cell["variables"]),
                     " ".join(command)))
             # It may have been the machines' fault: who goes on gives these seeds another chance.
-            self.database.execute(
-                "DELETE FROM runs WHERE cause IS NOT NULL AND verdict = 'abandoned'")
+            for verdict in ("abandoned", *again):
+                self._forget(verdict)
+
+    def _forget(self, verdict):
+        self.database.execute("DELETE FROM runs WHERE cause IS NOT NULL AND verdict = ?", (verdict,))
+        self.database.execute(
+            "DELETE FROM examples WHERE NOT EXISTS "
+            "(SELECT 1 FROM runs WHERE cell = examples.cell AND seed = examples.seed)")
 
     def _one(self, query, *values):
         return self.database.execute(query, values).fetchone()

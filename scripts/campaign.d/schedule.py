@@ -3,7 +3,9 @@ import collections
 
 # Long beside the start of a process, and short enough to lose.
 BATCH_SECONDS = 10
+LAST_BATCH_SECONDS = 2
 BATCH_SEEDS_MAX = 2000
+GROWTH = 8
 LOSSES_MAX = 3
 
 
@@ -36,9 +38,10 @@ class Schedule:
         if span.losses or span.cell not in self.seen:
             return 1
         seeds, seconds = self.seen[span.cell]
+        rate = seeds / max(seconds, 1e-3)
         # Batches grow with what is known; and shrink in the end, so that all workers end together.
-        return max(1, int(min(BATCH_SECONDS * seeds / max(seconds, 1e-3), 2 * seeds,
-                              self.left / (2 * width), BATCH_SEEDS_MAX)))
+        share = max(self.left / (2 * width), LAST_BATCH_SECONDS * rate) if width > 1 else self.left
+        return max(1, int(min(BATCH_SECONDS * rate, GROWTH * seeds, share, BATCH_SEEDS_MAX)))
 
     def settle(self, batch, done, seconds, is_lost=False):
         """Takes back all but its first `done` seeds. Returns the seed that is given up, if one is."""

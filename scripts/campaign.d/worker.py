@@ -3,20 +3,20 @@
 Tasks and answers are plain JSON. An answer has `rows` for the first seeds of its task, not always
 for all: what is left is the driver's to give out again. This side needs no package.
 """
+import contextlib
 import functools
 import json
 import os
 import pathlib
-import shutil
 import signal
 import socket
-import subprocess
 import tempfile
 import time
 
 import causes
 import kit
 from child import Child, Hung
+from janitor import REMOVE, at_the_end
 from trouble import CampaignError
 
 DETAIL_MAX = 4000
@@ -24,6 +24,11 @@ END_OF_OBJECT = b"\n}\n"
 # Whoever sends these is outside: an operator, a scheduler, a kernel that is out of memory.
 FROM_OUTSIDE = {-signal.SIGKILL, -signal.SIGTERM, -signal.SIGINT, -signal.SIGHUP}
 NOT_UNDERSTOOD = 2
+# What `setpriv` and the loader end with when the binary never ran.
+NOT_STARTED = {126, 127}
+START_SECONDS = 120
+# A machine that fails at once would else take more tasks than all others.
+REST_SECONDS = 5
 VERDICTS = {"good": "good", "held": "good", "wrong": "wrong", "broken": "wrong"}
 
 
@@ -35,16 +40,12 @@ def perform(folder, task):
     answer = {"host": socket.gethostname(), "rows": []}
     try:
         work = Work(proved(os.path.abspath(folder), task["kit"]), task)
-        if "shrink" in task:
-            answer["kept"] = work.shrunk(task["shrink"])
-            return answer
-        began = time.monotonic()
-        rows = work.simulations() if task["cell"]["kind"] == "sim" else work.experiments()
-        for row in rows:
-            answer["rows"].append(row)
-            # Seeds differ a hundredfold: a batch that turns out long is handed back.
-            if time.monotonic() - began > task["seconds"]:
-                rows.close()
+        try:
+            work.fill(answer)
+        # It has worked here before, and may elsewhere.
+        except OSError as error:
+            answer["mishap"] = str(error)
+            time.sleep(REST_SECONDS)
     except Killed:
         answer["isKilled"] = True
     except (CampaignError, OSError) as error:
@@ -57,13 +58,29 @@ def proved(path, name):
     """The kit's folder, once it is known to be the driver's and to run here."""
     folder = pathlib.Path(path)
     kit.verify(folder, name)
-    started = subprocess.run(
-        [folder / "atoll", "version"], env=kit.environment(folder), capture_output=True, text=True)
-    if started.returncode in FROM_OUTSIDE:
+    with Child([folder / "atoll", "version"], kit.environment(folder)) as child:
+        child.finish(START_SECONDS)
+    if child.status in FROM_OUTSIDE:
         raise Killed
-    if started.returncode != 0:
-        raise CampaignError(f"the binary does not start: {started.stderr.strip()}")
+    if child.status != 0:
+        raise CampaignError(f"the binary does not start: {child.complaints}")
     return folder
+
+
+def check_undisturbed(child):
+    """Raises if it was not its seed that ended a process."""
+    if child.status in FROM_OUTSIDE:
+        raise Killed
+    if child.status in NOT_STARTED or child.complaints.startswith("setpriv:"):
+        raise OSError(f"the binary does not start: {child.complaints}")
+
+
+@contextlib.contextmanager
+def scratch_folder():
+    """One that goes also if this process is killed."""
+    path = tempfile.mkdtemp(prefix="atoll-campaign-")
+    with at_the_end(REMOVE, path):
+        yield pathlib.Path(path)
 
 
 def words(cell, folder):
@@ -74,7 +91,8 @@ def words(cell, folder):
 
 def seed_words(cell, seed):
     """Real runs have no seeds: they are only counted."""
-    return {"sim": ["--seed", str(seed)], "run": ["--seeds", str(seed)], "real": []}[cell["kind"]]
+    return {"sim": ["--seed", str(seed)], "run": ["--no-shrink", "--seeds", str(seed)],
+            "real": []}[cell["kind"]]
 
 
 def outcome(verdict, cause=None, detail=None, **more):
@@ -90,10 +108,31 @@ def figures_of(report, kind=None):
     return figures
 
 
+def left_in(runs, name):
+    """The text of a file that `atoll run` has written, by its suffix, if it has."""
+    return {path.suffix: path.read_text() for path in sorted(runs.glob(f"*/{name}"))[:1]}
+
+
 class Work:
     def __init__(self, folder, task):
         self.folder, self.task, self.cell = folder, task, task["cell"]
         self.environment = kit.environment(folder)
+
+    def fill(self, answer):
+        """Does the task. What is in the answer stays there if the rest fails."""
+        is_sim = self.cell["kind"] == "sim"
+        if "shrink" in self.task:
+            shrunk = self.shrunk_simulation if is_sim else self.shrunk_experiment
+            with scratch_folder() as scratch:
+                answer["kept"] = shrunk(self.task["shrink"], scratch)
+            return
+        began = time.monotonic()
+        rows = self.simulations() if is_sim else self.experiments()
+        for row in rows:
+            answer["rows"].append(row)
+            # Seeds differ a hundredfold: a batch that turns out long is handed back.
+            if time.monotonic() - began > self.task["seconds"]:
+                rows.close()
 
     def simulations(self):
         """A row for each seed, all from one process, until one of them takes that with it."""
@@ -128,8 +167,7 @@ class Work:
     @staticmethod
     def ended(child):
         """Of a process that ended without a verdict."""
-        if child.status in FROM_OUTSIDE:
-            raise Killed
+        check_undisturbed(child)
         if child.status == NOT_UNDERSTOOD:
             raise CampaignError(child.complaints)
         return outcome("crashed", causes.of_crash(child.status, child.complaints), child.complaints)
@@ -138,21 +176,22 @@ class Work:
         """A row for each seed, each from a process and a directory of its own."""
         for seed in range(self.task["first"], self.task["last"] + 1):
             began = time.monotonic()
-            with tempfile.TemporaryDirectory(prefix="atoll-campaign-") as scratch:
-                row = self.experiment(seed, pathlib.Path(scratch))
+            with scratch_folder() as scratch:
+                row = self.experiment(seed, scratch)
             yield {"seed": seed, "seconds": time.monotonic() - began, **row}
 
-    def experiment(self, seed, scratch):
+    def started_in(self, scratch, more):
         # Programs begin in the folder of their file, and may write there.
-        files = pathlib.Path(*pathlib.Path(self.cell["file"]).parts[:2])
-        shutil.copytree(self.folder / files, scratch / files)
-        command = [self.folder / "atoll", *words(self.cell, scratch)[1:],
-                   *seed_words(self.cell, seed), "--json"]
-        with Child(command, dict(self.environment, ATOLL_DIR=str(scratch)), scratch) as child:
+        kit.copy_part(self.folder, "/".join(self.cell["file"].split("/")[:2]), scratch)
+        command = [self.folder / "atoll", *words(self.cell, scratch)[1:], *more, "--json"]
+        return Child(command, dict(self.environment, ATOLL_DIR=str(scratch)), scratch)
+
+    def experiment(self, seed, scratch):
+        with self.started_in(scratch, seed_words(self.cell, seed)) as child:
             if not child.finish(self.task["timeout"]):
                 return self.hung()
         if child.unread.endswith(END_OF_OBJECT):
-            return self.reported(json.loads(child.unread), seed, scratch / "runs")
+            return self.reported(json.loads(child.unread), scratch / "runs")
         if child.status == NOT_UNDERSTOOD:
             last = child.complaints.rpartition("atoll: ")[2]
             if "the cluster itself went wrong" in last:
@@ -162,33 +201,39 @@ class Work:
                 return outcome("undecided", causes.of_failure(last), child.complaints)
         return self.ended(child)
 
-    def reported(self, report, seed, runs):
+    def reported(self, report, runs):
         if report.get("isInterrupted"):
             raise Killed
         figures = figures_of(report)
         verdict = VERDICTS.get(report["verdict"], "undecided")
         if verdict == "good":
             return outcome(verdict, figures=figures)
-        # `atoll run` has shrunk a seed by itself; of a real run its report is all that lasts.
-        name = "report.html" if self.cell["kind"] == "real" else f"seed-{seed}.json"
-        kept = {path.suffix: path.read_text() for path in sorted(runs.glob(f"*/{name}"))[:1]}
+        # Of a real run its report is all that lasts.
+        kept = left_in(runs, "report.html") if self.cell["kind"] == "real" else {}
         return outcome(verdict, causes.of_report(report), report["reason"], figures=figures,
                        kept=kept)
 
-    def shrunk(self, seed):
+    def shrunk_experiment(self, seed, scratch):
+        """`atoll run` writes its smallest scenario only in the end."""
+        with self.started_in(scratch, ["--seeds", str(seed)]) as search:
+            if search.finish(self.task["seconds"]):
+                check_undisturbed(search)
+        return left_in(scratch / "runs", f"seed-{seed}.json")
+
+    def shrunk_simulation(self, seed, scratch):
         """The smallest scenario found in time and its story, by suffix; none that does not fail."""
         command = [*words(self.cell, self.folder), "--seed", str(seed), "--shrink", "--output",
                    "small.json"]
-        with tempfile.TemporaryDirectory(prefix="atoll-campaign-") as scratch:
-            with Child(command, self.environment, scratch) as search:
-                if search.finish(self.task["seconds"]) and search.status in FROM_OUTSIDE:
-                    raise Killed
-            small = pathlib.Path(scratch, "small.json")
-            if not small.exists():
+        with Child(command, self.environment, scratch) as search:
+            if search.finish(self.task["seconds"]):
+                check_undisturbed(search)
+        small = scratch / "small.json"
+        if not small.exists():
+            return {}
+        with Child([command[0], "sim", "--replay", small], self.environment) as replay:
+            if not replay.finish(self.task["timeout"]) or replay.status in (0, NOT_UNDERSTOOD):
                 return {}
-            with Child([command[0], "sim", "--replay", small], self.environment) as replay:
-                if not replay.finish(self.task["timeout"]) or replay.status in (0, NOT_UNDERSTOOD):
-                    return {}
-            # The story ends with commands, which name a file that is about to go.
-            story = search.unread.decode(errors="replace").partition("\n  replay: ")[0]
-            return {".json": small.read_text(), ".txt": story}
+        check_undisturbed(replay)
+        # The story ends with commands, which name a file that is about to go.
+        story = search.unread.decode(errors="replace").partition("\n  replay: ")[0]
+        return {".json": small.read_text(), ".txt": story}
