@@ -102,12 +102,16 @@ def run(settings):
         settings.progress(f"campaign: {seeds} seeds, {workers} at a time")
         pairs = [(on_ray(settings.binary, seeds, workers), plain(settings.binary, seeds, workers))
                  for _ in range(settings.rounds)]
+        # A worker that Ray ends without waiting for it takes its processor time along.
+        counted = [pair for pair in pairs if pair[0]["processor"] >= pair[0]["simulating"]]
+        if not counted:
+            raise BenchError("the processor time of Ray's workers was lost in every round: add --rounds")
         one = results[f"{workers} workers"] = {
             "seeds": seeds, "pairs": pairs,
             "anHour": median([seeds / ours["seconds"] * 3600 for ours, _ in pairs]),
             "plainAnHour": median([seeds / theirs["seconds"] * 3600 for _, theirs in pairs]),
             "timePercent": median([percent_more(*pair, "seconds") for pair in pairs]),
-            "processorPercent": median([percent_more(*pair, "processor") for pair in pairs])}
+            "processorPercent": median([percent_more(*pair, "processor") for pair in counted])}
         rows.append([workers, text(one["plainAnHour"], "", 0), text(one["anHour"], "", 0),
                      text(one["timePercent"], "%"), text(one["processorPercent"], "%"),
                      *(text(median([ours[key] for ours, _ in pairs]), "s")
