@@ -6,14 +6,13 @@ import Topology
 
 /// `atoll agent`: what systemd, Compose or Kubernetes run on a host, once for each node.
 public enum AgentCommand {
-    /// As ``CommandSpec/all(in:)`` reads it.
     public static let all = CommandSpec.all(
         in: """
             agent: keep one node on this host, for "atoll up --attach" elsewhere
             TOPOLOGY: a file that names hosts, the same on all; \(HostsKey.variable) is their key
             --node NAME: which of its nodes
             --host NAME: or the one that has this host
-            --data DIR: its own folder; it keeps DIR/ready while the node serves; needed
+            --data FOLDER: its own folder; it keeps FOLDER/ready while the node serves; needed
             --listen ADDRESS: where it and its node let in who has the key (default 0.0.0.0)
             --heal-after DURATION: undo faults when their supervisor is so long gone (default 60s)
             --port-offset N: add N to every port of the topology, as on all other hosts
@@ -23,24 +22,17 @@ public enum AgentCommand {
             """
     )
 
-    /// Nil when the command is another.
-    public static func run(_ command: ParsedCommand, _ console: Console) -> Int32? {
-        guard command.spec.name == "agent" else { return nil }
-        do throws(ClusterError) {
-            let settings = try AgentSettings(command)
-            guard let path = command.value("--data") else {
-                throw ClusterError("an agent needs a folder", hint: "Say --data DIR.")
-            }
-            raiseFileDescriptorLimit()
-            // What only the key may read over the network is no other user's to read here.
-            umask(0o077)
-            let failure = try FleetLoop.run { await self.keep(settings, in: path, on: $0) }
-            if let failure { throw failure }
-            return ExitCode.done
-        } catch {
-            console.error(error.message, hint: error.hint)
-            return ExitCode.failed
+    public static func run(_ command: ParsedCommand) throws -> Int32 {
+        let settings = try AgentSettings(command)
+        guard let path = command.value("--data") else {
+            throw ClusterError("an agent needs a folder", hint: "Say --data FOLDER.")
         }
+        raiseFileDescriptorLimit()
+        // What only the key may read over the network is no other user's to read here.
+        umask(0o077)
+        let failure = try FleetLoop.run { await self.keep(settings, in: path, on: $0) }
+        if let failure { throw failure }
+        return ExitCode.done
     }
 
     /// - Returns: why it has ended, unless it was told to.

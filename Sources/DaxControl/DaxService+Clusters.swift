@@ -256,7 +256,7 @@ extension DaxService {
         throw ServiceFailure(
             "InvalidClusterStateFault",
             "Cluster \(cluster.name) is declared by the topology: edit 'dax' there, then run "
-                + "\"atoll apply\"."
+                + "\"atoll cluster apply\"."
         )
     }
 

@@ -5,9 +5,15 @@ import HTTP
 
 /// `atoll job FILE`: one long piece of work on a table, for the supervisor.
 public enum JobCommand {
-    /// Nil for another command.
-    public static func run(_ command: ParsedCommand) -> Int32? {
-        guard command.spec.name == "job" else { return nil }
+    public static let all = CommandSpec.all(
+        in: """
+            (job): copy, restore, export or import a table ("atoll up" starts it)
+            FILE: what is to be done, as JSON
+            $ atoll job order.json # prints its progress and its result as lines of JSON
+            """
+    )
+
+    public static func run(_ command: ParsedCommand) -> Int32 {
         let order = try? JSONValue(parsing: Files.read(command.positionals[0]))
         let context = JobContext(order ?? .null)
         // Clients come first.

@@ -5,7 +5,7 @@ import HTTP
 import History
 import Topology
 
-/// `atoll check`: reads a history, runs the checkers over it, tells what they found.
+/// `atoll history check`: reads a history, runs the checkers over it, tells what they found.
 public enum CheckCommand {
     public static func run(
         _ command: ParsedCommand,
@@ -39,7 +39,7 @@ public enum CheckCommand {
         guard folders.count < 2 else {
             throw ClusterError(
                 "\(folders[0]) and \(folders[1]) are two recordings",
-                hint: "Judge each by itself: atoll check \(StartCommand.quoted(folders[0]))"
+                hint: "Judge each by itself: atoll history check \(StartCommand.quoted(folders[0]))"
             )
         }
         var parts: [String] = []

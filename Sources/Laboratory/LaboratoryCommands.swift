@@ -2,13 +2,7 @@ public import Fleet
 
 /// The commands that need no cluster: they judge histories, and make them.
 public enum LaboratoryCommands {
-    public static let all =
-        Self.experiments
-        + Self.specs.map { spec in
-            var spec = spec
-            spec.isOfLaboratory = true
-            return spec
-        }
+    public static let all = Self.experiments + Self.specs
 
     private static let experiments = CommandSpec.all(
         in: """
@@ -45,7 +39,7 @@ public enum LaboratoryCommands {
             [RUN]: such as lose-a-region, or lose-a-region-3 (default: the latest)
             --since DURATION: of the running cluster: what happened within this time
             --expect LIMIT: with --since: such as "lost = 0"; may be repeated
-            --cluster NAME: which cluster, when several run here (default: the only one)
+            \(CommonOptions.cluster)
             --json: print the report as JSON for programs
             $ atoll report # the latest run
             $ atoll report --since 10m --expect "lost = 0" # what did I just do to it?
@@ -57,7 +51,7 @@ public enum LaboratoryCommands {
             [RUN]: such as lose-a-region, or lose-a-region-3 (default: the cluster that runs)
             --since DURATION: within this time, idle or not (default: first to last request)
             --prices FILE: Atoll's form or AWS's offer file, over the built-in ones; may be repeated
-            \(CommandCatalog.clusterAndJSON)
+            \(CommonOptions.clusterAndJSON)
             $ atoll cost # by table, region and index, and in each mode and class
             $ atoll cost nightly # of the latest run of an experiment
             $ atoll cost --since 10m --prices index.json # at the prices of today
@@ -69,17 +63,35 @@ public enum LaboratoryCommands {
             $ atoll demo # what there is to see
             $ atoll demo lost-update # acknowledged, and gone
 
-            tables create: make your own tables: from "describe-table", CloudFormation, SAM, CDK
+            table create: make your own tables: from "describe-table", CloudFormation, SAM, CDK
+            ~ tables create
             FILE…: what "aws dynamodb describe-table" prints, or a template
             --parameter NAME=VALUE: a parameter of the template; may be repeated
             --regions REGION,REGION: where they are to be (default: as the files say, or all)
-            \(CommandCatalog.clusterAndJSON)
-            $ atoll tables create orders.json # as it is on AWS: keys, indexes, replicas
-            $ atoll tables create template.yaml --parameter Stage=dev # all tables of a stack
+            \(CommonOptions.clusterAndJSON)
+            $ atoll table create orders.json # as it is on AWS: keys, indexes, replicas
+            $ atoll table create template.yaml --parameter Stage=dev # all tables of a stack
             """
     )
 
-    /// As ``CommandSpec/all(in:)`` reads them.
+    private static let scenario = """
+        --for DURATION: virtual time under faults (default 1m)
+        --rate N: operations per virtual second (default: drawn)
+        --reads PERCENT: share of reads, half of them strong (default: drawn)
+        --shape RxN: R equal regions of N nodes, instead of a topology
+        --faults LIST: swarm (default), none, or kinds: crash,freeze,…
+        --tables WHAT: beside items: swarm (default), plain, full, churn, again
+        --requests WHAT: several items: swarm (default), single, wide, transactions, statements
+        --wild: also up to ten regions, any number of copies, large items, ambushes, reboots
+        --splits: partitions are split and merged in every seed, not only in some
+        --throttles: capacity runs out in every seed, not only in some
+        --backups: tables are archived and restored in every seed, not only in some
+        --caches: clients ask through DAX caches, whose nodes break too
+        --strong: the table is strongly consistent over three regions
+        --denials: regions lose their permission to replicate, and get it back in time
+        --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
+        """
+
     private static let specs = CommandSpec.all(
         in: """
             sim: run whole clusters in virtual time, from seeds, with faults
@@ -87,27 +99,13 @@ public enum LaboratoryCommands {
             --seed N: run this seed (default 1)
             --seeds A..B: run these seeds; stop at the first that is wrong
             --jobs J: in so many processes at once
-            --for DURATION: virtual time under faults (default 1m)
-            --rate N: operations per virtual second (default: drawn)
-            --reads PERCENT: share of reads, half of them strong (default: drawn)
-            --shape RxN: R equal regions of N nodes, instead of a topology
-            --faults LIST: swarm (default), none, or kinds: crash,freeze,…
-            --tables WHAT: beside items: swarm (default), plain, full, churn, again
-            --requests WHAT: several items: swarm (default), single, wide, transactions, statements
-            --wild: also up to ten regions, any number of copies, large items, ambushes, reboots
-            --splits: partitions are split and merged in every seed, not only in some
-            --throttles: capacity runs out in every seed, not only in some
-            --backups: tables are archived and restored in every seed, not only in some
-            --caches: clients ask through DAX caches, whose nodes break too
-            --strong: the table is strongly consistent over three regions
-            --denials: regions lose their permission to replicate, and get it back in time
-            --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
+            \(scenario)
             --keep-going: do not stop at a seed that is wrong
             --check WHAT: all (default), history (no invariants), none
             --json: print an object for every seed, for programs
             --trace: print a line for every event
             --draw: draw who told whom what at the end of a run
-            --record FOLDER: write down what clients ask and replicas do, for "atoll check"
+            --record FOLDER: write down what clients ask and replicas do, for "atoll history check"
             ~ --history
             --shrink: make a failing seed small, and tell its story
             --output FILE: where --shrink writes (default seed-N.json)
@@ -131,31 +129,19 @@ public enum LaboratoryCommands {
             [RUN]: such as lose-a-region, or lose-a-region-3 (default: the latest); with --seed: a \
             topology
             --seed N: run this seed, as "atoll sim" does, with every message
-            --for DURATION: virtual time under faults (default 1m)
-            --rate N: operations per virtual second (default: drawn)
-            --reads PERCENT: share of reads, half of them strong (default: drawn)
-            --shape RxN: R equal regions of N nodes, instead of a topology
-            --faults LIST: swarm (default), none, or kinds: crash,freeze,…
-            --tables WHAT: beside items: swarm (default), plain, full, churn, again
-            --requests WHAT: several items: swarm (default), single, wide, transactions, statements
-            --wild: also up to ten regions, any number of copies, large items, ambushes, reboots
-            --splits: partitions are split and merged in every seed, not only in some
-            --throttles: capacity runs out in every seed, not only in some
-            --backups: tables are archived and restored in every seed, not only in some
-            --caches: clients ask through DAX caches, whose nodes break too
-            --strong: the table is strongly consistent over three regions
-            --denials: regions lose their permission to replicate, and get it back in time
-            --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
+            \(scenario)
             --check WHAT: all (default), history: go on when an invariant is broken
             --bug NAME: with one of the zoo's bugs in the core
-            --save FILE: write the page with the film, as one HTML file
+            --output FILE: write the page with the film, as one HTML file
+            ~ --save
             (--worker): print the film for a parent process
             $ atoll replay lose-a-region # the latest run of an experiment
             $ atoll replay --seed 17 # a simulated cluster: every message, every replica
             $ atoll replay --seed 4 --for 10s --bug acknowledged-before-commit # see a bug happen
-            $ atoll replay --seed 17 --save seed-17.html # a file to send to somebody
+            $ atoll replay --seed 17 --output seed-17.html # a file to send to somebody
 
-            check: judge a history: linearizable, last writer wins, sessions, pages, staleness
+            history check: judge a history: linearizable, last writer wins, sessions, staleness
+            ~ check
             RECORDING: a folder that "atoll up --record" or "atoll sim --record" wrote, or a file
             [MORE…]: other files that are parts of the same history
             --linearizable: each key of a region is one register
@@ -167,33 +153,31 @@ public enum LaboratoryCommands {
             --strict: sessions hold for eventually consistent reads, too
             --staleness DURATION: no read is further behind than this
             --json: print JSON for programs
-            $ atoll check monday # all that the recording allows
-            $ atoll check monday --staleness 1s # also: no read is more than 1 s behind
-            $ atoll check monday --lww --json # some checks, for a program
-            $ atoll check monday --across-regions # did it behave like a strong table?
-            $ atoll check monday/clients.jsonl # without what the replicas say
+            $ atoll history check monday # all that the recording allows
+            $ atoll history check monday --staleness 1s # also: no read is more than 1 s behind
+            $ atoll history check monday --lww --json # some checks, for a program
+            $ atoll history check monday --across-regions # did it behave like a strong table?
+            $ atoll history check monday/clients.jsonl # without what the replicas say
             """
     )
 
-    /// Nil when the command is not one of them.
     public static func run(
         _ command: ParsedCommand,
         _ console: Console,
         version: String
-    ) throws(UsageError) -> Int32? {
+    ) throws -> Int32 {
         switch command.spec.name {
         case "report":
             return try ReportCommand(command: command, console: console, version: version).run()
         case "cost": return try CostCommand(command: command, console: console).run()
-        case "tables create": return TablesCommand.run(command, console)
+        case "table create": return try TablesCommand.run(command, console)
         case "run":
             if let code = try DayCommand.run(command, console) { return code }
             return try RunCommand.run(command, console, version: version)
         case "demo": return try DemoCommand.run(command, console)
         case "sim": return try SimCommand.run(command, console)
         case "replay": return try ReplayCommand(command: command, console: console).run()
-        case "check": return try CheckCommand.run(command, console)
-        default: return nil
+        default: return try CheckCommand.run(command, console)
         }
     }
 }

@@ -13,11 +13,11 @@ struct AuditCommand {
 
     func list() throws(ClusterError) {
         let isJSON = self.command.has("--json")
-        let text = self.command.value("--last")
+        let text = self.command.value("--limit")
         guard let last = Int(text ?? String(isJSON ? Int.max : 50)), last > 0 else {
             throw ClusterError(
-                "--last \(text ?? "") is no number above 0",
-                hint: "For example: --last 200"
+                "--limit \(text ?? "") is no number above 0",
+                hint: "For example: --limit 200"
             )
         }
         // As lines: a tree takes many times their room.
@@ -49,7 +49,7 @@ struct AuditCommand {
             table.row(cells + [failure ?? .good("ok")])
         }
         let more =
-            lines.count > last ? "the latest \(last) of \(lines.count); more: --last N\n" : ""
+            lines.count > last ? "the latest \(last) of \(lines.count); more: --limit N\n" : ""
         self.console.print(table.rendered(self.console.style) + more)
     }
 

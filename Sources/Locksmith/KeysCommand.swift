@@ -46,7 +46,7 @@ struct KeysCommand {
         self.console.print(
             rows.isEmpty
                 ? "nobody has a key yet; the root's: "
-                    + "eval \"$(atoll keys env\(self.command.choice))\"\n"
+                    + "eval \"$(atoll key env\(self.command.choice))\"\n"
                 : table.rendered(self.console.style)
                     + self.console.style.dim("in \(self.store.path)") + "\n"
         )
@@ -103,7 +103,7 @@ struct KeysCommand {
         self.console.print(
             "\(isNew ? "made" : "changed") the \(isRole ? "role" : "user") \(name), with "
                 + "\(count == 0 ? "no policy" : count == 1 ? "one policy" : "\(count) policies")\n"
-                + "  ask as \(name): eval \"$(atoll keys env \(name)\(self.command.choice))\"\n"
+                + "  ask as \(name): eval \"$(atoll key env \(name)\(self.command.choice))\"\n"
         )
     }
 
@@ -172,7 +172,7 @@ struct KeysCommand {
             if let option = ofRoles, id != nil {
                 throw ClusterError(
                     "\(option) is for the session of a role, and \(name) is no role",
-                    hint: "Make one: atoll keys add NAME --role --policy FILE"
+                    hint: "Make one: atoll key add NAME --role --policy FILE"
                 )
             }
         }

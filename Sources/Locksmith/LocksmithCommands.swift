@@ -2,16 +2,15 @@ public import Fleet
 
 /// The commands that hand out keys, explain and suggest policies, and read the audit trail.
 public enum LocksmithCommands {
-    /// As ``CommandSpec/all(in:)`` reads them.
     public static let all = CommandSpec.all(in: [keys, policies, audit].joined(separator: "\n\n"))
 
-    private static let common = CommandCatalog.clusterAndJSON
-    private static let cluster = common.prefix { $0 != "\n" }
+    private static let common = CommonOptions.clusterAndJSON
+    private static let cluster = CommonOptions.cluster
     private static let context =
         "--context KEY=VALUE: a key for conditions, such as a web identity's; may be repeated"
     private static let filters = """
         --as WHO: only the calls of this user, role or access key
-        --since TIME: only those of so long ago or later, such as 10m
+        --since DURATION: only those within this time, such as 10m
         """
 
     private static let keys = """
@@ -19,42 +18,47 @@ public enum LocksmithCommands {
         \(common)
         $ atoll keys # users, roles and sessions; never their secrets
 
-        keys add: make a user or a role, or say anew all that one has; a user's key stays
+        key add: make a user or a role, or say anew all that one has; a user's key stays
+        ~ keys add
         NAME: of the user or the role
         --policy FILE: an IAM policy; may be repeated (without one nothing is allowed)
         --boundary FILE: a permissions boundary
-        --role: a role, whose sessions "atoll keys env" begins
+        --role: a role, whose sessions "atoll key env" begins
         --tag KEY=VALUE: for aws:PrincipalTag; may be repeated
         \(context)
         --account ID: of another account, which a table's own policy must let in too
         \(cluster)
-        $ atoll keys add alice --policy own-items.json # a user
-        $ atoll keys add reader --role --policy read.json # a role
+        $ atoll key add alice --policy own-items.json # a user
+        $ atoll key add reader --role --policy read.json # a role
 
-        keys env: print credentials for a shell: a user's, or those of a new session of a role
+        key env: print credentials for a shell: a user's, or those of a new session of a role
+        ~ keys env
         [NAME]: a user or a role (default: root, who needs no policy)
         --session NAME: what the session is called (default atoll)
         --for DURATION: how long the session lasts (default 1h)
         --policy FILE: a session policy, which narrows the role's; may be repeated
         \(context)
-        --cluster NAME: which cluster, when several run here (default: the only one)
+        \(cluster)
         --json: print JSON, as credential_process of an AWS profile takes it
-        $ atoll keys env alice # for eval
-        $ atoll keys env reader --for 15m --json # a session
+        $ atoll key env alice # for eval
+        $ atoll key env reader --for 15m --json # a session
 
-        keys remove: take away a user, or a role with its sessions; of root, its key
+        key remove: take away a user, or a role with its sessions; of root, its key
+        ~ keys remove
         NAME: whom
         \(cluster)
-        $ atoll keys remove alice # her next request is refused
+        $ atoll key remove alice # her next request is refused
 
-        keys load: put a file of keys, users and roles in place of all that there are
+        key load: put a file of keys, users and roles in place of all that there are
+        ~ keys load
         FILE: as docs/SECURITY.md describes it
         \(cluster)
-        $ atoll keys load team.json # the same people in every run
+        $ atoll key load team.json # the same people in every run
 
-        keys rotate: have all files that are made from now on encrypted under a new key
+        key rotate: have all files that are made from now on encrypted under a new key
+        ~ keys rotate
         \(cluster)
-        $ atoll keys rotate # where the topology says at-rest: encrypted
+        $ atoll key rotate # where the topology says at-rest: encrypted
         """
 
     private static let policies = """
@@ -81,36 +85,30 @@ public enum LocksmithCommands {
         --table TABLE: only the calls on this table
         --operation NAME: only these, such as DeleteTable
         --errors: only those that were refused or have failed
-        --last N: so many of the latest (default 50; with --json all)
-        --cluster NAME: which cluster, when several run here (default: the only one)
+        --limit N: so many of the latest (default 50; with --json all)
+        ~ --last
+        \(cluster)
         --json: print the records themselves, a line each
         $ atoll audit --errors # who was turned away, and why
         $ atoll audit --table orders --since 10m --json # for jq
         """
 
-    /// Nil when the command is not one of them.
-    public static func run(_ command: ParsedCommand, _ console: Console) -> Int32? {
-        guard ["keys", "policy", "audit"].contains(command.spec.path[0]) else { return nil }
-        do throws(ClusterError) {
-            let house = try House(named: command.value("--cluster"))
-            let keys = KeysCommand(house: house, command: command, console: console)
-            let audit = AuditCommand(house: house, command: command, console: console)
-            switch command.spec.name {
-            case "keys": try keys.list()
-            case "keys add": try keys.add(command.positionals[0])
-            case "keys env": try keys.printCredentials(of: command.positional(0))
-            case "keys remove": try keys.remove(command.positionals[0])
-            case "keys load": try keys.load(command.positionals[0])
-            case "keys rotate": try keys.rotate()
-            case "audit": try audit.list()
-            case "policy suggest": try audit.suggest()
-            default:
-                return try ExplainCommand(house: house, command: command, console: console).run()
-            }
-            return ExitCode.done
-        } catch {
-            console.error(error.message, hint: error.hint)
-            return ExitCode.failed
+    public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
+        let house = try House(named: command.value("--cluster"))
+        let keys = KeysCommand(house: house, command: command, console: console)
+        let audit = AuditCommand(house: house, command: command, console: console)
+        switch command.spec.name {
+        case "keys": try keys.list()
+        case "key add": try keys.add(command.positionals[0])
+        case "key env": try keys.printCredentials(of: command.positional(0))
+        case "key remove": try keys.remove(command.positionals[0])
+        case "key load": try keys.load(command.positionals[0])
+        case "key rotate": try keys.rotate()
+        case "audit": try audit.list()
+        case "policy suggest": try audit.suggest()
+        default:
+            return try ExplainCommand(house: house, command: command, console: console).run()
         }
+        return ExitCode.done
     }
 }

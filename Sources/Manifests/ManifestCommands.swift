@@ -4,7 +4,6 @@ import Topology
 
 /// The command that writes what Kubernetes, Compose or systemd need to run a topology's nodes.
 public enum ManifestCommands {
-    /// As ``CommandSpec/all(in:)`` reads them.
     public static let all = CommandSpec.all(
         in: """
             topology export: write what Kubernetes, Compose or systemd need to run its nodes
@@ -26,32 +25,23 @@ public enum ManifestCommands {
         case systemd = "--systemd"
     }
 
-    /// Nil when the command is not one of them.
-    public static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError)
-        -> Int32?
-    {
-        guard command.spec.name == "topology export" else { return nil }
+    public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         let kind = try self.kind(of: command)
         let image = try self.image(of: command, for: kind)
-        do throws(ClusterError) {
-            let source = try TopologySource(command.positional(0) ?? UpCommand.defaultTopology)
-            let manifest =
-                switch kind {
-                case .kubernetes: try KubernetesManifest(source, image: image).manifest
-                case .compose: try ComposeManifest(source, image: image).manifest
-                case .systemd: try SystemdManifest(source).manifest
-                }
-            if kind != .systemd { self.warn(of: source.topology, for: kind, console) }
-            if let folder = command.value("--output") {
-                try self.write(manifest, into: folder, console)
-            } else {
-                console.print(manifest.main.text)
+        let source = try TopologySource(command.positional(0) ?? UpCommand.defaultTopology)
+        let manifest =
+            switch kind {
+            case .kubernetes: try KubernetesManifest(source, image: image).manifest
+            case .compose: try ComposeManifest(source, image: image).manifest
+            case .systemd: try SystemdManifest(source).manifest
             }
-            return ExitCode.done
-        } catch {
-            console.error(error.message, hint: error.hint)
-            return ExitCode.failed
+        if kind != .systemd { self.warn(of: source.topology, for: kind, console) }
+        if let folder = command.value("--output") {
+            try self.write(manifest, into: folder, console)
+        } else {
+            console.print(manifest.main.text)
         }
+        return ExitCode.done
     }
 
     /// What runs in a container, and cannot be used from outside it.

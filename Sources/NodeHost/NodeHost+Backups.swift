@@ -89,7 +89,8 @@ extension NodeHost {
         }
         return older.map {
             .validation(
-                "Node \($0.name) runs an Atoll that has no backups; finish with: atoll upgrade"
+                "Node \($0.name) runs an Atoll that has no backups; "
+                    + "finish with: atoll cluster upgrade"
             )
         }
     }

@@ -46,7 +46,9 @@ extension NodeHost {
             self.network.format(with: node.id).map { $0 < format } == true
         }
         return older.map {
-            .validation("Node \($0.name) runs an Atoll that \(lack); finish with: atoll upgrade")
+            .validation(
+                "Node \($0.name) runs an Atoll that \(lack); finish with: atoll cluster upgrade"
+            )
         }
     }
 }

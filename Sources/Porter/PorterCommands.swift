@@ -3,19 +3,18 @@ import Glibc
 
 /// The commands that back tables up and bring them back, and carry items out and in.
 public enum PorterCommands {
-    /// As ``CommandSpec/all(in:)`` reads them.
     public static let all = CommandSpec.all(in: [backups, transfers].joined(separator: "\n\n"))
 
-    private static let common = CommandCatalog.clusterAndJSON
+    private static let common = CommonOptions.clusterAndJSON
 
     private static let backups = """
-        backup: keep a table as it is now, outside its nodes
+        backup create: keep a table as it is now, outside its nodes
         TABLE: the table
         --name NAME: of the backup (default: the table's, and the time)
         --region REGION: whose items (default: the first that has the table)
         \(common)
-        $ atoll backup orders --name before-the-release # for "atoll restore --from"
-        $ atoll backup orders --region eu-west-1 # as that region has it
+        $ atoll backup create orders --name before-the-release # for "atoll backup restore --from"
+        $ atoll backup create orders --region eu-west-1 # as that region has it
 
         backup on: begin continuous backups, so that a table can be restored to any moment
         TABLE: the table
@@ -43,7 +42,8 @@ public enum PorterCommands {
         $ atoll backups # windows, backups, and the latest restores, exports and imports
         $ atoll backups orders --json # for programs
 
-        restore: make a new table of what a table was at a moment, or of a backup
+        backup restore: make a new table of what a table was at a moment, or of a backup
+        ~ restore
         [TABLE]: the table; a conflict and a backup know theirs
         --to TIME: such as 10:42:07, "2026-12-24 18:00", "5m ago" or now
         --before-conflict ID: to just before both writes of a conflict, such as c17
@@ -54,30 +54,32 @@ public enum PorterCommands {
         --with-replicas: then give it replicas in all regions that the table has now
         --replica REGION: then give it one there; may be repeated
         \(common)
-        $ atoll restore orders --to 10:42:07 # as orders-restored; orders stays as it is
-        $ atoll restore orders --to "5m ago" --as orders-2 --with-replicas # global again
-        $ atoll restore --before-conflict c17 # as the first of the two writers found it
-        $ atoll restore --from before-the-release --into eu-west-1 # in another region
+        $ atoll backup restore orders --to 10:42:07 # as orders-restored; orders stays as it is
+        $ atoll backup restore orders --to "5m ago" --as orders-2 --with-replicas # global again
+        $ atoll backup restore --before-conflict c17 # as the first of the two writers found it
+        $ atoll backup restore --from before-the-release --into eu-west-1 # in another region
         """
 
     private static let transfers = """
-        export: write the items of a table, all as of one moment, to a file, a folder or a bucket
+        table export: write all items, as of one moment, to a file, a folder or a bucket
+        ~ export
         TABLE: the table
         [DESTINATION]: FILE, FILE.gz, -, FOLDER/ or s3://BUCKET/PREFIX (default: TABLE.jsonl)
         --format FORMAT: dynamodb-json or ion; in a file also json or csv (default: by its name)
-        --at TIME: as it was then, written as for "atoll restore" (default: now)
+        --at TIME: as it was then, written as for "atoll backup restore" (default: now)
         --since TIME: only what has changed since, with old and new images
         --where CONDITION: only these items: a filter expression with its values written out
         --select NAME,NAME: only these attributes
         --region REGION: whose items (default: the first that has the table)
         --force: replace the file if there is one
         \(common)
-        $ atoll export music # music.jsonl, which "atoll import" takes back as it was
-        $ atoll export music songs.csv --where "year < 1970 AND artist = 'Nina Simone'" # some
-        $ atoll export music - --format json --select artist,title # plain JSON, for a pipe
-        $ atoll export music s3://lake/music --since "1h ago" # as the service lays it out
+        $ atoll table export music # music.jsonl, which "atoll table import" takes back as it was
+        $ atoll table export music songs.csv --where "year < 1970 AND artist = 'Nina Simone'" # some
+        $ atoll table export music - --format json --select artist,title # plain JSON, for a pipe
+        $ atoll table export music s3://lake/music --since "1h ago" # as the service lays it out
 
-        import: make a table of JSON lines, CSV, an SQLite database or an SQL dump
+        table import: make a table of JSON lines, CSV, an SQLite database or an SQL dump
+        ~ import
         FILE: perhaps compressed by gzip or zstd; the folder of an export; - for a pipe
         --as NAME: of the new table (default: the file's)
         --into TABLE: put the items into this table instead, which is there
@@ -89,18 +91,16 @@ public enum PorterCommands {
         --delimiter CHARACTER: of CSV, or "tab" (default: as in the first line)
         --region REGION: where (default: the first)
         \(common)
-        $ atoll import songs.csv --key artist,title # a new table "songs"
-        $ atoll import more.jsonl.gz --into songs # items with the same keys are replaced
-        $ atoll import shop.sql --write-mapping shop.yaml # from its keys and references
-        $ atoll import shop.sql --mapping shop.yaml # after it was edited
+        $ atoll table import songs.csv --key artist,title # a new table "songs"
+        $ atoll table import more.jsonl.gz --into songs # items with the same keys are replaced
+        $ atoll table import shop.sql --write-mapping shop.yaml # from its keys and references
+        $ atoll table import shop.sql --mapping shop.yaml # after it was edited
         = every row is an item
         = it failed, or was interrupted
         = some rows were refused, or had the key of another; the rest is imported
         """
 
-    /// Nil when the command is not one of them.
-    public static func run(_ command: ParsedCommand, _ console: Console) -> Int32? {
-        guard self.all.contains(where: { $0.name == command.spec.name }) else { return nil }
+    public static func run(_ command: ParsedCommand, _ console: Console) -> Int32 {
         let voice = Voice(command, console)
         // What was begun is cleared away, also when a reader has gone or somebody ends this.
         _ = signal(SIGPIPE, SIG_IGN)
@@ -116,15 +116,15 @@ public enum PorterCommands {
 
     private static func run(_ command: ParsedCommand, _ voice: Voice) throws(ClusterError) -> Int32
     {
-        guard command.spec.name != "import" else { return try ImportCommand(command, voice).run() }
+        guard command.spec.verb != "import" else { return try ImportCommand(command, voice).run() }
         let errand = try Errand(command, voice)
         switch command.spec.name {
-        case "backup": try BackupCommand(errand: errand).create()
+        case "backup create": try BackupCommand(errand: errand).create()
         case "backup on": try BackupCommand(errand: errand).setContinuous(true)
         case "backup off": try BackupCommand(errand: errand).setContinuous(false)
         case "backup delete": try BackupCommand(errand: errand).delete()
         case "backups": try BackupCommand(errand: errand).list()
-        case "restore": try RestoreCommand(errand: errand).run()
+        case "backup restore": try RestoreCommand(errand: errand).run()
         default: try ExportCommand(errand).run()
         }
         return ExitCode.done

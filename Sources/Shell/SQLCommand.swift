@@ -4,22 +4,30 @@ import PartiQL
 
 /// `atoll sql`: PartiQL by hand, from a file or from another program.
 public enum SQLCommand {
-    /// Nil when the command is not this one.
-    public static func run(_ command: ParsedCommand, _ console: Console) -> Int32? {
-        guard command.spec.name == "sql" else { return nil }
+    public static let all = CommandSpec.all(
+        in: """
+            sql: ask tables in PartiQL, one region or all at once
+            [STATEMENT]: done, and that was it (default: a prompt, or what a pipe brings)
+            --region REGION: whom to ask (default: the first)
+            --file FILE: statements and commands, a semicolon between two
+            --watch DURATION: repeat a SELECT every so often, such as 1s
+            --json: items as JSON, one a line
+            \(CommonOptions.cluster)
+            $ atoll sql # a prompt with history and completion; \\? lists its commands
+            $ atoll sql "SELECT * FROM music WHERE artist = 'Nina Simone'" # one question
+            $ atoll sql "\\regions SELECT * FROM music" # every region's answer, side by side
+            $ atoll sql --file seed.sql --region eu-west-1 # what a file says
+            """
+    )
+
+    public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         // Commands run on the main thread, which belongs to the main actor.
-        return MainActor.assumeIsolated {
-            do throws(ClusterError) {
-                return try self.run(command, console) ? ExitCode.done : ExitCode.failed
-            } catch {
-                // Nobody reads, as behind `| head`: then there is nothing to say.
-                if !error.message.isEmpty { console.error(error.message, hint: error.hint) }
-                return ExitCode.failed
-            }
+        try MainActor.assumeIsolated {
+            try self.converse(command, console) ? ExitCode.done : ExitCode.failed
         }
     }
 
-    @MainActor private static func run(
+    @MainActor private static func converse(
         _ command: ParsedCommand,
         _ console: Console
     ) throws(ClusterError) -> Bool {

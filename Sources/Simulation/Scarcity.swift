@@ -18,7 +18,7 @@ extension Swarm {
 }
 
 extension World {
-    /// Switches capacity on or off, as `atoll apply` does: for those that run, and those to come.
+    /// Switches capacity on or off, as `atoll cluster apply` does: also for nodes to come.
     func set(capacity: CapacityScale?) {
         self.adjust = { [adjust = self.adjust] in
             adjust(&$0)

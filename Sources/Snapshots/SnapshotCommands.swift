@@ -17,28 +17,57 @@ public struct SnapshotCommands {
     /// Packing less is over before anybody wonders.
     private static let quietBytesMax = 200_000_000
 
-    /// Nil when the command is not one of them.
+    public static let all = CommandSpec.all(
+        in: """
+            snapshots: the snapshots that have names here
+            ~ snapshot list
+            \(CommonOptions.json)
+            $ atoll snapshots # when, of which cluster, and their files
+
+            snapshot save: keep the whole cluster as it is now, in one file; it serves on
+            SNAPSHOT: a name; or a file, which has a dot or a slash
+            \(CommonOptions.clusterAndJSON)
+            $ atoll snapshot save seeded # to come back to
+            $ atoll snapshot save bug-4711.tar.zst # for a colleague
+
+            snapshot load: put the running cluster back to a snapshot; what it holds now is lost
+            SNAPSHOT: a name or a file
+            --trust: let its triggers run the commands that it names, although saved elsewhere
+            \(CommonOptions.clusterAndJSON)
+            $ atoll snapshot load seeded # between two tests; the endpoints stay
+
+            snapshot delete: delete a snapshot
+            SNAPSHOT: a name or a file
+            $ atoll snapshot delete seeded # with its unpacked copy
+            """
+    )
+
     public static func run(
         _ command: ParsedCommand,
         _ console: Console,
         _ reader: DataReader
-    ) -> Int32? {
+    ) throws(ClusterError) -> Int32 {
         let commands = SnapshotCommands(command: command, console: console, reader: reader)
-        do throws(ClusterError) {
-            switch (command.spec.name, command.value("--snapshot")) {
-            case ("snapshot save", _): try commands.save(command.positionals[0])
-            case ("snapshot load", _): try commands.load(command.positionals[0])
-            case ("snapshot list", _): try commands.list()
-            case ("snapshot delete", _): try commands.delete(command.positionals[0])
-            case ("up", let word?) where !command.has("--attach"):
-                return FleetCommands.run(try commands.prepareStart(from: word), console, reader)
-            default: return nil
-            }
-            return ExitCode.done
-        } catch {
-            console.error(error.message, hint: error.hint)
-            return ExitCode.failed
+        switch command.spec.verb {
+        case "save": try commands.save(command.positionals[0])
+        case "load": try commands.load(command.positionals[0])
+        case "delete": try commands.delete(command.positionals[0])
+        default: try commands.list()
         }
+        return ExitCode.done
+    }
+
+    /// The command that is left to do once the snapshot that it begins with, if any, is in place.
+    public static func prepare(
+        _ command: ParsedCommand,
+        _ console: Console,
+        _ reader: DataReader
+    ) throws(ClusterError) -> ParsedCommand {
+        guard let word = command.value("--snapshot"), !command.has("--attach") else {
+            return command
+        }
+        return try SnapshotCommands(command: command, console: console, reader: reader)
+            .prepareStart(from: word)
     }
 
     private var elapsed: UInt64 { readClock(CLOCK_MONOTONIC) - self.began }

@@ -53,7 +53,7 @@ struct SnapshotStore {
             throw ClusterError(
                 "there is no snapshot \(word)"
                     + Suggestion.clause(for: word, among: self.names, otherwise: ""),
-                hint: "\"atoll snapshot list\" tells the names; a file has a dot or a slash."
+                hint: "\"atoll snapshots\" tells the names; a file has a dot or a slash."
             )
         }
         return file

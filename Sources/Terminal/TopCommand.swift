@@ -6,26 +6,30 @@ import Views
 
 /// `atoll top`: a cluster in a terminal, live, or once as text.
 public enum TopCommand {
-    /// Nil when the command is not one of this target.
-    public static func run(_ command: ParsedCommand, _ console: Console) -> Int32? {
-        switch command.spec.name {
-        case Guardian.command: return Guardian.run(command)
-        case "top": break
-        default: return nil
+    public static let all = CommandSpec.all(
+        in: """
+            top: the whole cluster live in this terminal, to be watched and broken by single keys
+            --once: print it once, as text; also where there is no terminal
+            \(CommonOptions.cluster)
+            $ atoll top # regions, replication, faults and events; ? shows the keys
+            $ atoll top --once # one look, as for a ticket
+
+            (terminal-guardian): give a terminal back when "atoll top" was killed
+            --modes DIGITS: how it was found
+            $ atoll terminal-guardian --modes 00 # "atoll top" starts one
+            """
+    )
+
+    public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
+        if command.spec.name == Guardian.command { return Guardian.run(command) }
+        let cluster = try ClusterDirectory.running(named: command.value("--cluster"))
+        if !command.has("--once"), let size = TerminalDevice.size, !Self.isDumb,
+            isatty(STDIN_FILENO) == 1, let modes = TerminalModes(of: STDIN_FILENO)
+        {
+            return try Self.show(cluster, modes, size, isColored: console.style.isColored)
         }
-        do throws(ClusterError) {
-            let cluster = try ClusterDirectory.running(named: command.value("--cluster"))
-            if !command.has("--once"), let size = TerminalDevice.size, !Self.isDumb,
-                isatty(STDIN_FILENO) == 1, let modes = TerminalModes(of: STDIN_FILENO)
-            {
-                return try Self.show(cluster, modes, size, isColored: console.style.isColored)
-            }
-            console.print(try Self.text(of: cluster, width: console.style.width))
-            return ExitCode.done
-        } catch {
-            console.error(error.message, hint: error.hint)
-            return ExitCode.failed
-        }
+        console.print(try Self.text(of: cluster, width: console.style.width))
+        return ExitCode.done
     }
 
     private static func show(

@@ -1,109 +1,84 @@
 import Agent
 import Fleet
 import Glibc
-import HTTP
 import Jobs
 import Laboratory
 import Locksmith
 import Manifests
 import NodeHost
 import Porter
-import Service
 import Shell
 import Snapshots
 import Terminal
-import Topology
 
 /// The one binary: commands for people and programs, and the processes of a cluster.
 @main enum Atoll {
     static let version = "0.1.0"
 
+    private typealias Run = (ParsedCommand, Console) throws -> Int32
+
+    /// Every command, beside what carries it out.
+    private static var doors: [(commands: [CommandSpec], run: Run)] {
+        [
+            (
+                CommandCatalog.all,
+                { try FleetCommands.run(SnapshotCommands.prepare($0, $1, .stores), $1, .stores) }
+            ),
+            (TopCommand.all, TopCommand.run),
+            (SQLCommand.all, SQLCommand.run),
+            (LaboratoryCommands.all, { try LaboratoryCommands.run($0, $1, version: self.version) }),
+            (SnapshotCommands.all, { try SnapshotCommands.run($0, $1, .stores) }),
+            (PorterCommands.all, PorterCommands.run),
+            (LocksmithCommands.all, LocksmithCommands.run),
+            (ManifestCommands.all, ManifestCommands.run),
+            (AgentCommand.all, { command, _ in try AgentCommand.run(command) }),
+            (OwnCommands.all, OwnCommands.run),
+            (NodeCommand.all, NodeCommand.run),
+            (GatewayCommand.all, GatewayCommand.run),
+            (DaxNodeCommand.all, DaxNodeCommand.run),
+            (JobCommand.all, { command, _ in JobCommand.run(command) }),
+        ]
+    }
+
+    static var commands: [CommandSpec] { self.doors.flatMap(\.commands) }
+
     static func main() {
         Inheritance.openStandardStreams()
-        exit(Console().exitCode(after: self.run(Inheritance.words)))
+        self.findHome()
+        let console = Console()
+        exit(console.exitCode(after: self.run(Inheritance.words, console)))
     }
 
-    private static func run(_ words: [String]) -> Int32 {
-        let console = Console()
-        let commands =
-            CommandCatalog.all + AgentCommand.all + ManifestCommands.all + PorterCommands.all
-            + LocksmithCommands.all
-            + LaboratoryCommands.all
-        do throws(UsageError) {
-            switch try ArgumentParser(commands: commands).parse(words) {
-            case .help(let path):
-                let help = HelpText(commands: commands, style: console.style)
-                console.print(try help.text(for: path))
-                return ExitCode.done
+    /// An installed program has its topologies and experiments in `../share/atoll`.
+    private static func findHome() {
+        let home = Files.directory(of: Files.withoutLinks("/proc/self/exe")) + "/../share/atoll"
+        if Files.isDirectory(home) { setenv("ATOLL_HOME", Files.withoutLinks(home), 0) }
+    }
+
+    /// The one place where errors become words and exit statuses.
+    private static func run(_ words: [String], _ console: Console) -> Int32 {
+        do {
+            let help = HelpText(commands: self.commands, style: console.style)
+            switch try ArgumentParser(commands: self.commands).parse(words) {
+            case .help(let path): console.print(try help.text(for: path))
+            case .manual(let path): console.print(try help.text(for: path, isWhole: true))
             case .run(let command):
-                return try self.run(command, console)
+                let door = self.doors.first {
+                    $0.commands.contains { $0.path == command.spec.path }
+                }
+                return try door!.run(command, console)
             }
-        } catch {
+            return ExitCode.done
+        } catch let error as UsageError {
             console.error(error.message, hint: error.hint)
             return ExitCode.notUnderstood
+        } catch let error as ClusterError {
+            // Nobody reads, as behind `| head`: then there is nothing to say.
+            if !error.message.isEmpty { console.error(error.message, hint: error.hint) }
+            return ExitCode.failed
+        } catch {
+            preconditionFailure("a command throws \(error)")
         }
-    }
-
-    private static func run(
-        _ command: ParsedCommand,
-        _ console: Console
-    ) throws(UsageError) -> Int32 {
-        switch command.spec.name {
-        case "node": return try NodeCommand.run(command, console)
-        case "gateway": return try GatewayCommand.run(command, console)
-        case "dax-node": return try DaxNodeCommand.run(command, console)
-        case "topology check":
-            return self.show(TopologyCommand.check(command.positionals[0]), console)
-        case "topology show":
-            let name = command.positional(0) ?? UpCommand.defaultTopology
-            let isJSON = command.has("--json")
-            return self.show(TopologyCommand.show(name, asJSON: isJSON), console)
-        case "version":
-            var json = Program.own.json
-            json["version"] = .string(self.version)
-            let text = "atoll \(self.version), \(Program.own.text)"
-            console.print((command.has("--json") ? json.pretty() : text) + "\n")
-            return ExitCode.done
-        case "operations":
-            console.print(self.operations(asMarkdown: command.has("--markdown")))
-            return ExitCode.done
-        default:
-            let code = try LaboratoryCommands.run(command, console, version: self.version)
-            if let code { return code }
-            if let code = JobCommand.run(command) { return code }
-            if let code = AgentCommand.run(command, console) { return code }
-            if let code = TopCommand.run(command, console) { return code }
-            if let code = PorterCommands.run(command, console) { return code }
-            if let code = LocksmithCommands.run(command, console) { return code }
-            if let code = try ManifestCommands.run(command, console) { return code }
-            if let code = SQLCommand.run(command, console) { return code }
-            if let code = SnapshotCommands.run(command, console, .stores) { return code }
-            guard let code = FleetCommands.run(command, console, .stores) else {
-                preconditionFailure("\(command.spec.name) is in the catalog and not in the program")
-            }
-            return code
-        }
-    }
-
-    /// The table of operations, for people or for the documentation.
-    private static func operations(asMarkdown: Bool) -> String {
-        if asMarkdown { return Registry.markdown }
-        func line(_ name: String, _ here: String, _ note: String) -> String {
-            name + String(repeating: " ", count: 38 - name.count) + here
-                + String(repeating: " ", count: 8 - here.count) + note + "\n"
-        }
-        return Registry.areas.map { area in
-            area.present.map { line($0.name, $0.isPartial ? "partly" : "yes", $0.note) }.joined()
-                + area.absent.map { line($0, "no", area.name) }.joined()
-        }.joined()
-    }
-
-    private static func show(
-        _ result: (output: String, exitCode: Int32),
-        _ console: Console
-    ) -> Int32 {
-        console.print(result.output)
-        return result.exitCode
     }
 }
 

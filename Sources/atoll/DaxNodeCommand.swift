@@ -3,6 +3,16 @@ import Fleet
 
 /// `atoll dax-node`: one node of a cache, until it is told to stop.
 enum DaxNodeCommand {
+    static let all = CommandSpec.all(
+        in: """
+            (dax-node): run one node of a DAX cluster ("atoll up" starts these)
+            FILE: the cluster's nodes, ports and times to live, as JSON
+            --place N: which of its nodes; needed
+            --die-with-parent: end when standard input closes
+            $ atoll dax-node cache.json --place 0 # one node by hand
+            """
+    )
+
     static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError) -> Int32 {
         guard let place = Int(try command.required("--place")) else {
             throw UsageError("--place takes a number", hint: "For example: --place 0")

@@ -9,6 +9,28 @@ import Topology
 
 /// `atoll gateway`: the endpoints of all regions, until it is told to stop.
 enum GatewayCommand {
+    static let all = CommandSpec.all(
+        in: """
+            (gateway): run the gateway ("atoll up" starts it)
+            --topology FILE: the topology; needed
+            --record FOLDER: write a part of a recording, behind what is there
+            --recording ID: what all its parts say in their first line
+            --listen ADDRESS: as for "atoll up"
+            --traces ADDRESS: as for "atoll up"
+            --trace-share PERCENT: as for "atoll up"
+            --global-endpoint VALUE: as for "atoll up"
+            --routes JSON: which regions are switched off, and whether health checks run
+            --endpoints JSON: endpoint faults that are in force from the start
+            --keys FILE: who may ask, where the topology has signatures checked
+            --audit FILE: where calls are written down, where the topology asks for that
+            --certificates FOLDER: where they are kept, or made, where the topology has TLS
+            --charter FILE: the cluster's charter: the numbers of its regions and nodes
+            --die-with-parent: end when standard input closes
+            \(CommonOptions.offset)
+            $ atoll gateway --topology t.yaml # the gateway by hand
+            """
+    )
+
     static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError) -> Int32 {
         let files = Source(
             topology: try command.required("--topology"),

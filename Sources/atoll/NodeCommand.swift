@@ -6,6 +6,35 @@ import Topology
 
 /// `atoll node`: one replica node, until it is told to stop.
 enum NodeCommand {
+    static let all = CommandSpec.all(
+        in: """
+            (node): run one replica node ("atoll up" starts these)
+            --topology FILE: the topology; needed
+            --node NAME: which of its nodes; needed
+            --data FOLDER: where its data lives; needed
+            --bootstrap: first start of a new cluster, or of a node that joins one
+            --cluster NAME: the cluster's name (default atoll)
+            --charter FILE: the cluster's charter: the numbers of its regions and nodes
+            --record FOLDER: write a part of a recording, behind what is there
+            --recording ID: what all its parts say in their first line
+            --replication DELAY: as for "atoll up"
+            --time FACTOR: as for "atoll up"
+            --traces ADDRESS: as for "atoll up"
+            --functions FOLDER: where functions of triggers are defined by name
+            --together: all nodes were dead: elect at once, and replicate only when told to
+            --vault FOLDER: where archives and backups are kept
+            --cluster-key FILE: by which nodes know each other, where the inside is closed
+            --storage-keys FILE: what its data are encrypted with, where the topology says so
+            --listen ADDRESS: where other hosts are let in, if the topology names any
+            --founding NAME: only nodes that have the same are of its cluster
+            --clock-origin NS: added to the monotonic clock, so that hosts have the same
+            --last-start N: refuse data that count fewer starts and stops
+            --die-with-parent: end when standard input closes
+            \(CommonOptions.offset)
+            $ atoll node --topology t.yaml --node us-east-1-a --data /tmp/a --bootstrap # by hand
+            """
+    )
+
     static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError) -> Int32 {
         var options = NodeOptions(
             topology: try command.required("--topology"),

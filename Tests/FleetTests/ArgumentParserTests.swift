@@ -63,6 +63,9 @@ private func refusal(_ line: String) -> UsageError? {
             ("fault kil x", "fault kill"),
             ("lag --wndow 3s", "--window"), ("fault", "atoll fault --help"),
             ("topology chekc x", "topology check"), ("up --detahc", "--detach"),
+            ("apply more.yaml", "Write: atoll cluster apply more.yaml"),
+            ("partitions split t", "Write: atoll partition split t"),
+            ("trigger list", "\"atoll triggers\" shows"),
         ]
     )
     func suggestions(line: String, hint: String) throws {
@@ -98,9 +101,9 @@ private func refusal(_ line: String) -> UsageError? {
     func counts(line: String) { #expect(refusal(line) != nil) }
 
     @Test(
-        "help is asked for in four ways",
+        "help is asked for in three ways",
         arguments: [
-            ("", [] as [String]), ("--help", []), ("help fault kill", ["fault", "kill"]),
+            ("", [] as [String]), ("--help", []),
             ("fault kill --help", ["fault", "kill"]), ("fault --help", ["fault"]),
             ("up -h", ["up"]),
         ]
@@ -133,10 +136,26 @@ private func refusal(_ line: String) -> UsageError? {
     @Test("what only other commands write is not in help, and is not suggested")
     func internalOptions() throws {
         let help = HelpText(commands: CommandCatalog.all, style: .plain)
-        let text = try help.text(for: ["up"])
+        let text = try help.text(for: ["up"], isWhole: true)
         #expect(text.contains("--detach ") && !text.contains("--detached"))
         #expect(try parsed("up --detached").has("--detached"))
         #expect(refusal("up --detachd")?.hint.contains("\"--detach\"") == true)
+    }
+
+    @Test(
+        "what may follow is offered",
+        arguments: [
+            ("fau", "fault faults"), ("fault k", "kill"), ("help fault k", "kill"),
+            ("fault kill ", "TARGET"), ("fault kill --for ", "DURATION"), ("fault kill a ", ""),
+            ("fault slow --one-way --for 1s a ", "B"),
+            ("fault clock a --offset -1s --d", "--drift"),
+            ("up --det", "--detach"), ("dax ", "flush"), ("nonsense ", ""), ("diff -- ", ""),
+        ]
+    )
+    func completion(line: String, offered: String) {
+        let completion = Completion(commands: CommandCatalog.all) { name, _ in [name] }
+        let words = line.split(separator: " ", omittingEmptySubsequences: false).map(String.init)
+        #expect(completion.candidates(for: words).map(\.word).joined(separator: " ") == offered)
     }
 
     @Test("commands that are named mean the cluster that was chosen")

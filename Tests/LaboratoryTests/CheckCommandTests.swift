@@ -47,11 +47,11 @@ private func get(_ id: Int, _ write: String, _ start: Int, _ end: Int) -> [Strin
 
 private func status(_ words: String...) throws -> Int32 {
     let parser = ArgumentParser(commands: LaboratoryCommands.all)
-    guard case .run(let command) = try parser.parse(["check"] + words) else { return -1 }
+    guard case .run(let command) = try parser.parse(["history", "check"] + words) else { return -1 }
     return try CheckCommand.run(command, Console())
 }
 
-@Suite("atoll check") struct CheckCommandTests {
+@Suite("atoll history check") struct CheckCommandTests {
     @Test("a good history ends with 0, a wrong one with 1, an unknown one with 2")
     func exitCodes() throws {
         let folder = try Folder()
@@ -164,13 +164,15 @@ private func status(_ words: String...) throws -> Int32 {
     @Test("help shows examples, and any number of files is taken")
     func help() throws {
         let parser = ArgumentParser(commands: LaboratoryCommands.all)
-        guard case .help(let path) = try parser.parse(["check", "--help"]) else {
+        guard case .help(let path) = try parser.parse(["history", "check", "--help"]) else {
             Issue.record("no help")
             return
         }
-        let text = try HelpText(commands: LaboratoryCommands.all, style: .plain).text(for: path)
-        #expect(text.contains("atoll check monday --staleness 1s"))
-        guard case .run(let command) = try parser.parse(["check", "a", "b", "c", "d"]) else {
+        let text = try HelpText(commands: LaboratoryCommands.all, style: .plain)
+            .text(for: path, isWhole: true)
+        #expect(text.contains("atoll history check monday --staleness 1s"))
+        guard case .run(let command) = try parser.parse(["history", "check", "a", "b", "c", "d"])
+        else {
             Issue.record("not understood")
             return
         }

@@ -15,7 +15,7 @@ final class TextFile {
     deinit { try? Files.remove(self.path) }
 }
 
-/// What `atoll import` would make of a file.
+/// What `atoll table import` would make of a file.
 struct Imported {
     var format: FileFormat
     var yaml: String

@@ -13,7 +13,7 @@ ACCOUNT = "000000000000"
 
 
 class Key:
-    """Credentials as `atoll keys env --json` prints them, and clients that sign with them."""
+    """Credentials as `atoll key env --json` prints them, and clients that sign with them."""
 
     def __init__(self, cluster, name, printed, principal=None):
         self.cluster, self.name, self.printed, self.arn = cluster, name, printed, principal
@@ -68,12 +68,12 @@ class ClosedCluster(Cluster):
         return path
 
     def key(self, name, *options, principal=None):
-        return Key(self, name, self.json("keys", "env", name, *options), principal)
+        return Key(self, name, self.json("key", "env", name, *options), principal)
 
     def grant(self, name, *statements, options=()):
         """Makes a user or a role, or gives one these statements in place of its former ones."""
         granted = ["--policy", self.file(policy(*statements), "granted")] if statements else []
-        self.atoll("keys", "add", name, *granted, *options)
+        self.atoll("key", "add", name, *granted, *options)
 
     def user(self, *statements, options=(), account=ACCOUNT):
         name = unique("user")

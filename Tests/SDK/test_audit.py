@@ -176,7 +176,7 @@ def test_the_command_chooses_records(cluster, table):
         return [record["eventName"] for record in records(cluster, "--as", who, *options)]
 
     assert names() == names("--since", "1h") == names(who=user.id) == ["ListTables", "GetItem", "Scan"]
-    assert names("--table", table) == names("--last", 2) == ["GetItem", "Scan"]
+    assert names("--table", table) == names("--limit", 2) == ["GetItem", "Scan"]
     assert names("--errors") == names("--operation", "Scan") == ["Scan"]
     told = cluster.atoll("audit", "--as", user.name).stdout
     assert re.search(rf"{user.name} +{US} +GetItem +{table} +ok\n.* Scan +{table} +AccessDenied\n", told)
@@ -252,7 +252,7 @@ def test_the_suggested_policy_allows_the_same_run_and_no_more(cluster, table):
         "*": "ListTables", arn(table): "GetItem", arn(name) + "/index/again": "Scan",
         arn(name): "CreateTable DeleteTable DescribeTable PartiQLSelect PutItem TagResource",
         arn(name) + "/stream/*": "DescribeStream GetRecords GetShardIterator"}
-    cluster.atoll("keys", "add", user.name, "--policy", cluster.file(suggested))
+    cluster.atoll("key", "add", user.name, "--policy", cluster.file(suggested))
     run()
     assert error_of(db.scan, TableName=table)[0] == "AccessDeniedException"
     assert error_of(db.delete_table, TableName=table)[0] == "AccessDeniedException"

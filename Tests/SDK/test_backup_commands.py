@@ -43,17 +43,17 @@ def test_a_backup_comes_back_in_another_region(cluster):
     client.update_time_to_live(
         TableName=table, TimeToLiveSpecification={"Enabled": True, "AttributeName": "until"})
     cluster.put(table, US, "a", n=1)
-    assert f"atoll restore --from {name}\n" in cluster.atoll("backup", table, "--name", name).stdout
+    assert f"atoll backup restore --from {name}\n" in cluster.atoll("backup", "create", table, "--name", name).stdout
     cluster.put(table, US, "a", n=2)
     assert re.search(rf"^{name} +{table} +{US} .* 1 ", cluster.atoll("backups").stdout, re.M)
 
-    told = cluster.atoll("restore", "--from", name, "--into", EU).stdout
+    told = cluster.atoll("backup", "restore", "--from", name, "--into", EU).stdout
     assert cluster.items(f"{table}-restored", EU) == {"a": {"pk": "a", "n": 1}}
     assert re.search(r"its time to live +aws dynamodb update-time-to-live .*=until", told)
-    assert f"has a table {table}" in failure(cluster, "restore", "--from", name, "--as", table)
-    assert "has no continuous backups" in failure(cluster, "restore", table, "--to", "1s ago")
+    assert f"has a table {table}" in failure(cluster, "backup", "restore", "--from", name, "--as", table)
+    assert "has no continuous backups" in failure(cluster, "backup", "restore", table, "--to", "1s ago")
 
-    second = cluster.json("backup", table, "--name", name)
+    second = cluster.json("backup", "create", table, "--name", name)
     assert "2 backups are called" in failure(cluster, "backup", "delete", name)
     cluster.atoll("backup", "delete", second["arn"].rsplit("/")[-1])
     cluster.atoll("backup", "delete", name)
@@ -71,16 +71,16 @@ def test_a_table_goes_back_to_a_printed_time_and_gets_its_replicas(cluster):
     cluster.put(table, EU, "a", state="bad")
     cluster.converged(table)
 
-    report = cluster.json("restore", table, "--to", time, "--with-replicas")
+    report = cluster.json("backup", "restore", table, "--to", time, "--with-replicas")
     assert [replica["region"] for replica in report["replicas"]] == [EU]
     assert [left["what"] for left in report["notRestored"]] == ["continuous backups"]
     for region in (US, EU):
         assert cluster.get(report["table"], region, "a")["state"] == "good"
-    latest = cluster.json("restore", table, "--to", "now", "--region", EU)
+    latest = cluster.json("backup", "restore", table, "--to", "now", "--region", EU)
     assert cluster.get(latest["table"], EU, "a")["state"] == "bad"
 
-    assert f"{EU} has it since" in failure(cluster, "restore", table, "--to", "2 days ago")
-    assert "still to come" in failure(cluster, "restore", table, "--to", "2100-01-01")
+    assert f"{EU} has it since" in failure(cluster, "backup", "restore", table, "--to", "2 days ago")
+    assert "still to come" in failure(cluster, "backup", "restore", table, "--to", "2100-01-01")
     assert cluster.json("backup", "off", table)["windows"] == []
 
 
@@ -101,7 +101,7 @@ def test_before_a_conflict_whose_first_write_has_the_later_stamp(cluster):
     (conflict,) = cluster.conflicts(table)
     assert conflict["winner"]["region"] == EU
     for region in (US, EU):
-        report = cluster.json("restore", "--before-conflict", conflict["id"], "--region", region)
+        report = cluster.json("backup", "restore", "--before-conflict", conflict["id"], "--region", region)
         assert report["item"]["text"] == {"S": "agreed"}
         assert cluster.get(report["table"], region, "a")["text"] == "agreed"
 
@@ -114,27 +114,27 @@ def test_exports_need_no_preparation_and_come_back_as_they_were(cluster):
         "set": {"NS": ["1"]}, "map": {"M": {"list": {"L": [{"NULL": True}]}}}})
     cluster.put(table, US, "b", year=1980, name="x")
     for place, copy in (("all.jsonl.gz", "file"), ("folder/", "folder"), ("s3://lake/a", "bucket")):
-        report = cluster.json("export", table, place)
-        cluster.atoll("import", report["path"], "--key", "pk", "--as", f"{table}-{copy}")
+        report = cluster.json("table", "export", table, place)
+        cluster.atoll("table", "import", report["path"], "--key", "pk", "--as", f"{table}-{copy}")
         assert scan(cluster, f"{table}-{copy}") == scan(cluster, table)
     next((cluster.directory / "folder").rglob("*.json.gz")).unlink()
-    assert "is not whole" in failure(cluster, "import", "folder", "--dry-run")
+    assert "is not whole" in failure(cluster, "table", "import", "folder", "--dry-run")
     assert len(gzip.decompress((cluster.directory / "all.jsonl.gz").read_bytes()).splitlines()) == 2
-    assert "--force" in failure(cluster, "export", table, "all.jsonl.gz")
+    assert "--force" in failure(cluster, "table", "export", table, "all.jsonl.gz")
 
-    cluster.atoll("export", table, "old.csv", "--where", "year < 1970", "--select", "name,pk")
+    cluster.atoll("table", "export", table, "old.csv", "--where", "year < 1970", "--select", "name,pk")
     with open(cluster.directory / "old.csv", newline="") as file:
         assert list(csv.reader(file)) == [["pk", "name"], ["a", 'I, "me"\n']]
-    piped = cluster.atoll("export", table, "-", "--format", "json", "--where", "name = 'x'").stdout
+    piped = cluster.atoll("table", "export", table, "-", "--format", "json", "--where", "name = 'x'").stdout
     assert json.loads(piped) == {"pk": "b", "year": 1980, "name": "x"}
-    failure(cluster, "export", table, "none.jsonl", "--where", "year <")
+    failure(cluster, "table", "export", table, "none.jsonl", "--where", "year <")
     assert list(cluster.directory.glob("none*")) == [] and staged(cluster) == []
     assert cluster.json("backups", table)["windows"] == []
 
     (window,) = cluster.json("backup", "on", table)["windows"]
     cluster.put(table, US, "b", year=1981)
     since = "%d.%06d" % divmod(window["earliestNs"] // 1000 + 1, 1_000_000)
-    change = json.loads(cluster.atoll("export", table, "-", "--since", since).stdout)
+    change = json.loads(cluster.atoll("table", "export", table, "-", "--since", since).stdout)
     assert (change["OldImage"]["year"], change["NewImage"]["year"]) == ({"N": "1980"}, {"N": "1981"})
 
 
@@ -147,11 +147,11 @@ def test_a_database_becomes_one_table_by_an_edited_mapping(cluster):
             INSERT INTO customers VALUES (1, 'Ada', 'secret');
             INSERT INTO orders VALUES (9, 1), (10, 1);
             INSERT INTO lines VALUES (9, 10, 0.1), (9, 2, 5);""")
-    cluster.atoll("import", "shop.db", "--write-mapping", "shop.yaml")
+    cluster.atoll("table", "import", "shop.db", "--write-mapping", "shop.yaml")
     mapping = cluster.directory / "shop.yaml"
     mapping.write_text(mapping.read_text().replace("password: string", "password: skip"))
-    assert "there is a file" in failure(cluster, "import", "shop.db", "--write-mapping", "shop.yaml")
-    assert cluster.json("import", "shop.db", "--mapping", "shop.yaml")["items"] == 5
+    assert "there is a file" in failure(cluster, "table", "import", "shop.db", "--write-mapping", "shop.yaml")
+    assert cluster.json("table", "import", "shop.db", "--mapping", "shop.yaml")["items"] == 5
 
     def query(name, value, **more):
         return cluster.client(US).query(
@@ -163,7 +163,7 @@ def test_a_database_becomes_one_table_by_an_edited_mapping(cluster):
     wait_until(
         lambda: [i["id"]["N"] for i in query("GSI1PK", "customers#1", IndexName="GSI1")] == ["9", "10"],
         what="the customer's orders in the index")
-    assert "--into shop" in failure(cluster, "import", "shop.db")
+    assert "--into shop" in failure(cluster, "table", "import", "shop.db")
 
 
 def test_rows_are_put_into_a_table_and_what_is_refused_is_told(cluster):
@@ -172,7 +172,7 @@ def test_rows_are_put_into_a_table_and_what_is_refused_is_told(cluster):
     cluster.put(table, US, "1", name="old")
     cluster.put(table, US, "stays")
     (cluster.directory / "people.csv").write_text("pk,name\n1,Ada\n,Nobody\n2,Bo,x\n3,Cy\n3,Cy\n")
-    done = cluster.atoll("import", "people.csv", "--into", table, check=False)
+    done = cluster.atoll("table", "import", "people.csv", "--into", table, check=False)
     assert done.returncode == 2, done
     for line in ("3 of 5 rows became no item", r"pk of the key is missing +line 3",
                  r"not 2 fields.* line 4", r"the key of an earlier row.* line 6", "2 items put"):
@@ -191,7 +191,7 @@ def test_ctrl_c_tells_what_goes_on(cluster):
     cluster.fault("pause-replication", US, EU)
     try:
         process = subprocess.Popen(
-            [BINARY, "restore", table, "--to", "now", "--replica", EU], cwd=cluster.directory,
+            [BINARY, "backup", "restore", table, "--to", "now", "--replica", EU], cwd=cluster.directory,
             env=cluster.environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         assert process.stdout.readline().startswith("restoring")
         assert process.stdout.readline().startswith(f"{table}-restored in {US}: 1 item")

@@ -173,7 +173,7 @@ def test_points_in_time_outlive_a_split_a_lost_disk_and_their_table(cluster):
     keep(cluster, table)
     states = []
     for round, mishap in enumerate([
-        lambda: cluster.atoll("partitions", "split", table, "--partition", 1, "--region", US),
+        lambda: cluster.atoll("partition", "split", table, "--partition", 1, "--region", US),
         lambda: cluster.fault("restart", "us-east-1-a", "--wipe"),
         lambda: None,
     ]):

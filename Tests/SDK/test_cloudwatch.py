@@ -236,7 +236,7 @@ def test_data_raise_an_alarm_whose_topic_is_an_address(cluster, subscriber):
     watch = cluster.client(US, service="cloudwatch")
     watch.put_metric_alarm(**alarm(name, Period=10, AlarmActions=[TOPIC]))
     assert f"messages for {TOPIC} go to nobody" in cluster.atoll("alarms").stdout
-    cluster.atoll("alarms", "route", "on-call", f"{address}/sns")
+    cluster.atoll("alarm", "route", "on-call", f"{address}/sns")
     # For each period from the last one on, however long the machine stalls.
     watch.put_metric_data(Namespace="Shop", MetricData=[
         {"MetricName": name, "Value": 11, "StorageResolution": 1,
@@ -251,7 +251,7 @@ def test_data_raise_an_alarm_whose_topic_is_an_address(cluster, subscriber):
     assert f"alarm {name} in {US} is ALARM" in cluster.output()
     (row,) = [line for line in cluster.atoll("alarms").stdout.splitlines() if name in line]
     assert row.split()[:3] == [US, name, "ALARM"] and f"Sum {name} > 10, 1 of 1 × 10 s" in row
-    cluster.atoll("alarms", "route", "on-call", "--remove")
+    cluster.atoll("alarm", "route", "on-call", "--remove")
 
 
 def test_actions_that_fail_say_so(cluster, subscriber):
@@ -263,7 +263,7 @@ def test_actions_that_fail_say_so(cluster, subscriber):
     elsewhere, broken = actions(watch, name)
     assert elsewhere.startswith("Failed to execute") and "no address stands for it" in elsewhere
     assert broken.startswith("Failed to execute") and "status 500" in broken
-    done = cluster.atoll("alarms", "route", "*", "http://example.com/", check=False)
+    done = cluster.atoll("alarm", "route", "*", "http://example.com/", check=False)
     assert done.returncode == 1 and "no address on this machine" in done.stderr
 
 
@@ -303,7 +303,7 @@ def test_alarms_and_routes_outlast_a_stop_and_not_a_fresh_start(cluster):
     watch.put_metric_alarm(**alarm(name))
     watch.set_alarm_state(AlarmName=name, StateValue="OK", StateReason="a drill")
     watch.put_dashboard(DashboardName=name, DashboardBody='{"widgets": []}')
-    cluster.atoll("alarms", "route", "kept", "http://localhost:9/")
+    cluster.atoll("alarm", "route", "kept", "http://localhost:9/")
     cluster.stop()
     cluster.start()
     assert watch.get_dashboard(DashboardName=name)["DashboardBody"] == '{"widgets": []}'

@@ -113,7 +113,7 @@ def test_a_run_keeps_its_traffic_and_a_region_without_prices_is_not_free(cluster
 def test_after_a_change_of_scale_nothing_is_known_until_a_request_comes(cluster):
     """The last of the file: what the others look at is gone then."""
     pathlib.Path(cluster.topology).write_text(regions_text(US, EU, capacity="x0.5"))
-    cluster.atoll("apply")
+    cluster.atoll("cluster", "apply")
     text = cluster.atoll("cost").stdout
     assert "unknown" in text and "'capacity' was changed" in text and "$" not in text
     assert cluster.json("cost")["total"]["dollars"] is None

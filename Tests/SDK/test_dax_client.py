@@ -329,7 +329,7 @@ def test_what_a_batch_leaves_can_be_sent_again(cluster, dax, db):
 
     def capacity(scale):
         pathlib.Path(cluster.topology).write_text(f"{TOPOLOGY}capacity: {scale}\n")
-        cluster.atoll("apply")
+        cluster.atoll("cluster", "apply")
 
     # A burst of three requests, and one more in 100 seconds.
     capacity("×0.01")

@@ -164,12 +164,12 @@ def test_caches_follow_the_file_snapshots_and_starts(cluster_factory):
 
     first, file = pids(cluster), pathlib.Path(cluster.topology)
     file.write_text(topology(HOME, OTHER, dax="{nodes: 2}"))
-    cluster.atoll("apply", file)
+    cluster.atoll("cluster", "apply", file)
     wait_until(lambda: [n["state"] for c in cluster.dax() for n in c["nodes"]] == ["ready"] * 5)
     assert pids(cluster)[:1] == first
     leaving = pids(cluster, region=OTHER)
     file.write_text(topology(HOME, dax="{nodes: 1}"))
-    cluster.atoll("apply", file)
+    cluster.atoll("cluster", "apply", file)
     wait_until(lambda: not any(map(is_running, leaving)))
     assert [(c["name"], len(c["nodes"])) for c in cluster.dax()] == [("cache", 1), ("shop", 1)]
 

@@ -1,4 +1,4 @@
-"""`atoll up --record`: what clients asked and replicas did, as `atoll check` judges it."""
+"""`atoll up --record`: what clients asked and replicas did, as `atoll history check` judges it."""
 import json
 import os
 import pathlib
@@ -30,7 +30,7 @@ class RecordedCluster(Cluster):
             return [json.loads(line) for line in file]
 
     def check(self, *files, **options):
-        return self.atoll("check", *(files or [self.recording]), **options)
+        return self.atoll("history", "check", *(files or [self.recording]), **options)
 
 
 @pytest.fixture
@@ -383,7 +383,7 @@ def test_a_history_goes_on_while_nodes_come_and_go():
             cluster.atoll("node", "add", US, timeout=240)
             cluster.atoll("node", "remove", f"{US}-a", timeout=240)
         (cluster.directory / "more.yaml").write_text(regions_text(*REGIONS))
-        assert "a history is recorded" in cluster.atoll("apply", "more.yaml", check=False).stdout
+        assert "a history is recorded" in cluster.atoll("cluster", "apply", "more.yaml", check=False).stdout
         cluster.stop()
         assert cluster.state["historyGap"] is None
         assert any(event["type"] == "final" for event in cluster.events(cluster.recording / f"{US}-b.jsonl"))

@@ -239,7 +239,7 @@ def test_nodes_learn_of_keys_of_kms(far):
 
 
 def test_what_takes_one_machine_is_refused(far):
-    for command in ("node add us-east-1", "snapshot save now", "backup orders"):
+    for command in ("node add us-east-1", "snapshot save now", "backup create orders"):
         done = far.atoll(*command.split(), check=False)
         assert done.returncode == 1 and "run on other hosts" in done.stderr, done
     recovery = {"PointInTimeRecoveryEnabled": False}

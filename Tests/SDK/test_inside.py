@@ -153,7 +153,7 @@ def test_no_file_tells_an_item_and_all_come_back(closed):
     client.update_continuous_backups(
         TableName="hidden", PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
     put(closed, "hidden", 1)
-    assert "new files are encrypted" in closed.atoll("keys", "rotate").stdout
+    assert "new files are encrypted" in closed.atoll("key", "rotate").stdout
     put(closed, "hidden", 2)
     backup = client.create_backup(TableName="hidden", BackupName="kept")["BackupDetails"]["BackupArn"]
     wait_until(lambda: client.describe_backup(BackupArn=backup)["BackupDescription"][

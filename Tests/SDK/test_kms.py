@@ -21,7 +21,7 @@ def cluster():
 
 def scale(cluster, time):
     (cluster.directory / "topology.yaml").write_text(TEXT + f"time: {time}\n")
-    cluster.atoll("apply", "topology.yaml")
+    cluster.atoll("cluster", "apply", "topology.yaml")
 
 
 def kms(cluster, region=US):

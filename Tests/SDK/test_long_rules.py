@@ -19,7 +19,7 @@ def cluster():
 def scale(cluster, time):
     """Changes the scale while the cluster runs, so that no test races with a deadline."""
     (cluster.directory / "next.yaml").write_text(TEXT + f"time: {time}\n")
-    cluster.atoll("apply", "next.yaml")
+    cluster.atoll("cluster", "apply", "next.yaml")
 
 
 def test_a_denied_replica_catches_up_in_time_and_goes_on_alone_after_20_hours(cluster):

@@ -100,7 +100,7 @@ def test_nodes_are_added_removed_and_replaced_under_load_and_no_request_fails(cl
     cluster.start()
     assert {node["name"]: node["port"] for node in cluster.nodes()} == ports
     assert "4 as they were left, not 3" in cluster.output()
-    assert [row["steps"] for row in cluster.json("plan")["differences"]] == [f"{B2} leaves"]
+    assert [row["steps"] for row in cluster.json("cluster", "plan")["differences"]] == [f"{B2} leaves"]
     assert set(load.check()) == KEYS
 
 
@@ -147,7 +147,7 @@ def test_a_change_outlives_its_command_the_new_node_the_old_one_and_the_supervis
         wait_until(lambda: not any(map(is_running, processes)), 30, "the end of all processes")
         assert f"leaving {B} " in (cluster.cluster_directory / "charter").read_text()
         cluster.start()
-        assert change(cluster, "wait")["resumed"]
+        assert change(cluster, "cluster", "wait")["resumed"]
         load.go_on()
     assert holders(cluster) == [[A, B2, C]] * 8 and names(cluster) == [A, B2, C]
     assert set(load.check()) == KEYS
@@ -163,7 +163,7 @@ def test_a_change_outlives_the_leader_of_the_catalog(cluster):
         killed = wait_until(leader, 60, "a leader outside zone b")
         cluster.atoll("heal", "f1")
         os.kill(cluster.node(killed)["pid"], signal.SIGKILL)
-        report = json.loads(cluster.atoll("wait", "--json", check=False, timeout=240).stdout)["change"]
+        report = json.loads(cluster.atoll("cluster", "wait", "--json", check=False, timeout=240).stdout)["change"]
         assert report["failures"] == [] and report["moves"][0]["moved"] > 0, report
         load.go_on()
     assert any(B2 in nodes for nodes in holders(cluster)) and set(load.check()) == KEYS
@@ -179,7 +179,7 @@ def test_a_new_node_that_does_not_last_is_given_up_and_the_old_one_stays(cluster
             killed = pid(cluster, B2, besides=killed)
             os.kill(killed, signal.SIGKILL)
         cluster.atoll("heal", "f1")
-        done = cluster.atoll("wait", "--json", check=False, timeout=240)
+        done = cluster.atoll("cluster", "wait", "--json", check=False, timeout=240)
         report = json.loads(done.stdout)["change"]
         assert done.returncode == 1 and f"{B2} has not joined" in report["failures"][0], report
         load.go_on()

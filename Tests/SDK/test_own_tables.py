@@ -1,4 +1,4 @@
-"""`atoll tables create`: tables from the files of AWS's tools."""
+"""`atoll table create`: tables from the files of AWS's tools."""
 import json
 
 import pytest
@@ -46,13 +46,13 @@ def cluster():
 
 
 def made(cluster, *files, **options):
-    done = cluster.atoll("tables", "create", *files, "--json", **options)
+    done = cluster.atoll("table", "create", *files, "--json", **options)
     return {table["name"]: table["result"] for table in json.loads(done.stdout)["tables"]}
 
 
 def test_a_template_becomes_tables(cluster):
     (cluster.directory / "template.yaml").write_text(TEMPLATE)
-    failed = cluster.atoll("tables", "create", "template.yaml", check=False)
+    failed = cluster.atoll("table", "create", "template.yaml", check=False)
     assert failed.returncode == 1 and "--parameter Stage=VALUE" in failed.stderr
     assert cluster.client(US).list_tables()["TableNames"] == []
 
@@ -104,7 +104,7 @@ def test_a_table_that_differs_is_told_before_any_is_made(cluster):
     (cluster.directory / "changed.yaml").write_text(
         changed.replace("TableName: audit", "TableName: another"))
     failed = cluster.atoll(
-        "tables", "create", "changed.yaml", "--parameter", "Stage=dev", check=False)
+        "table", "create", "changed.yaml", "--parameter", "Stage=dev", check=False)
     assert failed.returncode == 1
     assert "index by-date is placed (N) with KEYS_ONLY there, and placed (S)" in failed.stderr
     assert "another" not in cluster.client(US).list_tables()["TableNames"]

@@ -489,7 +489,7 @@ def test_a_boundary_and_a_session_policy_narrow_and_never_widen(cluster, table):
 def test_a_policy_with_a_mistake_is_not_taken(cluster, table):
     user = cluster.user(allow("GetItem"))
     mistyped = cluster.file(policy(allow("*", "*", {"StringEqual": {"aws:username": "x"}})))
-    done = cluster.atoll("keys", "add", user.name, "--policy", mistyped, check=False)
+    done = cluster.atoll("key", "add", user.name, "--policy", mistyped, check=False)
     assert done.returncode == 1 and "StringEqual" in done.stderr
     assert may_read(user, table) and not may(user.db.list_tables)
 

@@ -44,7 +44,7 @@ def route(cluster):
 
 def apply(cluster, settings, **options):
     pathlib.Path(cluster.topology).write_text(topology(settings))
-    return cluster.atoll("apply", **options)
+    return cluster.atoll("cluster", "apply", **options)
 
 
 def look_up(cluster, name=GLOBAL, source="127.0.0.1"):
@@ -214,7 +214,7 @@ def test_regions_that_join_or_leave_get_no_clients(cluster_factory):
     assert answer() in ADDRESSES.values()
     cluster.atoll("route", "on", US)
     cluster.heal()
-    cluster.atoll("wait")
+    cluster.atoll("cluster", "wait")
     assert answer() == address
 
     # It cannot hand this over, and so does not get to its end.

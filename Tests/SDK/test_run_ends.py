@@ -150,7 +150,7 @@ def test_the_latest_run_stays_the_latest(tmp_path):
     assert "x-2/report.html" in atoll(place, "report", "x").stdout
     (place / "runs/by-hand-1").mkdir()
     (place / "runs/by-hand-1/report.json").write_bytes((place / "runs/x-1/report.json").read_bytes())
-    assert atoll(place, "replay", "--save", "film.json").returncode == 0
+    assert atoll(place, "replay", "--output", "film.json").returncode == 0
     assert json.loads((place / "film.json").read_text())["title"] == "x, seed 2"
     for name in ("x-1", "x-2"):
         (place / "runs" / name / "report.json").unlink()

@@ -263,9 +263,9 @@ def test_a_session_needs_its_token_and_ends(cluster):
 def test_whoever_is_removed_is_refused_at_the_next_request(cluster):
     for key in (cluster.user(allow("ListTables")), cluster.session(cluster.role(allow("ListTables")))):
         key.db.list_tables()
-        cluster.atoll("keys", "remove", key.name)
+        cluster.atoll("key", "remove", key.name)
         assert error_of(key.db.list_tables) == UNKNOWN
-    assert cluster.atoll("keys", "remove", key.name, check=False).returncode == 1
+    assert cluster.atoll("key", "remove", key.name, check=False).returncode == 1
 
 
 @pytest.mark.parametrize("service, operation", [
@@ -299,10 +299,10 @@ def test_commands_on_items_need_no_key(cluster):
     table = cluster.new_table()
     cluster.atoll("sql", f"INSERT INTO \"{table}\" VALUE {{'pk': 'a', 'v': 'by a tool'}}")
     assert "by a tool" in cluster.atoll("sql", f'SELECT * FROM "{table}"').stdout
-    cluster.atoll("export", table, "items.jsonl")
-    cluster.atoll("import", "items.jsonl", "--key", "pk", "--as", f"{table}-imported")
-    cluster.atoll("backup", table, "--name", "kept")
-    cluster.atoll("restore", "--from", "kept", "--as", f"{table}-restored")
+    cluster.atoll("table", "export", table, "items.jsonl")
+    cluster.atoll("table", "import", "items.jsonl", "--key", "pk", "--as", f"{table}-imported")
+    cluster.atoll("backup", "create", table, "--name", "kept")
+    cluster.atoll("backup", "restore", "--from", "kept", "--as", f"{table}-restored")
     for copy in ("imported", "restored"):
         assert cluster.items(f"{table}-{copy}", US) == {"a": {"pk": "a", "v": "by a tool"}}
     assert cluster.json("status")["gateway"]["state"] == "ready"
@@ -431,11 +431,11 @@ def test_a_file_that_is_spoilt_or_open_to_others_changes_nothing(small):
 def test_a_loaded_file_takes_the_place_of_all_keys(small):
     former, root = small.user(), {"key": small.root.id, "secret": small.root.secret}
     team = {"root": root, "users": {"ann": {"key": "ann", "secret": "of-ann", "boundry": {}}}}
-    done = small.atoll("keys", "load", small.file(team, "team"), check=False)
+    done = small.atoll("key", "load", small.file(team, "team"), check=False)
     assert done.returncode == 1 and "user ann: unknown 'boundry'" in done.stderr
     former.db.list_tables()
     del team["users"]["ann"]["boundry"]
-    small.atoll("keys", "load", small.file(team, "team"))
+    small.atoll("key", "load", small.file(team, "team"))
     former.but(AccessKeyId="ann", SecretAccessKey="of-ann").db.list_tables()
     assert error_of(former.db.list_tables) == UNKNOWN
 
@@ -444,7 +444,7 @@ def test_keys_outlive_the_cluster_and_can_be_changed_while_it_is_down(small):
     kept, removed = small.user(), small.user()
     small.atoll("down")
     small.process.wait(30)
-    small.atoll("keys", "remove", removed.name)
+    small.atoll("key", "remove", removed.name)
     added = small.user()
     small.start()
     for key in (small.root, kept, added):

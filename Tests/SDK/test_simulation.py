@@ -121,7 +121,7 @@ def test_a_failure_is_told_shrunk_and_replayed(tmp_path):
 def test_a_history_can_be_judged_again(tmp_path):
     folder = tmp_path / "recording"
     assert sim("--seed", 3, "--for", "5s", "--record", folder).returncode == 0
-    checked = subprocess.run([str(BINARY), "check", str(folder)], capture_output=True, text=True)
+    checked = subprocess.run([str(BINARY), "history", "check", str(folder)], capture_output=True, text=True)
     assert checked.returncode == 0, checked.stdout + checked.stderr
     assert "would be lost" in sim("--seed", 4, "--record", folder).stderr
 

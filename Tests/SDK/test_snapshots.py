@@ -93,7 +93,7 @@ def test_a_running_cluster_is_put_back_again_and_again(seeded):
     # What is numbered anew is not taken for old.
     seeded.put("music", HOME, "k1", team="new")
     seeded.wait_for_item("music", OTHER, "k1", {"team": "new"}, 60)
-    assert [entry["name"] for entry in seeded.json("snapshot", "list")["snapshots"]] == ["seed"]
+    assert [entry["name"] for entry in seeded.json("snapshots")["snapshots"]] == ["seed"]
 
 
 def test_a_backlog_stays_until_its_fault_is_healed(seeded):

@@ -74,11 +74,11 @@ def cut(cluster, table, region=US, index=None):
 
 
 def split(cluster, table, *options):
-    return cluster.json("partitions", "split", table, *options)
+    return cluster.json("partition", "split", table, *options)
 
 
 def merge(cluster, table, *options):
-    return cluster.json("partitions", "merge", table, *options)
+    return cluster.json("partition", "merge", table, *options)
 
 
 def fill(client, table, items):

@@ -469,7 +469,7 @@ def test_bills_metrics_and_plans_know_a_strong_table(cluster):
     def plan(*regions):
         file = cluster.directory / "wished.yaml"
         file.write_text(regions_text(*regions, nodes=3, partitions_per_table=2))
-        done = cluster.atoll("plan", file, check=False)
+        done = cluster.atoll("cluster", "plan", file, check=False)
         return " ".join((done.stdout + done.stderr).split())
 
     assert "joins without tables" in plan(*REGIONS, "eu-west-1")
@@ -532,7 +532,7 @@ def test_a_described_strong_table_is_made_strong(cluster, tmp_path):
     described["TableName"] = copy = unique("copy")
     file = tmp_path / "table.json"
     file.write_text(json.dumps({"Table": described}, default=str))
-    cluster.atoll("tables", "create", file)
+    cluster.atoll("table", "create", file)
     made = cluster.client(NEAR).describe_table(TableName=copy)["Table"]
     assert made["MultiRegionConsistency"] == "STRONG"
     assert [each["RegionName"] for each in made["GlobalTableWitnesses"]] == [FAR]

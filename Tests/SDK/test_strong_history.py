@@ -1,4 +1,4 @@
-"""`atoll check` judges the recording of a strong table over all its regions."""
+"""`atoll history check` judges the recording of a strong table over all its regions."""
 import concurrent.futures
 import json
 
@@ -25,7 +25,7 @@ def test_a_recorded_strong_table_is_one_register_over_its_regions():
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(ask, REGIONS))
         cluster.stop()
-        report = json.loads(cluster.atoll("check", cluster.recording, "--json").stdout)
+        report = json.loads(cluster.atoll("history", "check", cluster.recording, "--json").stdout)
         checks = {each["check"]: each for each in report["checks"]}
         assert report["verdict"] == "good" and "linearizability" not in checks
         assert checks["across-regions"]["judged"] == checks["same-order"]["judged"] == 4

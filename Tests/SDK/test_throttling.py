@@ -163,7 +163,7 @@ def test_a_region_without_capacity_lags_until_capacity_is_switched_off(cluster):
     assert cluster.get(table, EU, US) is None
 
     pathlib.Path(cluster.topology).write_text(TEXT.replace("×0.01", "off"))
-    cluster.atoll("apply")
+    cluster.atoll("cluster", "apply")
     cluster.converged(table)
     for number in range(50):
         putter(client, table)(number)

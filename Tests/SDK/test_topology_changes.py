@@ -62,7 +62,7 @@ def test_what_can_change_hides_nothing(filled):
         regions_text(US, AP, EU, network="{zones: 1ms}"),
     ]:
         start(filled, text)
-        filled.atoll("wait")
+        filled.atoll("cluster", "wait")
         for region in (US, EU):
             items = filled.items("kept", region)
             assert set(items) == KEYS and {i["region"] for i in items.values()} == {US}
@@ -105,7 +105,7 @@ def test_regions_without_tables_are_free(filled):
     """A region may come and go, and the whole cluster may, while no table is there."""
     # It is not in all regions any more, so that a new one gets no replica.
     write(filled, regions_text(US, EU, SA))
-    filled.atoll("apply", "--without-replicas")
+    filled.atoll("cluster", "apply", "--without-replicas")
     start(filled, regions_text(US, EU, SA, AP))
     start(filled, regions_text(EU, US, SA))
     assert set(filled.items("kept", US)) == KEYS
@@ -148,11 +148,11 @@ def test_an_interrupted_first_start_binds_nobody(cluster_factory):
 def applied(cluster, text):
     """Edits the file and applies it; a probe of a busy machine may leave it unproved."""
     write(cluster, text)
-    planned = cluster.json("plan")["differences"]
-    report = json.loads(cluster.atoll("apply", "--json", check=False, timeout=240).stdout)
+    planned = cluster.json("cluster", "plan")["differences"]
+    report = json.loads(cluster.atoll("cluster", "apply", "--json", check=False, timeout=240).stdout)
     assert report["differences"] == planned and report["change"]["failures"] == [], report
     assert all(proof["ok"] for proof in report["change"]["proof"] if "→" not in proof["what"]), report
-    assert "nothing to change" in cluster.atoll("plan").stdout
+    assert "nothing to change" in cluster.atoll("cluster", "plan").stdout
     return [row["what"] for row in planned]
 
 
@@ -205,7 +205,7 @@ def test_links_clocks_and_defaults_change_without_a_restart(filled):
     ]:
         write(filled, text)
         for command in ("plan", "apply"):
-            done = filled.atoll(command, check=False)
+            done = filled.atoll("cluster", command, check=False)
             assert done.returncode == 1 and reason in done.stdout, done.stdout
     assert filled.control(f"{EU}-a", "status")["clock"]["offsetNs"] == 2_000_000_000
 
@@ -214,13 +214,13 @@ def test_links_that_cannot_be_probed_are_not_called_proved(cluster_factory):
     cluster = cluster_factory(text=regions_text(US, EU, network="{latency: 5ms}"))
     cluster.fault("region-down", EU)
     write(cluster, regions_text(US, EU, network="{latency: 9ms}"))
-    done = cluster.atoll("apply", check=False, timeout=240)
+    done = cluster.atoll("cluster", "apply", check=False, timeout=240)
     assert done.returncode == 2 and f"no answer of {EU}-a" in done.stdout, done.stdout
 
 
 def test_a_start_carries_out_what_was_edited(filled):
     start(filled, f"name: made-for-a-test\nregions: [{{name: {US}, nodes: 3}}]\nreplication-factor: 1\n")
-    report = filled.json("wait", timeout=240)["change"]
+    report = filled.json("cluster", "wait", timeout=240)["change"]
     assert report["state"] == "done", report
     assert [node["name"] for node in filled.nodes()] == [f"{US}-{zone}" for zone in "abc"]
     assert len(set(filled.leaders("kept", US).values())) > 1

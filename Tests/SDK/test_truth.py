@@ -171,7 +171,7 @@ def test_a_report_of_virtual_time_is_exact(tmp_path, name):
         assert way["changes"] == [len(measured.behind((way["from"], way["to"]), t)) for t in ends]
 
     checked = subprocess.run(
-        [BINARY, "check", "record", "--lww", "--staleness", "1h", "--json"], cwd=tmp_path,
+        [BINARY, "history", "check", "record", "--lww", "--staleness", "1h", "--json"], cwd=tmp_path,
         capture_output=True)
     found = figures_of_checks(checked.stdout)
     assert found["true conflicts"] == len(history.conflicts())
@@ -373,7 +373,7 @@ def test_commands_tell_what_clients_did(recorded):
 
     # The judge counts alike, and what is on disk does not begin again with the cluster.
     cluster.stop()
-    found = figures_of_checks(cluster.atoll("check", "record-1", "--json", check=False).stdout)
+    found = figures_of_checks(cluster.atoll("history", "check", "record-1", "--json", check=False).stdout)
     assert (found["true conflicts"], found["acknowledged writes overwritten"]) == (4, 4)
     cluster.start()
     check_counts(cluster, items)

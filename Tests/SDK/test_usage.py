@@ -81,7 +81,7 @@ def expect(cluster, name, value, statistic="Sum", region=EAST, **dimensions):
 def capacity(cluster, table):
     """What `atoll capacity` says once every node has answered in time."""
     def whole():
-        report = cluster.json("capacity", table, "--last", "10m")
+        report = cluster.json("capacity", table, "--since", "10m")
         return None if report["silentNodes"] else report
     return wait_until(whole, what="every node answering")
 
@@ -232,11 +232,11 @@ def test_refusals_are_told_with_their_reason_their_key_and_a_remedy(cluster):
     [refused], [part] = told["refusedKeys"], told["partitions"]
     assert (refused["key"], refused["writes"], refused["error"]) == ("big", 6, 0)
     assert (part["partition"], part["writesRefused"]) == (refused["partition"], 6)
-    text = cluster.atoll("capacity", "--last", "10m").stdout
+    text = cluster.atoll("capacity", "--since", "10m").stdout
     assert "6 writes refused: ProvisionedThroughputExceeded" in text
     assert f"--table-name {name} --billing-mode PAY_PER_REQUEST" in text
     for words, said in [(["nope"], "no table nope"), (["--region", "moon"], "no region moon"),
-                        (["--last", "x"], "--last")]:
+                        (["--since", "x"], "--since")]:
         done = cluster.atoll("capacity", *words, check=False)
         assert done.returncode == 1 and said in done.stderr
 
@@ -445,7 +445,7 @@ def test_usage_is_counted_while_capacity_is_off_and_errors_while_no_node_answers
     cluster.create_table("free")
     cluster.put("free", EAST, "k")
     capacity(cluster, "free")
-    text = cluster.atoll("capacity", "free", "--last", "10m").stdout
+    text = cluster.atoll("capacity", "free", "--since", "10m").stdout
     assert "capacity off" in text and '"capacity: real"' in text
     assert re.search(r"^  k +\d +0 +1 +0$", text, re.MULTILINE), text
 

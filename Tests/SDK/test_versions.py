@@ -1,4 +1,4 @@
-"""`atoll upgrade`, and today's binary beside that of an earlier commit."""
+"""`atoll cluster upgrade`, and today's binary beside that of an earlier commit."""
 import json
 import os
 import pathlib
@@ -65,7 +65,7 @@ def running(cluster):
 
 
 def upgrade(cluster, binary, *options):
-    report = cluster.json("upgrade", "--binary", binary, *options, timeout=600)
+    report = cluster.json("cluster", "upgrade", "--binary", binary, *options, timeout=600)
     assert report["done"] and report["program"]["build"] == about(binary)["build"], report
     told = {node: entry["build"] for entry in report["programs"] for node in entry["nodes"]}
     assert told == running(cluster)
@@ -75,7 +75,7 @@ def upgrade(cluster, binary, *options):
 def refusal(cluster, binary):
     """What an upgrade says that touches nothing."""
     before = cluster.processes()
-    done = cluster.atoll("upgrade", "--binary", binary, check=False)
+    done = cluster.atoll("cluster", "upgrade", "--binary", binary, check=False)
     assert done.returncode == 1 and cluster.processes() == before, done
     return done.stderr
 
@@ -134,7 +134,7 @@ def test_two_versions_serve_side_by_side_there_and_back(cluster_factory, earlier
         load.go_on(20)
         by_the_wipe = failures(load) - before
         # Both follow a split, and a move to a node of the first.
-        cluster.atoll("partitions", "split", "mixed", "--partition", 1, "--region", US, timeout=300)
+        cluster.atoll("partition", "split", "mixed", "--partition", 1, "--region", US, timeout=300)
         cluster.atoll("node", "replace", f"{US}-b", timeout=300, check=False)
         assert f"{US}-b" not in running(cluster) and running(cluster)[f"{US}-b2"] == builds[0]
         load.go_on(20)
@@ -159,7 +159,7 @@ def test_two_versions_serve_side_by_side_there_and_back(cluster_factory, earlier
 
     wait_until(lambda: indexed() == {(key, item["w"]) for key, item in expected.items()}, 60)
     cluster.stop()
-    assert json.loads(cluster.atoll("check", "recording", "--json").stdout)["finals"]
+    assert json.loads(cluster.atoll("history", "check", "recording", "--json").stdout)["finals"]
     # The other one starts on what both have written.
     cluster.binary, cluster.options = second, []
     cluster.start()
@@ -222,10 +222,10 @@ def test_capacity_and_a_binary_that_cannot_throttle_do_not_meet(cluster_factory,
     cluster = cluster_factory(text=text + "capacity: real\n")
     assert "cannot throttle" in refusal(cluster, earlier)
     pathlib.Path(cluster.topology).write_text(text)
-    cluster.atoll("apply")
-    cluster.atoll("upgrade", "--binary", earlier)
+    cluster.atoll("cluster", "apply")
+    cluster.atoll("cluster", "upgrade", "--binary", earlier)
     pathlib.Path(cluster.topology).write_text(text + "capacity: real\n")
-    refused = cluster.atoll("apply", check=False)
+    refused = cluster.atoll("cluster", "apply", check=False)
     assert refused.returncode == 1 and "cannot throttle" in refused.stdout + refused.stderr
 
 
@@ -255,7 +255,7 @@ def test_the_choice_outlives_restarts_and_the_file(cluster_factory, twin):
     cluster.create_table("kept")
     build = about(twin)["build"]
     others = cluster.processes()[:2]
-    told = cluster.atoll("upgrade", "--binary", twin).stdout
+    told = cluster.atoll("cluster", "upgrade", "--binary", twin).stdout
     assert told.count("✓") == 3 and "may have failed" not in told, told
     assert f"build {build}" in told and ": all nodes\n" in told and ": gateway, supervisor\n" in told
     assert cluster.processes()[:2] == others
@@ -284,7 +284,7 @@ def test_no_change_begins_between_two_steps(cluster_factory, twin):
     cluster = cluster_factory(text=regions_text(US, nodes=3))
     first = cluster.node(f"{US}-a")["pid"]
     upgrading = subprocess.Popen(
-        [BINARY, "upgrade", "--binary", twin], cwd=cluster.directory, env=cluster.environment,
+        [BINARY, "cluster", "upgrade", "--binary", twin], cwd=cluster.directory, env=cluster.environment,
         stdout=subprocess.DEVNULL)
     wait_until(lambda: not is_running(first), 60, "the first step")
     adding = cluster.atoll("node", "add", US, check=False, timeout=240)
@@ -317,7 +317,7 @@ def test_it_stops_at_the_first_node_that_fails_and_names_the_way_back(cluster_fa
     cluster.create_table("kept")
     others = [cluster.node(f"{US}-{letter}")["pid"] for letter in "bc"]
     broken = pretender(tmp_path, node="echo 'I am no node'; exit 1")
-    done = cluster.atoll("upgrade", "--binary", broken, "--json", check=False)
+    done = cluster.atoll("cluster", "upgrade", "--binary", broken, "--json", check=False)
     report = json.loads(done.stdout)
     assert done.returncode == 1 and not report["done"] and report["steps"] == []
     assert f"{US}-a ended while it started: exit status 1: I am no node" in done.stderr
@@ -325,7 +325,7 @@ def test_it_stops_at_the_first_node_that_fails_and_names_the_way_back(cluster_fa
     assert all(map(is_running, others))
     cluster.put("kept", US, "key", n=1)
     assert f"{US}-a does not run" in refusal(cluster, broken)
-    way_back = report["hint"].partition("To go back: atoll upgrade --binary ")[2].split()[0]
+    way_back = report["hint"].partition("To go back: atoll cluster upgrade --binary ")[2].split()[0]
     assert [step["nodes"] for step in upgrade(cluster, way_back)["steps"]] == [[f"{US}-a"]]
     assert set(running(cluster).values()) == {about(BINARY)["build"]}
     assert cluster.get("kept", US, "key") == {"pk": "key", "n": 1}

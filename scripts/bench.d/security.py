@@ -66,8 +66,8 @@ def start(stack, settings, work, place, name):
         f"regions: [{{name: {REGION}, nodes: 1}}]\nreplication-factor: 1\nsecurity: {DOORS[name]}\n")
     own = types.SimpleNamespace(binary=settings.binary, port_offset=settings.port_offset + 1000 * place)
     cluster = stack.enter_context(Cluster(own, str(topology)))
-    cluster.atoll("keys", "load", str(work / "keys.json"))
-    cluster.atoll("tables", "create", str(work / "table.json"))
+    cluster.atoll("key", "load", str(work / "keys.json"))
+    cluster.atoll("table", "create", str(work / "table.json"))
     cluster.read_state()
     pid = cluster.state["gatewayPid"]
     scheme = "https" if name == "TLS" else "http"

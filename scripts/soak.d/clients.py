@@ -1,7 +1,7 @@
 """Clients that write, read and compare items, each in a thread of its own.
 
 Every write carries a name in the attribute `w` that no other write has, so that the cluster's
-history tells whose version each answer showed; `atoll check` judges that history. Nothing is sent
+history tells whose version each answer showed; `atoll history check` judges that history. Nothing is sent
 twice: a second attempt would be another write of the same name.
 """
 import collections

@@ -75,12 +75,12 @@ class SoakCluster(Cluster):
         return [text for text in found if not text.startswith("gateway ended: killed by signal 9")]
 
     def judged_history(self):
-        """What `atoll check` says of all that was recorded, once the cluster has stopped."""
+        """What `atoll history check` says of all that was recorded, once the cluster has stopped."""
         done = subprocess.run(
-            [self.binary, "check", self.recording, "--json"], capture_output=True, text=True,
+            [self.binary, "history", "check", self.recording, "--json"], capture_output=True, text=True,
             check=False)
         if not done.stdout:
-            raise BenchError(f"atoll check failed: {done.stderr}")
+            raise BenchError(f"atoll history check failed: {done.stderr}")
         return json.loads(done.stdout)
 
 

@@ -1,6 +1,6 @@
 """A strong table in the first three regions, and its clients.
 
-`atoll check` judges each of its keys as one register over all regions. It knows versions by their
+`atoll history check` judges each of its keys as one register over all regions. It knows versions by their
 names only: what is in them is judged here, by a number that all regions count up.
 """
 import threading

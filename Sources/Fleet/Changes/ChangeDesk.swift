@@ -76,7 +76,7 @@ import Views
         }
         throw ClusterError(
             "another change is under way: \(change.title)",
-            hint: "Wait for its end: atoll wait"
+            hint: "Wait for its end: atoll cluster wait"
         )
     }
 
@@ -132,14 +132,14 @@ import Views
             await self.beginEdits(request)
         }
         if self.underWay != nil {
-            fleet.say("  that goes on while it serves; follow it: atoll wait")
+            fleet.say("  that goes on while it serves; follow it: atoll cluster wait")
         }
         for mismatch in fleet.charter.mismatches(with: fleet.file) {
             guard let region = mismatch.region, !fleet.charter.isEdited(region, in: fleet.file)
             else { continue }
             fleet.say(
                 "  \(mismatch.key): \(mismatch.made) as they were left, not \(mismatch.asked) "
-                    + "as the file says; see: atoll plan"
+                    + "as the file says; see: atoll cluster plan"
             )
         }
     }

@@ -33,7 +33,7 @@ import Topology
         guard self.file.tables.capacity != nil, !older.isEmpty else { return }
         self.refuse(
             "the binary of \(NameList.text(older, max: 4)) cannot throttle",
-            wayOut: "Give all nodes this one first: atoll upgrade"
+            wayOut: "Give all nodes this one first: atoll cluster upgrade"
         )
     }
 

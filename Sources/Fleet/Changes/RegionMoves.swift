@@ -111,7 +111,7 @@ import Views
         }
         guard !tables.isEmpty else { return try await self.dismiss(region) }
         self.watch(region, "handed over", left: tables.count, into: &round)
-        let back = "or keep \(region): put it back into the file, and atoll apply"
+        let back = "or keep \(region): put it back into the file, and atoll cluster apply"
         for table in tables {
             guard let own = await self.questions.describe(table, in: region),
                 own["TableStatus"] != "DELETING"

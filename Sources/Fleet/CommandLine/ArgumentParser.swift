@@ -33,6 +33,8 @@ public enum CommandRequest: Sendable {
     case run(ParsedCommand)
     /// Help for one command, or for all whose path starts with these words.
     case help([String])
+    /// The same, however long it is.
+    case manual([String])
 }
 
 /// A command line that cannot be understood; ends the process with status 2.
@@ -57,7 +59,7 @@ public struct ArgumentParser: Sendable {
         guard let first = words.first else { return .help([]) }
         if first == "--help" || first == "-h" { return .help([]) }
         if first == "--version" { return try self.parse(["version"]) }
-        if first == "help" { return .help(Array(words.dropFirst())) }
+        if first == "help" { return .manual(Array(words.dropFirst())) }
         let spec = try self.command(in: words)
         guard let spec else { return .help(Array(words.prefix { !$0.hasPrefix("-") })) }
         return try self.parse(Array(words.dropFirst(spec.path.count)), of: spec)
@@ -66,34 +68,37 @@ public struct ArgumentParser: Sendable {
     /// The command with the longest path that the words start with; nil when only help was asked
     /// for a group of commands.
     private func command(in words: [String]) throws(UsageError) -> CommandSpec? {
+        try self.checkFormerNames(words)
         let matches = self.commands.filter { words.starts(with: $0.path) }
-        let group = self.commands.filter { $0.path.count > 1 && $0.path[0] == words[0] }
+        let group = self.commands.verbs(of: words[0])
         if let spec = matches.max(by: { $0.path.count < $1.path.count }) {
             // People who write "atoll node" mean the group, and not the process of that name.
             let isOfProcess = words.count > 1 && words[1].hasPrefix("--") && words[1] != "--help"
             if !spec.isInternal || group.isEmpty || isOfProcess { return spec }
         }
-        try self.checkFormerNames(words)
         if group.isEmpty {
-            let known = self.commands.filter { !$0.isInternal }.map { $0.path[0] } + ["help"]
+            let known = self.commands.nouns + ["help"]
             throw UsageError(
                 "unknown command \"\(words[0])\"",
                 hint: self.didYouMean(words[0], known) + "\"atoll --help\" lists the commands."
             )
         }
-        let known = group.map { $0.path[1] }
+        let known = group.map(\.verb)
         let list = known.joined(separator: ", ")
+        let showing = self.commands.first { $0.name == words[0] + "s" }
+        let more =
+            (showing.map { "\"atoll \($0.name)\" shows what there is. " } ?? "")
+            + "\"atoll \(words[0]) --help\" explains each."
         guard words.count > 1 else {
             throw UsageError(
                 "\"atoll \(words[0])\" needs one of: \(list)",
-                hint: "\"atoll \(words[0]) --help\" explains each."
+                hint: more
             )
         }
         if words[1] == "--help" || words[1] == "-h" { return nil }
         throw UsageError(
             "unknown command \"\(words[0]) \(words[1])\"; known are: \(list)",
-            hint: self.didYouMean(words[1], known, prefix: words[0] + " ")
-                + "\"atoll \(words[0]) --help\" explains each."
+            hint: self.didYouMean(words[1], known, prefix: words[0] + " ") + more
         )
     }
 
@@ -169,7 +174,7 @@ public struct ArgumentParser: Sendable {
         let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         let name = String(parts[0])
         guard let option = spec.options.first(where: { $0.name == name }) else {
-            let known = spec.options.filter { !$0.isInternal }.map(\.name) + ["--help"]
+            let known = spec.shownOptions.map(\.name) + ["--help"]
             throw UsageError(
                 "\"atoll \(spec.name)\" has no option \"\(name)\"",
                 hint: self.didYouMean(name, known)

@@ -1,37 +1,23 @@
-/// Every command of `atoll`; help, the parser and the command table of the README come from here.
+/// The commands that start a cluster, or ask its supervisor.
 public enum CommandCatalog {
-    /// As ``CommandSpec/all(in:)`` reads them.
     public static let all = CommandSpec.all(
-        in: [lifecycle, changes, observation, faults, outages, files, processes].joined(
+        in: [lifecycle, changes, observation, faults, outages, files].joined(
             separator: "\n\n"
         )
     )
 
-    private static let cluster = """
-        --cluster NAME: which cluster, when several run here (default: the only one)
-        """
-    private static let json = "--json: print JSON for programs"
-    /// Options of whatever asks a cluster.
-    public static let clusterAndJSON = cluster + "\n" + json
+    private static let clusterAndJSON = CommonOptions.clusterAndJSON
     private static let target = """
         TARGET: a region, a zone (us-east-1/a), a node, or "all"
         """
     private static let duration = "--for DURATION: heal by itself after this time, such as 30s"
     private static let force = "--force: with --wipe: lose partitions for good, if need be"
-    private static let charter = """
-        --charter FILE: the cluster's charter: the numbers of its regions and nodes
-        """
-    private static let recording = """
-        --record FOLDER: write a part of a recording, behind what is there
-        --recording ID: what all its parts say in their first line
-        """
-    private static let offset = "--port-offset N: add N to every port of the topology"
 
     private static let reshaped = """
         TABLE: the table
         --partition N: which one, as "atoll partitions" numbers them
         --key KEY: or the one that has this partition key, or partition key|sort key
-        --index NAME: of this global index instead
+        --index INDEX: of this global index instead
         --region REGION: where (default: the first that has the table)
         """
 
@@ -46,7 +32,7 @@ public enum CommandCatalog {
         --snapshot SNAPSHOT: begin with the data and the topology of a snapshot: a name or a file
         --trust: with --snapshot: let its triggers run the commands that it names
         --cluster NAME: name of the cluster (default: the topology's)
-        --record FOLDER: write down what clients ask and replicas do, for "atoll check"
+        --record FOLDER: write down what clients ask and replicas do, for "atoll history check"
         ~ --history
         --listen ADDRESS: let others in, such as at 0.0.0.0 (default: this machine alone)
         --replication DELAY: changes wait so long before they are sent: aws, none, 400ms, \
@@ -56,7 +42,7 @@ public enum CommandCatalog {
         --traces ADDRESS: send OpenTelemetry traces to a collector here, by OTLP over HTTP
         --trace-share PERCENT: of the requests whose clients have not decided it (default 100%)
         --die-with-parent: stop when standard input closes
-        \(offset)
+        \(CommonOptions.offset)
         $ atoll up # three regions, nine nodes, in the foreground
         $ atoll up two-small --detach # a small cluster in the background
         $ atoll up one-region --cluster b --port-offset 1000 # beside another
@@ -68,47 +54,20 @@ public enum CommandCatalog {
         $ atoll up --traces http://localhost:4318 # each request's way, in Jaeger or the like
 
         down: stop a cluster; its data stays for the next start
-        \(cluster)
+        \(CommonOptions.cluster)
         --all: every cluster of this directory
         $ atoll down # stop the running cluster
 
-        snapshot save: keep the whole cluster as it is now, in one file; it serves on
-        SNAPSHOT: a name; or a file, which has a dot or a slash
-        \(clusterAndJSON)
-        $ atoll snapshot save seeded # to come back to
-        $ atoll snapshot save bug-4711.tar.zst # for a colleague
-
-        snapshot load: put the running cluster back to a snapshot; what it holds now is lost
-        SNAPSHOT: a name or a file
-        --trust: let its triggers run the commands that it names, although it was saved elsewhere
-        \(clusterAndJSON)
-        $ atoll snapshot load seeded # between two tests; the endpoints stay
-
-        snapshot list: the snapshots that have names here
-        \(json)
-        $ atoll snapshot list # when, of which cluster, and their files
-
-        snapshot delete: delete a snapshot
-        SNAPSHOT: a name or a file
-        $ atoll snapshot delete seeded # with its unpacked copy
-
-        upgrade: restart the nodes one by one with another binary, while they serve
+        cluster upgrade: restart the nodes one by one with another binary, while they serve
+        ~ upgrade
         --binary FILE: the Atoll that they are to run, a later or an earlier one; needed
         --only TARGET: a region, a zone (us-east-1/a) or a node (default: all)
         \(clusterAndJSON)
-        $ atoll upgrade --binary .build/release/atoll # after a build
-        $ atoll upgrade --binary new/atoll --only us-east-1-a # try it on one node first
-        $ atoll upgrade --binary old/atoll # go back
+        $ atoll cluster upgrade --binary .build/release/atoll # after a build
+        $ atoll cluster upgrade --binary new/atoll --only us-east-1-a # try it on one node first
+        $ atoll cluster upgrade --binary old/atoll # go back
         = they run it, and have caught up
         = it was refused, or stopped at a doubt
-
-        version: print the version, the build, and the formats that it reads and writes
-        \(json)
-        $ atoll version # print the version
-
-        operations: every operation of DynamoDB, and what it does here
-        --markdown: as docs/OPERATIONS.md has it
-        $ atoll operations # name, area, and whether it is here
         """
 
     private static let outcomes = """
@@ -144,21 +103,24 @@ public enum CommandCatalog {
         $ atoll node replace us-east-1-b # us-east-1-b2 takes its place
         \(outcomes)
 
-        plan: show what would change if the cluster were made what its topology file says
+        cluster plan: show what would change if the cluster were made what its topology file says
+        ~ plan
         \(wish)
-        $ atoll plan # after the file was edited
-        $ atoll plan five-regions # against another file
+        $ atoll cluster plan # after the file was edited
+        $ atoll cluster plan five-regions # against another file
         = it can be applied, or nothing differs
         = it would be refused
 
-        apply: make the cluster what its topology file says, while it serves
+        cluster apply: make the cluster what its topology file says, while it serves
+        ~ apply
         \(wish)
-        $ atoll apply # nodes, regions, links, clocks and settings
+        $ atoll cluster apply # nodes, regions, links, clocks and settings
         \(outcomes)
 
-        wait: follow the change of nodes or regions that is under way, or show the last one
+        cluster wait: follow the change of nodes or regions that is under way, or show the last one
+        ~ wait
         \(clusterAndJSON)
-        $ atoll wait # after Ctrl-C, or after "atoll up" with a changed file
+        $ atoll cluster wait # after Ctrl-C, or after "atoll up" with a changed file
         \(outcomes)
         """
 
@@ -168,24 +130,6 @@ public enum CommandCatalog {
         \(clusterAndJSON)
         $ atoll status # one screen about the cluster
         $ atoll status --partitions # who leads what
-
-        sql: ask tables in PartiQL, one region or all at once
-        [STATEMENT]: done, and that was it (default: a prompt, or what a pipe brings)
-        --region REGION: whom to ask (default: the first)
-        --file FILE: statements and commands, a semicolon between two
-        --watch TIME: repeat a SELECT every so often, such as 1s
-        --json: items as JSON, one a line
-        \(cluster)
-        $ atoll sql # a prompt with history and completion; \\? lists its commands
-        $ atoll sql "SELECT * FROM music WHERE artist = 'Nina Simone'" # one question
-        $ atoll sql "\\regions SELECT * FROM music" # every region's answer, side by side
-        $ atoll sql --file seed.sql --region eu-west-1 # what a file says
-
-        top: the whole cluster live in this terminal, to be watched and broken by single keys
-        --once: print it once, as text; also where there is no terminal
-        \(cluster)
-        $ atoll top # regions, replication, faults and events; ? shows the keys
-        $ atoll top --once # one look, as for a ticket
 
         lag: replication lag and backlog per table, source and destination
         --window DURATION: what arrived in the last 10s or 60s (default 60s)
@@ -221,30 +165,33 @@ public enum CommandCatalog {
         capacity: who used how many units against which limit, who was refused, and why
         [TABLE]: one table and its global indexes, by partition and key (default: all)
         --region REGION: only there (default: every region)
-        --last DURATION: how far back, up to 24h (default: 60s)
-        \(Self.clusterAndJSON)
+        --since DURATION: how far back, up to 24h (default: 60s)
+        ~ --last
+        \(clusterAndJSON)
         $ atoll capacity # all tables, in the last minute
-        $ atoll capacity orders --last 15m # its partitions and its hottest keys
+        $ atoll capacity orders --since 15m # its partitions and its hottest keys
 
         partitions: how tables are cut: ranges, sizes, heat, hottest keys, splits and merges
         [TABLE]: one table, with its global indexes (default: all)
         --region REGION: only there (default: every region)
-        \(Self.clusterAndJSON)
+        \(clusterAndJSON)
         $ atoll partitions # all tables in all regions
         $ atoll partitions music --region eu-west-1 # each region cuts a table in its own way
 
-        partitions split: cut a partition in two while it serves, and wait until that is done
+        partition split: cut a partition in two while it serves, and wait until that is done
+        ~ partitions split
         \(Self.reshaped)
         --at KEY: split just before this key (default: in the middle of the bytes)
-        \(Self.clusterAndJSON)
-        $ atoll partitions split music --partition 2 # into halves
-        $ atoll partitions split music --at "Nina Simone|M" # an item collection, by its sort key
-        $ atoll partitions split music --index by-year --key 1965 # a global index
+        \(clusterAndJSON)
+        $ atoll partition split music --partition 2 # into halves
+        $ atoll partition split music --at "Nina Simone|M" # an item collection, by its sort key
+        $ atoll partition split music --index by-year --key 1965 # a global index
 
-        partitions merge: make one of a partition and the next, and wait until that is done
+        partition merge: make one of a partition and the next, and wait until that is done
+        ~ partitions merge
         \(Self.reshaped)
-        \(Self.clusterAndJSON)
-        $ atoll partitions merge music --partition 2 # the second and the third
+        \(clusterAndJSON)
+        $ atoll partition merge music --partition 2 # the second and the third
 
         dax: the caches: nodes, hits and misses, ages, and which items are stale
         --region REGION: only there (default: every region)
@@ -305,13 +252,14 @@ public enum CommandCatalog {
         \(clusterAndJSON)
         $ atoll alarms # state, latest value, and what each does without data
 
-        alarms route: have an address on this machine stand for an action of alarms
+        alarm route: have an address on this machine stand for an action of alarms
+        ~ alarms route
         ACTION: an ARN such as that of an SNS topic, its last part, or '*' for all others
         [ADDRESS]: http://localhost:PORT/PATH, which is posted what SNS would post
         --remove: in place of an address: nobody is told any more
         \(clusterAndJSON)
-        $ atoll alarms route on-call http://localhost:9000/alarms # a topic, by its name
-        $ atoll alarms route on-call --remove # no more
+        $ atoll alarm route on-call http://localhost:9000/alarms # a topic, by its name
+        $ atoll alarm route on-call --remove # no more
 
         diff: compare all regions, down to the keys that differ; clients may write on
         ~ verify
@@ -387,7 +335,7 @@ public enum CommandCatalog {
         A: a region
         [B]: another region (default: all others)
         --one-way: only from A to B
-        --table NAME: only this table (default: all); may be repeated
+        --table TABLE: only this table (default: all); may be repeated
         \(duration)
         \(clusterAndJSON)
         $ atoll fault pause-replication us-east-1 # nothing leaves or arrives
@@ -395,7 +343,7 @@ public enum CommandCatalog {
 
         fault deny-replication: take a region's replicas their permission; after 20h it is for good
         REGION: a region
-        --table NAME: only this table (default: all); may be repeated
+        --table TABLE: only this table (default: all); may be repeated
         \(duration)
         \(clusterAndJSON)
         $ atoll fault deny-replication eu-west-1 --for 19h # mended in time: all catches up
@@ -414,7 +362,7 @@ public enum CommandCatalog {
         --shape SHAPE: refuse, silent, errors or slow; needed
         \(outage)
         --operations NAME,NAME: of errors: only these, such as PutItem,Query
-        --table NAME: of errors: only requests for this table
+        --table TABLE: of errors: only requests for this table
         --share PERCENT: of errors: only so many of the requests, by chance
         \(duration)
         \(clusterAndJSON)
@@ -458,65 +406,7 @@ public enum CommandCatalog {
 
         topology show: print a topology with every default filled in
         [TOPOLOGY]: a file, or a name (default three-regions)
-        \(json)
+        \(CommonOptions.json)
         $ atoll topology show five-regions # nodes, ports, round trips
-        """
-
-    private static let processes = """
-        (node): run one replica node ("atoll up" starts these)
-        --topology FILE: the topology; needed
-        --node NAME: which of its nodes; needed
-        --data DIR: where its data lives; needed
-        --bootstrap: first start of a new cluster, or of a node that joins one
-        --cluster NAME: the cluster's name (default atoll)
-        \(charter)
-        \(recording)
-        --replication DELAY: as for "atoll up"
-        --time FACTOR: as for "atoll up"
-        --traces ADDRESS: as for "atoll up"
-        --functions DIR: where functions of triggers are defined by name
-        --together: all nodes were dead: elect at once, and replicate only when told to
-        --vault DIR: where archives and backups are kept
-        --cluster-key FILE: by which nodes know each other, where the inside is closed
-        --storage-keys FILE: what its data are encrypted with, where the topology says so
-        --listen ADDRESS: where other hosts are let in, if the topology names any
-        --founding NAME: only nodes that have the same are of its cluster
-        --clock-origin NS: added to the monotonic clock, so that hosts have the same
-        --last-start N: refuse data that count fewer starts and stops
-        --die-with-parent: end when standard input closes
-        \(offset)
-        $ atoll node --topology t.yaml --node us-east-1-a --data /tmp/a --bootstrap # one node by \
-        hand
-
-        (dax-node): run one node of a DAX cluster ("atoll up" starts these)
-        FILE: the cluster's nodes, ports and times to live, as JSON
-        --place N: which of its nodes; needed
-        --die-with-parent: end when standard input closes
-        $ atoll dax-node cache.json --place 0 # one node by hand
-
-        (job): copy, restore, export or import a table ("atoll up" starts it)
-        FILE: what is to be done, as JSON
-        $ atoll job order.json # prints its progress and its result as lines of JSON
-
-        (terminal-guardian): give a terminal back when "atoll top" was killed
-        --modes DIGITS: how it was found
-        $ atoll terminal-guardian --modes 00 # "atoll top" starts one
-
-        (gateway): run the gateway ("atoll up" starts it)
-        --topology FILE: the topology; needed
-        \(recording)
-        --listen ADDRESS: as for "atoll up"
-        --traces ADDRESS: as for "atoll up"
-        --trace-share PERCENT: as for "atoll up"
-        --global-endpoint VALUE: as for "atoll up"
-        --routes JSON: which regions are switched off, and whether health checks run
-        --endpoints JSON: endpoint faults that are in force from the start
-        --keys FILE: who may ask, where the topology has signatures checked
-        --audit FILE: where calls are written down, where the topology asks for that
-        --certificates FOLDER: where they are kept, or made, where the topology has TLS
-        \(charter)
-        --die-with-parent: end when standard input closes
-        \(offset)
-        $ atoll gateway --topology t.yaml # the gateway by hand
         """
 }

@@ -19,6 +19,9 @@ public struct CommandSpec: Sendable {
         public var formerNames: [String] = []
         /// Given by other commands; absent from help.
         public var isInternal: Bool
+
+        /// `--for DURATION`.
+        var synopsis: String { self.name + (self.value.map { " " + $0 } ?? "") }
     }
 
     /// A command line that works as printed, and what it is for.
@@ -39,20 +42,42 @@ public struct CommandSpec: Sendable {
     public var formerNames: [String] = []
     /// Takes a program and its words behind `--`.
     public var runsProgram = false
-    /// Needs no cluster; help lists it apart.
-    public var isOfLaboratory = false
     /// Started by other commands; absent from the list of commands.
     public var isInternal: Bool
 
     public var name: String { self.path.joined(separator: " ") }
 
+    /// What is done to the noun; empty where the command is one word.
+    public var verb: String { self.path.dropFirst().first ?? "" }
+
+    /// `fault slow A B`.
+    var synopsis: String {
+        (self.path + self.positionals.map { $0.isOptional ? "[\($0.name)]" : $0.name })
+            .joined(separator: " ")
+    }
+
+    var shownOptions: [Option] { self.options.filter { !$0.isInternal } }
+
     /// `atoll fault slow A B [options]`.
     public var usage: String {
-        var words = ["atoll"] + self.path
-        words += self.positionals.map { $0.isOptional ? "[\($0.name)]" : $0.name }
+        var words = ["atoll", self.synopsis]
         if !self.options.isEmpty { words.append("[options]") }
         if self.runsProgram { words.append("[-- PROGRAM …]") }
         return words.joined(separator: " ")
+    }
+}
+
+extension [CommandSpec] {
+    /// Those that people write.
+    var shown: Self { self.filter { !$0.isInternal } }
+
+    /// What can be done to a noun.
+    func verbs(of noun: String) -> Self { self.filter { $0.path[0] == noun && $0.path.count > 1 } }
+
+    /// The first words, each once, in order.
+    var nouns: [String] {
+        var seen: Set<String> = []
+        return self.shown.map { $0.path[0] }.filter { seen.insert($0).inserted }
     }
 }
 

@@ -1,77 +1,135 @@
 import Topology
 
 /// Help for people, made from the same specifications that the parser reads.
+///
+/// `--help` fits a screen, so specifications name first what is needed most; `atoll help` is whole.
 public struct HelpText {
-    public var commands: [CommandSpec]
-    public var style: TextStyle
+    public static let screenRows = 24
+    static let purpose = "a DynamoDB-compatible, multi-region cluster that you can break on purpose"
+    static let exits = "0 done, 1 failed, 2 not understood, or not decided by a check"
+
+    /// What does nine tenths of the work; these alone may be verbs without a noun.
+    private static let daily = [
+        ("up", "start a cluster: three regions, nine nodes"),
+        ("down", "stop it; its data stay"),
+        ("status", "regions, nodes, tables, leaders and faults right now"),
+        ("top", "the same, live in this terminal"),
+        ("fault", "kill, freeze, cut, slow, skew, take a region down"),
+        ("heal", "undo a fault, and prove it"),
+        ("lag", "how far regions are behind each other"),
+        ("diff", "compare the regions, down to the keys"),
+        ("run", "break a cluster while your program uses it; give a verdict"),
+        ("demo", "show what happens between regions, in half a minute"),
+    ]
+
+    private let commands: [CommandSpec]
+    private var style: TextStyle
+    private let width: Int
 
     public init(commands: [CommandSpec], style: TextStyle) {
         self.commands = commands
+        self.width = min(max(style.width ?? 100, 60), 120)
         self.style = style
+        self.style.width = self.width
     }
 
-    /// Help for one command, for a group such as `fault`, or for everything.
-    public func text(for path: [String]) throws(UsageError) -> String {
-        if path.isEmpty { return self.overview() }
-        let group = self.commands.filter { $0.path.starts(with: path) && $0.path != path }
-        if let spec = self.commands.first(where: { $0.path == path }) {
-            let others = spec.isInternal && !group.isEmpty ? self.list(group) + "\n" : ""
-            return others + self.help(spec)
+    /// Help for one command, for a noun such as `fault`, or for everything.
+    public func text(for path: [String], isWhole: Bool = false) throws(UsageError) -> String {
+        guard let noun = path.first else {
+            return isWhole ? self.list(self.commands.shown) : self.overview
         }
-        if !group.isEmpty {
-            return self.list(group) + "\n\"atoll \(path.joined(separator: " ")) "
-                + "\(group[0].path.last ?? "") --help\" explains one.\n"
+        let verbs = path.count == 1 ? self.commands.verbs(of: noun) : []
+        if let spec = self.commands.first(where: { $0.path == path }),
+            verbs.isEmpty || !spec.isInternal
+        {
+            return isWhole ? self.page(spec, verbs) : self.screen(spec, verbs)
         }
-        let known = self.commands.map(\.name)
+        if let first = verbs.first {
+            return self.list(self.commands.filter { $0.name == noun + "s" } + verbs)
+                + "\n\"atoll \(first.name) --help\" explains one.\n"
+        }
         let word = path.joined(separator: " ")
-        let near = Suggestion.nearest(to: word, among: known)
+        let near = Suggestion.nearest(to: word, among: self.commands.shown.map(\.name))
         throw UsageError(
             "no command \"\(word)\"",
-            hint: (near.map { "Did you mean \"\($0)\"? " } ?? "") + "\"atoll --help\" lists all."
+            hint: (near.map { "Did you mean \"\($0)\"? " } ?? "") + "\"atoll help\" lists all."
         )
     }
 
-    private func overview() -> String {
-        var text = self.style.bold("atoll") + ": a DynamoDB-compatible, multi-region cluster on "
-        text += "this machine that you can break on purpose.\n\n"
-        let commands = self.commands.filter { !$0.isInternal }
-        text += self.list(commands.filter { !$0.isOfLaboratory })
-        let laboratory = commands.filter(\.isOfLaboratory)
-        if !laboratory.isEmpty {
-            text += "\nLaboratory: clusters in virtual time, and judges of what any cluster did\n"
-            text += self.list(laboratory)
-        }
-        text += "\nBegin with \"atoll up\". \"atoll COMMAND --help\" explains one, with examples.\n"
-        text += "Exit status: 0 done, 1 failed, 2 not understood, or not decided by a check.\n"
-        return text
+    private var overview: String {
+        let others = self.commands.nouns.filter { noun in !Self.daily.contains { $0.0 == noun } }
+        let nouns = others.filter { !self.commands.verbs(of: $0).isEmpty }
+        return "\(self.style.bold("atoll")): \(Self.purpose)\n\n"
+            + self.table(Self.daily)
+            + "\natoll NOUN VERB acts on one:\n" + self.flowing(nouns)
+            + "atoll NOUN shows, or is a tool of its own:\n"
+            + self.flowing(others.filter { !nouns.contains($0) })
+            + "\n\"atoll COMMAND --help\" explains one, with examples; \"atoll help\" lists all.\n"
     }
 
     private func list(_ commands: [CommandSpec]) -> String {
-        var table = ReportTable(indent: 2)
-        for spec in commands {
-            let usage =
-                (spec.path + spec.positionals.map { $0.isOptional ? "[\($0.name)]" : $0.name })
-            table.row([.plain(usage.joined(separator: " ")), .plain(spec.summary)])
+        self.table(commands.map { ($0.synopsis, $0.summary) })
+    }
+
+    // MARK: One command
+
+    /// The page, or as much of it as fits.
+    private func screen(_ spec: CommandSpec, _ verbs: [CommandSpec]) -> String {
+        var brief = spec
+        var text = self.page(spec, verbs)
+        var explained = spec.shownOptions.count
+        while text.count(where: { $0 == "\n" }) > Self.screenRows, explained > 0 {
+            if brief.examples.count > 3 || !brief.exits.isEmpty {
+                (brief.examples, brief.exits) = (Array(brief.examples.prefix(3)), [])
+            } else {
+                explained -= 1
+            }
+            brief.options = Array(spec.shownOptions.prefix(explained))
+            text =
+                self.page(brief, verbs, naming: spec.shownOptions.dropFirst(explained).map(\.name))
+                + "\n\"atoll help \(spec.name)\" tells all.\n"
         }
+        return text
+    }
+
+    private func page(_ spec: CommandSpec, _ verbs: [CommandSpec], naming more: [String] = [])
+        -> String
+    {
+        func section(_ title: String, _ body: String) -> String {
+            body.isEmpty ? "" : "\n\(title):\n" + body
+        }
+        let title = ReportTable.broken("atoll \(spec.name): \(spec.summary)", at: self.width)
+        let options = self.table(spec.shownOptions.map { ($0.synopsis, $0.help) })
+        return title.map { self.style.bold($0) + "\n" }.joined() + "\nusage: \(spec.usage)\n"
+            + self.table(spec.positionals.map { ($0.name, $0.help) })
+            + section("options", options + self.flowing(more))
+            + section("examples", self.examples(spec.examples))
+            + section("exit status", self.table(spec.exits.enumerated().map { ("\($0)", $1) }))
+            + section("also", self.list(verbs))
+    }
+
+    /// Never broken, so that they can be copied.
+    private func examples(_ examples: [CommandSpec.Example]) -> String {
+        let widest = examples.map(\.line.count).max() ?? 0
+        let isAligned = examples.allSatisfy { widest + $0.purpose.count + 6 <= self.width }
+        return examples.map { example in
+            let purpose = self.style.dim("# " + example.purpose)
+            guard example.line.count + example.purpose.count + 6 <= self.width else {
+                return "  \(purpose)\n  \(example.line)\n"
+            }
+            let gap = String(repeating: " ", count: isAligned ? widest - example.line.count : 0)
+            return "  \(example.line)\(gap)  \(purpose)\n"
+        }.joined()
+    }
+
+    private func table(_ rows: [(String, String)]) -> String {
+        var table = ReportTable(indent: 2)
+        for (name, help) in rows { table.row([.plain(name), .plain(help)]) }
         return table.rendered(self.style)
     }
 
-    private func help(_ spec: CommandSpec) -> String {
-        func section(_ title: String, _ rows: [(name: String, help: TableCell)]) -> String {
-            guard !rows.isEmpty else { return "" }
-            var table = ReportTable(indent: 2)
-            for row in rows { table.row([.plain(row.name), row.help]) }
-            return title + table.rendered(self.style)
-        }
-        var options: [(String, TableCell)] = spec.options.filter { !$0.isInternal }.map { option in
-            (option.value.map { "\(option.name) \($0)" } ?? option.name, .plain(option.help))
-        }
-        options.append(("--help", .plain("this text")))
-        return "\(self.style.bold("atoll " + spec.name)): \(spec.summary)\n\n"
-            + "usage: \(spec.usage)\n"
-            + section("", spec.positionals.map { ($0.name, .plain($0.help)) })
-            + section("\noptions:\n", options)
-            + section("\nexamples:\n", spec.examples.map { ($0.line, .dim("# " + $0.purpose)) })
-            + section("\nexit status:\n", spec.exits.enumerated().map { ("\($0)", .plain($1)) })
+    private func flowing(_ words: [String]) -> String {
+        ReportTable.broken(words.joined(separator: " "), at: self.width - 2).map { "  \($0)\n" }
+            .joined()
     }
 }

@@ -201,7 +201,7 @@ public struct ReportTable: Sendable {
     }
 
     /// A text in lines, broken between words, or within one that is longer than a line.
-    private static func broken(_ text: String, at width: Int) -> [String] {
+    static func broken(_ text: String, at width: Int) -> [String] {
         var lines: [String] = []
         for word in text.split(separator: " ") {
             if let line = lines.last, line.count + 1 + word.count <= width {

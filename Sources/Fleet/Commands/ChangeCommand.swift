@@ -19,7 +19,7 @@ struct ChangeCommand {
     private var isForPeople: Bool { !self.command.has("--json") }
 
     func run() throws(ClusterError) -> Int32 {
-        let name = self.command.spec.name
+        let name = self.command.spec.verb
         guard name != "wait" else {
             let change = try self.client.ask("GET", "/v1/change")
             guard change == .null else { return try self.follow(change, of: [:]) }
@@ -74,7 +74,7 @@ struct ChangeCommand {
         let file = self.command.positional(0).map { " " + StartCommand.quoted($0) } ?? ""
         let replicas = self.command.has("--without-replicas") ? " --without-replicas" : ""
         return underWay
-            + "do it while the cluster serves: atoll apply\(file)\(replicas)"
+            + "do it while the cluster serves: atoll cluster apply\(file)\(replicas)"
             + self.command.choice + "\n"
     }
 
@@ -94,7 +94,7 @@ struct ChangeCommand {
                 "zone": command.value("--zone").map { .string($0) } ?? .null,
             ]
         case "node remove", "node replace":
-            return ["kind": .string(command.spec.path[1]), "node": .string(command.positionals[0])]
+            return ["kind": .string(command.spec.verb), "node": .string(command.positionals[0])]
         default:
             let (path, bytes) = try self.file()
             return [
@@ -133,7 +133,7 @@ struct ChangeCommand {
         json["change"] = end
         self.show(ChangeView(json: end, style: self.console.style).result, json)
         let calledBack = end.texts("calledBack").dropFirst(change.texts("calledBack").count)
-        guard calledBack.isEmpty || ["wait", "remove"].contains(self.command.spec.name) else {
+        guard calledBack.isEmpty || ["wait", "remove"].contains(self.command.spec.verb) else {
             let names = calledBack.joined(separator: ", ")
             let text = "another command has taken away \(names), which was to join"
             throw ClusterError(text, hint: "See: atoll status")
@@ -169,7 +169,8 @@ struct ChangeCommand {
             do throws(ClusterError) {
                 change = try self.client.ask("GET", "/v1/change?id=\(first["id"]?.int ?? 0)")
             } catch {
-                let hint = "The change goes on when the cluster does; follow it then: atoll wait"
+                let hint =
+                    "The change goes on when the cluster does; follow it then: atoll cluster wait"
                 return .failure(ClusterError(error.message, hint: hint + self.command.choice))
             }
         }

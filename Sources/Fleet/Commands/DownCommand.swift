@@ -51,7 +51,8 @@ public enum DownCommand {
         if state.isAttached { text = "detached from \(state.name); no node was stopped\n" }
         if state.start != "atoll up" { text += "go on with it: \(state.start)\n" }
         guard let gap = state.historyGap else { return text }
-        return text + "the history ends without final states: \(gap); \"atoll check\" cannot "
+        return text
+            + "the history ends without final states: \(gap); \"atoll history check\" cannot "
             + "judge convergence, right-winner and nothing-lost without them\n"
     }
 

@@ -35,7 +35,7 @@ public enum FaultCommand {
 
     /// The body of `POST /v1/faults`.
     public static func request(_ command: ParsedCommand) throws(ClusterError) -> JSONValue {
-        let kind = command.spec.path[1]
+        let kind = command.spec.verb
         var json: JSONValue = ["kind": .string(kind)]
         let isOfRegion = ["endpoint", "region-down", "empty-dns"].contains(kind)
         let hasRegion = isOfRegion || kind == DenyReplicationFault.kind

@@ -6,24 +6,23 @@ public struct FleetCommands {
     private let command: ParsedCommand
     private let console: Console
 
-    /// Nil when the command is not one of them.
-    ///
     /// `reader` is for starts of clusters that have data.
     public static func run(
         _ command: ParsedCommand,
         _ console: Console,
         _ reader: DataReader
-    ) -> Int32? {
+    ) throws(ClusterError) -> Int32 {
         do throws(ClusterError) {
             return try FleetCommands(command: command, console: console).run(reader)
         } catch {
-            console.error(error.message, hint: error.hint)
+            guard command.spec.name == "diff" else { throw error }
             // A comparison that did not take place found no difference.
-            return command.spec.name == "diff" ? ExitCode.undecided : ExitCode.failed
+            console.error(error.message, hint: error.hint)
+            return ExitCode.undecided
         }
     }
 
-    private func run(_ reader: DataReader) throws(ClusterError) -> Int32? {
+    private func run(_ reader: DataReader) throws(ClusterError) -> Int32 {
         switch self.command.spec.name {
         case "up": return UpCommand(command: self.command, console: self.console).run(reader)
         case "down": return try DownCommand.run(self.command, self.console)
@@ -34,7 +33,7 @@ public struct FleetCommands {
                 view.choice = self.command.choice
                 return view.text
             }
-        case "upgrade": return try UpgradeCommand.run(self.command, self.console)
+        case "cluster upgrade": return try UpgradeCommand.run(self.command, self.console)
         case "lag": return try self.lag()
         case "conflicts": return try self.conflicts()
         case "transactions":
@@ -49,7 +48,7 @@ public struct FleetCommands {
         case "route": return try self.show("/v1/route") { RouteView(json: $0, style: $1).text }
         case "route on", "route off": return try self.switchRoute()
         case "capacity": return try self.capacity()
-        case "partitions split", "partitions merge":
+        case "partition split", "partition merge":
             let client = try Self.client(self.command)
             return try ReshapeCommand(command: self.command, console: self.console, client: client)
                 .run()
@@ -57,7 +56,7 @@ public struct FleetCommands {
             return try self.show("/v1/alarms") {
                 AlarmsCommand.text($0, $1, choice: self.command.choice)
             }
-        case "alarms route":
+        case "alarm route":
             let client = try Self.client(self.command)
             return try AlarmsCommand(command: self.command, console: self.console, client: client)
                 .route()
@@ -75,7 +74,8 @@ public struct FleetCommands {
                 console: self.console,
                 cluster: cluster
             ).run()
-        case "node add", "node remove", "node replace", "plan", "apply", "wait":
+        case "node add", "node remove", "node replace", "cluster plan", "cluster apply",
+            "cluster wait":
             let client = try Self.client(self.command)
             return try ChangeCommand(command: self.command, console: self.console, client: client)
                 .run()
@@ -85,9 +85,9 @@ public struct FleetCommands {
                 FaultView(style, choice: self.command.choice).list(json)
             }
         case "heal": return try self.heal()
-        case let name where name.hasPrefix("fault "):
-            return try FaultCommand.run(self.command, self.console)
-        default: return nil
+        case "topology check", "topology show":
+            return TopologyCommand.run(self.command, self.console)
+        default: return try FaultCommand.run(self.command, self.console)
         }
     }
 
@@ -206,7 +206,7 @@ public struct FleetCommands {
     }
 
     private func capacity() throws(ClusterError) -> Int32 {
-        let span = try Amount.duration("--last", self.command.value("--last") ?? "60s")
+        let span = try Amount.duration("--since", self.command.value("--since") ?? "60s")
         let query = self.tableAndRegion + ["last=\(span / 1_000_000_000)"]
         return try self.show("/v1/capacity?" + query.joined(separator: "&")) {
             CapacityView(json: $0, style: $1, isOfOneTable: self.command.positional(0) != nil).text

@@ -3,6 +3,15 @@ public import Topology
 
 /// `atoll topology`: looks at topology files without starting anything.
 public enum TopologyCommand {
+    static func run(_ command: ParsedCommand, _ console: Console) -> Int32 {
+        let name = command.positional(0) ?? UpCommand.defaultTopology
+        let result =
+            command.spec.verb == "check"
+            ? self.check(name) : self.show(name, asJSON: command.has("--json"))
+        console.print(result.output)
+        return result.exitCode
+    }
+
     /// One line for a valid topology; for another one a line a fault and a count, and exit code 1.
     public static func check(
         _ nameOrPath: String,

@@ -41,7 +41,7 @@ public struct DenyReplicationFault: Fault {
         guard older.isEmpty else {
             throw FaultError(
                 "the binary of \(NameList.text(older, max: 4)) knows no permissions",
-                hint: "Give all nodes this one first: atoll upgrade"
+                hint: "Give all nodes this one first: atoll cluster upgrade"
             )
         }
         try await NamedTables.check(self.tables, areGlobal: true, at: self.nodes(fleet), in: fleet)

@@ -3,7 +3,7 @@ import Glibc
 import HTTP
 import Primitives
 
-/// `atoll partitions split` and `merge`: begins one, and follows it to its end.
+/// `atoll partition split` and `merge`: begins one, and follows it to its end.
 struct ReshapeCommand {
     let command: ParsedCommand
     let console: Console
@@ -64,7 +64,7 @@ struct ReshapeCommand {
             wish["partition"] = .integer(place)
         }
         while true {
-            let page = "/v1/partitions/" + self.command.spec.path[1]
+            let page = "/v1/partitions/" + self.command.spec.verb
             let answer = try self.client.send("POST", page, wish)
             if answer.status == 200 { return answer.json }
             guard answer.status == 202 else {

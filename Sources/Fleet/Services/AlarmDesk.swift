@@ -49,7 +49,7 @@ import Protocols
                 )
             }
             guard let address = self.address(of: action) else {
-                done("no address stands for it; see atoll alarms route --help")
+                done("no address stands for it; see atoll alarm route --help")
                 continue
             }
             self.posted += 1

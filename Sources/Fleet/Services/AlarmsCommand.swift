@@ -1,7 +1,7 @@
 import HTTP
 import Protocols
 
-/// `atoll alarms` and `atoll alarms route`.
+/// `atoll alarms` and `atoll alarm route`.
 struct AlarmsCommand {
     let command: ParsedCommand
     let console: Console
@@ -12,7 +12,7 @@ struct AlarmsCommand {
         guard (address == nil) == self.command.has("--remove") else {
             throw ClusterError(
                 "a route needs an address, or --remove",
-                hint: "For example: atoll alarms route on-call http://localhost:9000/alarms"
+                hint: "For example: atoll alarm route on-call http://localhost:9000/alarms"
             )
         }
         var body: JSONValue = ["action": .string(action)]
@@ -44,7 +44,7 @@ struct AlarmsCommand {
         let unrouted = Set(alarms.flatMap { $0.texts("Unrouted") }).sorted()
         for action in unrouted.prefix(5).map(CellText.line) {
             text +=
-                style.yellow("messages for \(action) go to nobody") + "\n  atoll alarms route "
+                style.yellow("messages for \(action) go to nobody") + "\n  atoll alarm route "
                 + "\(StartCommand.quoted(action)) \(LocalAddress.form)\(choice)\n"
         }
         return text

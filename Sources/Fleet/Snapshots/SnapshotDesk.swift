@@ -52,7 +52,10 @@ import Topology
     private func save(into folder: String) throws(ClusterError) -> JSONValue {
         let fleet = self.fleet
         guard fleet.desk.underWay == nil, !fleet.charter.isChanging else {
-            throw ClusterError("nodes or regions are coming or going", hint: "Wait: atoll wait")
+            throw ClusterError(
+                "nodes or regions are coming or going",
+                hint: "Wait: atoll cluster wait"
+            )
         }
         let idle = [fleet.gateway.pid] + fleet.dax.nodes.map(\.pid)
         let writers = self.children.filter { !idle.contains($0) }
@@ -94,7 +97,7 @@ import Topology
     private func load(_ folder: String) throws(ClusterError) -> JSONValue {
         let fleet = self.fleet
         let program = try fleet.programs.file(toStart: .own)
-        // Where the two say the same, `atoll apply` goes on reading the file that people edit.
+        // Where the two say the same, `atoll cluster apply` reads on in the file that people edit.
         let text = try? Files.read(folder + "/" + Replacement.topologyName)
         let isSame = text != nil && text == (try? Files.read(fleet.file.path))
         let topology = isSame ? fleet.file.path : self.replacement.topology

@@ -22,7 +22,7 @@ import Topology
 /// buckets/            exports, and what is to be imported
 /// jobs/               orders and output of the jobs that run
 /// origin, snapshot.yaml, staging/, loading/, former/   see ``Replacement``
-/// programs/           copies of the binaries that `atoll upgrade` met
+/// programs/           copies of the binaries that `atoll cluster upgrade` met
 /// nodes/<name>/data/  nodes/<name>/node.log
 /// ```
 public struct ClusterDirectory: Equatable, Sendable {

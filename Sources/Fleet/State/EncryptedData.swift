@@ -21,7 +21,7 @@ extension ClusterDirectory {
                 "the snapshot does not open: \(error.message)",
                 hint: "Add the keys of the cluster that saved it: "
                     + "(umask 077; cat ITS/storage.keys >> \(target.storageKeys)); "
-                    + "and afterwards have one of your own again: atoll keys rotate"
+                    + "and afterwards have one of your own again: atoll key rotate"
             )
         }
     }

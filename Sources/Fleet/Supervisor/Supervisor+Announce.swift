@@ -56,7 +56,7 @@ extension Supervisor {
     private var credentialsLine: String {
         let keys =
             self.topology.security.signatures == .checked
-            ? "eval \"$(atoll keys env --cluster \(self.options.cluster))\""
+            ? "eval \"$(atoll key env --cluster \(self.options.cluster))\""
             : "export AWS_ACCESS_KEY_ID=local AWS_SECRET_ACCESS_KEY=local"
         return (self.authority.map { "export AWS_CA_BUNDLE=\($0)\n        " } ?? "") + keys
     }

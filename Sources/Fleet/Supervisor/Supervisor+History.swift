@@ -29,7 +29,7 @@ extension Supervisor {
         await self.refuseRequests()
         self.historyGap = await self.whyUnsettled()
         if let reason = self.historyGap {
-            // "atoll check" looks for a note that begins like this.
+            // "atoll history check" looks for a note that begins like this.
             let text = "without final states: \(reason)"
             self.say("the history ends " + text)
             await self.remark("note", text)
@@ -133,6 +133,6 @@ extension Supervisor {
         }
         guard errors.isEmpty else { return }
         self.say(Figures.count(status["operations"]?.int ?? 0, "operation") + " in \(folder)")
-        self.say(self.style.dim("  judge them: atoll check \(StartCommand.quoted(folder))"))
+        self.say(self.style.dim("  judge them: atoll history check \(StartCommand.quoted(folder))"))
     }
 }

@@ -2,7 +2,7 @@ import HTTP
 
 /// Which binary each node is started with, whoever starts it, for as long as the supervisor runs.
 ///
-/// The supervisor's own, until `atoll upgrade` chooses another.
+/// The supervisor's own, until `atoll cluster upgrade` chooses another.
 struct ProgramChoice {
     private struct Change {
         var program: Program

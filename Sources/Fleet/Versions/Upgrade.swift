@@ -5,7 +5,7 @@ import Primitives
 import Topology
 import Views
 
-/// The supervisor's part of `atoll upgrade`: says which steps there are, and takes one.
+/// The supervisor's part of `atoll cluster upgrade`: says which steps there are, and takes one.
 ///
 /// The command asks for one step after the other, and each looks at the cluster anew. So nothing is
 /// left half done when the command is interrupted, and going on is the same as beginning.
@@ -62,12 +62,15 @@ import Views
         if let change = self.fleet.desk.underWay {
             throw FaultError(
                 "a change is under way: \(change)",
-                hint: "Wait for its end: atoll wait"
+                hint: "Wait for its end: atoll cluster wait"
             )
         }
         let shelf = self.fleet.programs.shelf
         guard shelf.has(build) else {
-            throw FaultError("this cluster has no such build", hint: "atoll upgrade --binary FILE")
+            throw FaultError(
+                "this cluster has no such build",
+                hint: "atoll cluster upgrade --binary FILE"
+            )
         }
         do throws(ClusterError) {
             try shelf.addOwn()
@@ -120,7 +123,7 @@ import Views
         guard program.throttles || self.fleet.topology.tables.capacity == nil else {
             throw FaultError(
                 "build \(program.build) cannot throttle, as this cluster does",
-                hint: "Take 'capacity' out of the topology first, and: atoll apply"
+                hint: "Take 'capacity' out of the topology first, and: atoll cluster apply"
             )
         }
         guard let objection = sight.objection(to: program) else { return }
@@ -249,7 +252,7 @@ import Views
         let formers = self.fleet.members.filter { programs.program(of: $0.name).build == build }
             .compactMap { programs.former(of: $0.name) }
         guard let former = formers.first(where: { $0.build != build }) else { return nil }
-        return "To go back: atoll upgrade --binary "
+        return "To go back: atoll cluster upgrade --binary "
             + StartCommand.quoted(programs.path(of: former))
             + ClusterDirectory.choice(of: self.fleet.options.cluster)
     }

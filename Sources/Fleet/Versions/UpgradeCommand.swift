@@ -1,6 +1,6 @@
 import HTTP
 
-/// `atoll upgrade`: has the supervisor take one step after the other, and tells of each.
+/// `atoll cluster upgrade`: has the supervisor take one step after the other, and tells of each.
 struct UpgradeCommand {
     private let command: ParsedCommand
     private let console: Console
@@ -14,8 +14,8 @@ struct UpgradeCommand {
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
         guard let file = command.value("--binary") else {
             throw ClusterError(
-                "\"atoll upgrade\" needs --binary FILE",
-                hint: "For example: atoll upgrade --binary .build/release/atoll"
+                "\"atoll cluster upgrade\" needs --binary FILE",
+                hint: "For example: atoll cluster upgrade --binary .build/release/atoll"
             )
         }
         var upgrade = UpgradeCommand(command, console, try FleetCommands.client(command))

@@ -71,13 +71,13 @@ struct ReplayCommand {
     /// The words that make the same run.
     private var repeated: [String] {
         self.command.positionals
-            + self.command.options.filter { $0.name != "--save" }.flatMap { [$0.name, $0.value] }
+            + self.command.options.filter { $0.name != "--output" }.flatMap { [$0.name, $0.value] }
     }
 
     // MARK: Where
 
     private func show(_ film: [UInt8]) throws(ClusterError) -> Int32 {
-        guard let file = self.command.value("--save") else {
+        guard let file = self.command.value("--output") else {
             try ReplayServer.serve(film, self.console)
             return ExitCode.done
         }
@@ -85,7 +85,7 @@ struct ReplayCommand {
             // Who makes pages of his own, and tests, want the film alone.
             try Files.write(file.hasSuffix(".json") ? film : PageFiles.saved(film), to: file)
         } catch {
-            throw ClusterError(error.description, hint: "Name another file: --save FILE")
+            throw ClusterError(error.description, hint: "Name another file: --output FILE")
         }
         self.console.print("saved  \(file)\n")
         return ExitCode.done

@@ -103,7 +103,7 @@ struct TableFileReader: FileReader {
         let all = (self.settings.regions + self.missing).joined(separator: ", ")
         return "Have a cluster with them: \"regions: [\(all)]\" in a file for \"atoll up FILE\", "
             + "or in an experiment; or put the tables into every region that is here: atoll "
-            + "tables create \(self.path) --regions all"
+            + "table create \(self.path) --regions all"
     }
 
     // MARK: Tables

@@ -1,36 +1,31 @@
 import Fleet
 import HTTP
 
-/// `atoll tables create`: a team's own tables, in the cluster that runs.
+/// `atoll table create`: a team's own tables, in the cluster that runs.
 enum TablesCommand {
-    static func run(_ command: ParsedCommand, _ console: Console) -> Int32 {
-        do throws(ClusterError) {
-            let cluster = try ClusterDirectory.running(named: command.value("--cluster"))
-            if let standstill = cluster.standstill { throw standstill }
-            let files = try self.read(command, cluster.regions.map(\.name))
-            let tables = files.flatMap(\.tables)
-            let outcomes = try FleetLoop.run { loop -> Result<[TableMaker.Outcome], ClusterError> in
-                do throws(ClusterError) {
-                    return .success(try await TableMaker(cluster, on: loop).make(tables))
-                } catch {
-                    return .failure(error)
-                }
-            }.get()
-            let view = TablesView(
-                tables: Array(zip(tables, outcomes)),
-                notes: files.flatMap(\.notes),
-                regionCount: cluster.regions.count
-            )
-            if command.has("--json") {
-                console.print(view.json)
-            } else {
-                console.print(view.text(console.style))
+    static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
+        let cluster = try ClusterDirectory.running(named: command.value("--cluster"))
+        if let standstill = cluster.standstill { throw standstill }
+        let files = try self.read(command, cluster.regions.map(\.name))
+        let tables = files.flatMap(\.tables)
+        let outcomes = try FleetLoop.run { loop -> Result<[TableMaker.Outcome], ClusterError> in
+            do throws(ClusterError) {
+                return .success(try await TableMaker(cluster, on: loop).make(tables))
+            } catch {
+                return .failure(error)
             }
-            return ExitCode.done
-        } catch {
-            console.error(error.message, hint: error.hint)
-            return ExitCode.failed
+        }.get()
+        let view = TablesView(
+            tables: Array(zip(tables, outcomes)),
+            notes: files.flatMap(\.notes),
+            regionCount: cluster.regions.count
+        )
+        if command.has("--json") {
+            console.print(view.json)
+        } else {
+            console.print(view.text(console.style))
         }
+        return ExitCode.done
     }
 
     private static func read(
@@ -70,7 +65,7 @@ enum TablesCommand {
     }
 }
 
-/// What `atoll tables create` says.
+/// What `atoll table create` says.
 struct TablesView {
     var tables: [(TableDescription, TableMaker.Outcome)]
     var notes: [String]

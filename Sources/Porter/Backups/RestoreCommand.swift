@@ -2,7 +2,7 @@ import Fleet
 import HTTP
 import Primitives
 
-/// `atoll restore`: a new table, perhaps its replicas, and what is left to do.
+/// `atoll backup restore`: a new table, perhaps its replicas, and what is left to do.
 struct RestoreCommand {
     let errand: Errand
 

@@ -36,7 +36,7 @@ struct RestorePoint {
             guard let table = command.positional(0), let moment = try errand.moment("--to") else {
                 throw ClusterError(
                     "--to needs a table",
-                    hint: "Usage: atoll restore TABLE --to TIME"
+                    hint: "Usage: atoll backup restore TABLE --to TIME"
                 )
             }
             self.table = table

@@ -2,7 +2,7 @@ import DataModel
 import Fleet
 import HTTP
 
-/// `atoll export`: ExportTableToPointInTime, and all that has to be done before and after it.
+/// `atoll table export`: ExportTableToPointInTime, and all that has to be done before and after it.
 struct ExportCommand {
     private enum Destination {
         case bucket(String, prefix: String)

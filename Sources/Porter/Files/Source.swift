@@ -99,7 +99,8 @@ public enum FileFormat: String, CaseIterable, Sendable {
             throw ClusterError(
                 "\(input.name) is an archive of pg_dump, which only PostgreSQL reads",
                 hint:
-                    "pg_restore -f - \(StartCommand.quoted(input.name)) | atoll import - --as NAME"
+                    "pg_restore -f - \(StartCommand.quoted(input.name)) | "
+                    + "atoll table import - --as NAME"
             )
         } else if first.hasPrefix("$ION_1_0") {
             throw ClusterError(
@@ -117,7 +118,7 @@ public enum FileFormat: String, CaseIterable, Sendable {
         } else if start.prefix(4_096).contains(0) {
             throw ClusterError(
                 "\(input.name) is neither text in UTF-8 nor an SQLite database",
-                hint: "\"atoll import --help\" tells what is read."
+                hint: "\"atoll table import --help\" tells what is read."
             )
         } else {
             self = .csv

@@ -4,7 +4,7 @@ import Glibc
 import HTTP
 import Interchange
 
-/// `atoll import`: a file's rows become items by a mapping, and the cluster reads those from a
+/// `atoll table import`: rows become items by a mapping, and the cluster reads those from a
 /// bucket.
 ///
 /// The whole file is read before the table is touched, so one that is cut off imports nothing.
@@ -23,7 +23,10 @@ struct ImportCommand {
             ("--into", "--as"), ("--into", "--key"), ("--mapping", "--key"),
             ("--mapping", "--write-mapping"),
         ] where command.has(one) && command.has(other) {
-            throw ClusterError("\(one) or \(other), not both", hint: "See atoll import --help")
+            throw ClusterError(
+                "\(one) or \(other), not both",
+                hint: "See atoll table import --help"
+            )
         }
         self.command = command
         self.voice = voice

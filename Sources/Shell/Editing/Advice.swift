@@ -49,7 +49,7 @@ enum Advice {
         switch verb {
         case "DROP": "Tables are deleted by aws dynamodb delete-table."
         case "CREATE", "ALTER":
-            "Tables are made by atoll tables create FILE, or aws dynamodb create-table."
+            "Tables are made by atoll table create FILE, or aws dynamodb create-table."
         case "SHOW", "DESCRIBE", "DESC": "\\tables lists tables, with keys and indexes."
         default:
             "A statement begins with SELECT, INSERT INTO, UPDATE or DELETE FROM; \\? has the rest."

@@ -90,7 +90,7 @@ import Topology
             self.fleet.programs.program(of: $0).formats.newest < Formats.longRules
         }
         guard let older else { return }
-        let text = "Node \(older) runs an Atoll that has no KMS; finish with: atoll upgrade"
+        let text = "Node \(older) runs an Atoll that has no KMS; finish with: atoll cluster upgrade"
         throw ServiceFailure("UnsupportedOperationException", text)
     }
 

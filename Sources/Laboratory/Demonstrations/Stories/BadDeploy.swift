@@ -12,7 +12,7 @@ import Fleet
             ("run bad-deploy", "measured"),
             ("up --detach", "or with your tables"),
             ("backup on TABLE", "keep every moment"),
-            ("restore TABLE --to 10:42:07 --with-replicas", "the way back"),
+            ("backup restore TABLE --to 10:42:07", "the way back"),
         ]
     )
 
@@ -43,7 +43,7 @@ import Fleet
 
         await stage.scene("We restore the table, to the moment before the deployment.")
         var start = stage.now
-        try await stage.run("restore \(Customer.table) --to \(moment)")
+        try await stage.run("backup restore \(Customer.table) --to \(moment)")
         let restore = stage.now - start
         self.table = Self.restored
         await stage.say(

@@ -12,7 +12,7 @@ import Fleet
             ("run migration", "measured"),
             ("up --detach", "or with your tables"),
             ("backup on TABLE", "keep every moment"),
-            ("restore TABLE --to now --with-replicas", "a second table"),
+            ("backup restore TABLE --to now --with-replicas", "a second table"),
         ]
     )
 
@@ -29,7 +29,7 @@ import Fleet
         try await self.orders.take(8, in: self.tables, stage)
 
         await stage.scene("The new table begins as a restore. Orders keep coming.")
-        try await stage.run("restore \(Self.old) --to now --as \(Self.new) --with-replicas")
+        try await stage.run("backup restore \(Self.old) --to now --as \(Self.new) --with-replicas")
         try await self.orders.take(4, in: self.tables, stage)
 
         await stage.scene("From now on each order is written to both tables.")
