@@ -25,12 +25,13 @@ struct BackupCommand {
         let arn = answer["BackupDetails"]?.text("BackupArn") ?? ""
         _ = try self.errand.finish(arn, "backing up \(table.name)")
         let backup = try self.errand.backup(arn)
-        let isAlone = (try? self.errand.backup(name)) != nil
+        // Several may have one name.
+        let word = (try? self.errand.backup(name)) != nil ? name : BackupsView.id(of: backup)
         self.voice.say(
             "\(self.voice.style.bold(name)): \(table.name) in \(table.region) as of "
                 + "\(BackupsView.time(backup["momentNs"])), \(BackupsView.amount(backup)), "
                 + "\(watch.text())\n  bring it back: "
-                + self.errand.line("restore", "--from", isAlone ? name : BackupsView.id(of: backup))
+                + self.errand.line("backup", "restore", "--from", word)
         )
         self.voice.result(backup.adding(["elapsedMs": watch.milliseconds]))
     }
@@ -62,7 +63,9 @@ struct BackupCommand {
             throw ClusterError(failures.map(\.message).joined(separator: "; "), hint: first.hint)
         }
         if isOn {
-            self.voice.say("  go back: " + self.errand.line("restore", table.name, "--to", "TIME"))
+            self.voice.say(
+                "  go back: " + self.errand.line("backup", "restore", table.name, "--to", "TIME")
+            )
         }
         let windows = try self.errand.overview(table: table.name).list("windows")
         self.voice.result(["windows": .array(windows)])
@@ -137,7 +140,7 @@ struct BackupCommand {
             view.text.isEmpty
                 ? "no backups\(table.map { " of " + $0 } ?? "")\n"
                     + "  of every moment from now on: \(self.errand.line("backup", "on", name))\n"
-                    + "  of this moment:              \(self.errand.line("backup", name))"
+                    + "  of this moment:              \(self.errand.line("backup", "create", name))"
                 : view.text
         )
         self.voice.result(json)

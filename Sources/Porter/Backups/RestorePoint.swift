@@ -68,7 +68,7 @@ struct RestorePoint {
         if let backup = try errand.overview(table: table).list("backups").last {
             ways.append(
                 "its latest backup is of \(BackupsView.time(backup["momentNs"])): "
-                    + errand.line("restore", "--from", BackupsView.id(of: backup))
+                    + errand.line("backup", "restore", "--from", BackupsView.id(of: backup))
             )
         }
         let hint = "What there is: " + ways.joined(separator: "; ")

@@ -193,7 +193,8 @@ struct ExportCommand {
         if isWhole, !self.command.has("--select"), Files.exists(place) {
             let (keys, name) = (key.joined(separator: ","), json.text("table") + "-copy")
             self.voice.say(
-                "  a table of it: " + self.errand.line("import", place, "--key", keys, "--as", name)
+                "  a table of it: "
+                    + self.errand.line("table", "import", place, "--key", keys, "--as", name)
             )
         }
         self.voice.result(

@@ -160,7 +160,8 @@ struct ImportCommand {
             name in
             self.command.value(name).map { [name, $0] } ?? []
         }
-        let line = ["atoll", "import", self.command.positionals[0], "--mapping", path] + options
+        let line =
+            ["atoll", "table", "import", self.command.positionals[0], "--mapping", path] + options
         self.voice.say(
             "wrote \(path), and imported nothing\n  edit it, then: "
                 + line.map(StartCommand.quoted).joined(separator: " ")
