@@ -88,7 +88,7 @@ public enum PageFiles {
     /// Nothing in the data can end the script that holds them.
     ///
     /// By bytes: among Characters a `<` can hide behind a mark that joins it.
-    private static func escaped(_ json: [UInt8]) -> [UInt8] {
+    public static func escaped(_ json: [UInt8]) -> [UInt8] {
         var out: [UInt8] = []
         out.reserveCapacity(json.count + json.count / 64)
         for byte in json {

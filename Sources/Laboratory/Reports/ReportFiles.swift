@@ -2,6 +2,7 @@ import Fleet
 import Glibc
 public import HTTP
 import Primitives
+import Views
 
 /// Writes a report in every form that somebody reads; all of them are made from its JSON.
 public enum ReportFiles {
@@ -25,12 +26,9 @@ public enum ReportFiles {
 
     /// One file that needs nothing else.
     public static func page(_ json: JSONValue) -> [UInt8] {
-        // Nothing in the data can end the script that holds them.
-        let text = String(decoding: json.serialized(), as: UTF8.self)
-            .split(separator: "<", omittingEmptySubsequences: false).joined(separator: "\\u003c")
         let parts = self.template.split(separator: "REPORT_JSON", maxSplits: 1)
         guard parts.count == 2 else { preconditionFailure("the template has a place for the data") }
-        return Array((parts[0] + text + parts[1]).utf8)
+        return Array(parts[0].utf8) + PageFiles.escaped(json.serialized()) + parts[1].utf8
     }
 
     /// What a command ends with that made this report.
