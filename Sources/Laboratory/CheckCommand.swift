@@ -42,22 +42,15 @@ public enum CheckCommand {
                 hint: "Judge each by itself: atoll history check \(StartCommand.quoted(folders[0]))"
             )
         }
-        var parts: [String] = []
-        for path in paths {
-            guard Files.isDirectory(path) else {
-                parts.append(path)
-                continue
-            }
-            let found = Recording(path).parts
-            guard !found.isEmpty else {
-                throw ClusterError(
-                    "\(path) holds no recording",
-                    hint: "\"atoll up --record FOLDER\" makes one."
-                )
-            }
-            parts += found
+        guard let folder = folders.first else { return paths }
+        let found = Recording(folder).parts
+        guard !found.isEmpty else {
+            throw ClusterError(
+                "\(folder) holds no recording",
+                hint: "\"atoll up --record FOLDER\" makes one."
+            )
         }
-        return parts
+        return paths.flatMap { $0 == folder ? found : [$0] }
     }
 
     /// The checks that were asked for; without any, all that the contents allow.
@@ -68,16 +61,12 @@ public enum CheckCommand {
         if command.has("--lww") { groups.append(.lww) }
         if command.has("--sessions") || command.has("--strict") { groups.append(.sessions) }
         if command.has("--pages") { groups.append(.pages) }
-        var limit: UInt64?
-        if let text = command.value("--staleness") {
-            do throws(QuantityError) {
-                limit = try Quantity.duration(text)
-            } catch {
-                throw UsageError(
-                    "--staleness \(text) is not a duration",
-                    hint: "Write \(Quantity.Form.duration.allowed)."
-                )
-            }
+        let limit = command.value("--staleness").flatMap { try? Quantity.duration($0) }
+        if let text = command.value("--staleness"), limit == nil {
+            throw UsageError(
+                "--staleness \(text) is not a duration",
+                hint: "Write \(Quantity.Form.duration.allowed)."
+            )
         }
         let isAcross = command.has("--across-regions")
         // A limit alone adds an assertion to all checks; beside others it is one of them.

@@ -36,7 +36,7 @@ struct HistoryFiles<Sink: EventSink> {
         var parts = Parts(sink: self.sink, isFirst: isFirst, cut: HistoryCut(at: cut ?? .max))
         self.sink = Sink(host: .simulation)
         do throws(HistoryError) {
-            while let chunk = try Self.chunk(of: file, path) {
+            while let chunk = try Self.chunk(of: file) {
                 try parts.feed(chunk, to: &reader)
             }
             // The last line of a file that grows may be half a one.
@@ -57,7 +57,7 @@ struct HistoryFiles<Sink: EventSink> {
     /// Nil at the file's end.
     ///
     /// - Throws: what cannot be read, as line 0.
-    private static func chunk(of file: Int32, _ path: String) throws(HistoryError) -> [UInt8]? {
+    private static func chunk(of file: Int32) throws(HistoryError) -> [UInt8]? {
         var failure: Int32 = 0
         let chunk = [UInt8](unsafeUninitializedCapacity: Self.chunkBytes) { buffer, count in
             var got = 0

@@ -1,5 +1,5 @@
 import EventLoop
-public import Fleet
+import Fleet
 import Glibc
 import HTTP
 import History
@@ -7,9 +7,9 @@ import Primitives
 import Simulation
 
 /// `atoll sim`: whole clusters in virtual time, from seeds.
-public enum SimCommand {
+enum SimCommand {
     /// - Returns: 0 when all is well, 1 when something is wrong, 2 when that is not known.
-    public static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError)
+    static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError)
         -> Int32
     {
         let options = try SimOptions(command)
@@ -26,7 +26,7 @@ public enum SimCommand {
             }
             return self.runSeeds(options, console)
         case .shrink: return SimShrink.run(options, console)
-        case .replay(let file): return self.replay(file, options, console)
+        case .replay(let file): return try self.replay(file, options, console)
         case .placement(let nodes): return SimPlacement.run(nodes: nodes, options, console)
         case .scale(let size): return SimScale.run(size, options, console)
         case .zoo: return SimZoo.run(options, console)
@@ -52,7 +52,7 @@ public enum SimCommand {
             if options.isWorker { console.print("\u{1e}\n") }
             tally.add(outcome)
             if outcome.verdict == .wrong, !options.keepsGoing { break }
-            guard seed.addingReportingOverflow(options.stride).overflow == false else { break }
+            guard seed <= .max - options.stride else { break }
             seed += options.stride
         }
         if !options.isWorker, !options.isJSON, options.first != options.last {
@@ -96,13 +96,14 @@ public enum SimCommand {
 
     // MARK: Replay
 
-    private static func replay(_ file: String, _ options: SimOptions, _ console: Console) -> Int32 {
+    private static func replay(_ file: String, _ options: SimOptions, _ console: Console)
+        throws(UsageError) -> Int32
+    {
         let kept: KeptScenario
         do throws(ClusterError) {
             kept = try KeptScenario.read(file)
         } catch {
-            console.error(error.message, hint: error.hint)
-            return ExitCode.notUnderstood
+            throw UsageError(error.message, hint: error.hint)
         }
         var replayed = options
         replayed.bug = replayed.bug ?? kept.bug

@@ -70,8 +70,7 @@ struct SimOptions: Sendable {
         if let text = self.repeated("--check", command) { try self.readChecks(text) }
         self.isTraced = command.has("--trace")
         self.isDrawn = command.has("--draw")
-        self.isJSON = command.has("--json")
-        if self.isJSON { self.words.append("--json") }
+        self.isJSON = self.repeats("--json", command)
         self.recording = command.value("--record").map { Recording($0) }
         self.keepsGoing = command.has("--keep-going")
         self.isWorker = command.has("--worker")
@@ -92,8 +91,14 @@ struct SimOptions: Sendable {
         return text
     }
 
+    /// Whether such a switch is given.
+    private mutating func repeats(_ option: String, _ command: ParsedCommand) -> Bool {
+        if command.has(option) { self.words.append(option) }
+        return command.has(option)
+    }
+
     private mutating func readStrong(_ command: ParsedCommand) throws(UsageError) {
-        guard command.has("--strong") else { return }
+        guard self.repeats("--strong", command) else { return }
         let regions = self.given.plan?.regions.count ?? StrongPlan.regionCount
         guard regions == StrongPlan.regionCount, command.value("--situation") == nil else {
             throw UsageError(
@@ -102,29 +107,16 @@ struct SimOptions: Sendable {
             )
         }
         self.given.isStrong = true
-        self.words.append("--strong")
     }
 
     /// What some seeds have and others have not.
     private mutating func readSwarm(_ command: ParsedCommand) throws(UsageError) {
-        self.given.isWild = command.has("--wild")
-        if self.given.isWild { self.words.append("--wild") }
-        if command.has("--splits") {
-            self.given.reshapes = true
-            self.words.append("--splits")
-        }
-        if command.has("--throttles") {
-            self.given.throttles = true
-            self.words.append("--throttles")
-        }
-        if command.has("--backups") {
-            self.given.archives = true
-            self.words.append("--backups")
-        }
-        self.given.caches = command.has("--caches")
-        if self.given.caches { self.words.append("--caches") }
-        self.given.denies = command.has("--denials")
-        if self.given.denies { self.words.append("--denials") }
+        self.given.isWild = self.repeats("--wild", command)
+        if self.repeats("--splits", command) { self.given.reshapes = true }
+        if self.repeats("--throttles", command) { self.given.throttles = true }
+        if self.repeats("--backups", command) { self.given.archives = true }
+        self.given.caches = self.repeats("--caches", command)
+        self.given.denies = self.repeats("--denials", command)
         try self.readStrong(command)
         if let text = self.repeated("--situation", command) {
             guard let situation = Situation(rawValue: text) else {
@@ -290,10 +282,8 @@ struct SimOptions: Sendable {
     }
 
     private static func duration(_ text: String) throws(UsageError) -> Nanoseconds {
-        do throws(QuantityError) {
-            let span = try Quantity.duration(text)
-            if span >= .milliseconds(100), span <= .seconds(30 * 24 * 3_600) { return span }
-        } catch {}
+        let span = (try? Quantity.duration(text)) ?? 0
+        if span >= .milliseconds(100), span <= .seconds(30 * 24 * 3_600) { return span }
         throw UsageError(
             "--for \(text) is no duration from 100ms to 720h",
             hint: "For example: --for 10m"

@@ -70,14 +70,14 @@ struct SimOutcome {
         let report = self.report
         let virtual = Double(report.virtual) / 1e9
         let speed = self.seconds > 0 ? virtual / self.seconds : 0
-        let verdict = self.verdict == .good ? "good" : self.verdict == .wrong ? "WRONG" : "unknown"
+        let verdict = self.verdict == .wrong ? "WRONG" : self.verdict.name
         var lines = [
             Self.row([
                 "seed \(report.seed)",
                 "\(shape) \(plan.durability.rawValue) \(plan.isHybrid ? "hybrid" : "wall")",
-                Self.decimal(virtual, 1) + " s", Self.grouped(report.events),
-                Self.grouped(report.operations), "\(report.faults)",
-                Self.grouped(report.conflicts), Self.decimal(speed, 0) + "x",
+                Self.decimal(virtual, 1) + " s", Figures.grouped(report.events),
+                Figures.grouped(report.operations), "\(report.faults)",
+                Figures.grouped(report.conflicts), Self.decimal(speed, 0) + "x",
                 TraceLine.hex(report.traceHash), verdict,
             ])
         ]
@@ -89,8 +89,9 @@ struct SimOutcome {
         }
         if options.isTraced { lines += report.state.map { "    " + $0 } }
         for doubt in report.doubts { lines.append("  not decided: " + Self.indented(doubt)) }
-        guard self.verdict == .wrong, !report.failures.isEmpty else { return lines }
-        if case .seeds = options.mode { lines += options.replayLines(report.seed) }
+        if self.verdict == .wrong, options.mode == .seeds {
+            lines += options.replayLines(report.seed)
+        }
         return lines
     }
 
@@ -119,24 +120,13 @@ struct SimOutcome {
         String(repeating: " ", count: max(1, width - text.count)) + text
     }
 
-    static func grouped(_ number: UInt64) -> String {
-        var digits = Array("\(number)")
-        var place = digits.count - 3
-        while place > 0 {
-            digits.insert(",", at: place)
-            place -= 3
-        }
-        return String(digits)
-    }
-
     static func decimal(_ number: Double, _ places: Int) -> String {
         var scale = 1.0
         for _ in 0..<places { scale *= 10 }
         let whole = UInt64(max(0, number) * scale + 0.5)
-        guard places > 0 else { return self.grouped(whole) }
-        let fraction = "\(whole % UInt64(scale))"
-        return self.grouped(whole / UInt64(scale)) + "."
-            + String(repeating: "0", count: places - fraction.count) + fraction
+        guard places > 0 else { return Figures.grouped(whole) }
+        let (units, fraction) = whole.quotientAndRemainder(dividingBy: UInt64(scale))
+        return Figures.grouped(units) + "." + String(fraction + UInt64(scale)).dropFirst()
     }
 }
 

@@ -48,7 +48,7 @@ enum SimScale {
         return ExitCode.done
     }
 
-    private static func text(_ number: Int) -> String { SimOutcome.grouped(UInt64(max(0, number))) }
+    private static func text(_ number: Int) -> String { Figures.grouped(max(0, number)) }
 
     private static func row(_ cells: [String]) -> String {
         let rest = zip(cells.dropFirst(), [11, 11, 13, 13, 16]).map { SimOutcome.right($0, $1) }

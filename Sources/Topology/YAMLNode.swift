@@ -16,6 +16,21 @@ public struct YAMLNode: Equatable, Sendable {
         self.line = line
         self.content = content
     }
+
+    /// The value of a mapping's key.
+    public subscript(key: String) -> YAMLNode? { self.entries.first { $0.key == key }?.value }
+
+    /// Those of a mapping; none of anything else.
+    public var entries: [YAMLEntry] {
+        if case .mapping(let entries) = self.content { entries } else { [] }
+    }
+
+    /// Those of a list; none of anything else.
+    public var elements: [YAMLNode] {
+        if case .sequence(let elements) = self.content { elements } else { [] }
+    }
+
+    public var text: String? { if case .scalar(let text) = self.content { text } else { nil } }
 }
 
 /// One key of a mapping and its value.

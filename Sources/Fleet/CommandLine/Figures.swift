@@ -43,6 +43,12 @@ public enum Figures {
         "\(value) \(noun)\(value == 1 ? "" : "s")"
     }
 
+    /// `12,345`.
+    public static func grouped(_ number: some BinaryInteger) -> String {
+        guard number >= 1_000 else { return "\(number)" }
+        return self.grouped(number / 1_000) + "," + "\(1_000 + number % 1_000)".dropFirst()
+    }
+
     /// `93 %`, and 100 only without a miss; nil without reads.
     public static func hitRate(_ hits: UInt64, _ misses: UInt64) -> String? {
         guard hits > 0 || misses > 0 else { return nil }

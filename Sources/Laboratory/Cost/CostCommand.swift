@@ -11,28 +11,20 @@ struct CostCommand {
     /// AWS's file for all regions has a few megabytes.
     private static let priceBytesMax = 64 << 20
 
-    func run() throws(UsageError) -> Int32 {
+    func run() throws -> Int32 {
         let target = try self.target()
-        do throws(ClusterError) {
-            let prices = try self.prices()
-            let (name, json) =
-                if let run = self.command.positional(0) { try Self.kept(run) } else {
-                    try self.ask(target)
-                }
-            guard let observation = Observation(json) else {
-                throw ClusterError("the traffic of \(name) cannot be read", hint: "")
-            }
-            let bill = Bill(observation, prices)
-            if self.command.has("--json") {
-                self.console.print(bill.json)
-            } else {
-                self.console.print(CostView(bill, of: name, self.console.style).text)
-            }
-            return ExitCode.done
-        } catch {
-            self.console.error(error.message, hint: error.hint)
-            return ExitCode.failed
+        let prices = try self.prices()
+        let (name, json) = try self.command.positional(0).map(Self.kept) ?? self.ask(target)
+        guard let observation = Observation(json) else {
+            throw ClusterError("the traffic of \(name) cannot be read", hint: "")
         }
+        let bill = Bill(observation, prices)
+        if self.command.has("--json") {
+            self.console.print(bill.json)
+        } else {
+            self.console.print(CostView(bill, of: name, self.console.style).text)
+        }
+        return ExitCode.done
     }
 
     /// What the supervisor is asked.
@@ -91,21 +83,13 @@ struct CostCommand {
     private static func kept(_ word: String) throws(ClusterError) -> (name: String, json: JSONValue)
     {
         guard let run = RunDirectory.latest(word, where: { Files.exists($0.traffic) }) else {
-            let names = RunDirectory.names
-            guard RunDirectory.latest(word) == nil else {
-                throw ClusterError(
-                    "\(word) has kept no traffic",
-                    hint: "Runs on real processes do, simulated ones do not."
-                )
-            }
+            guard RunDirectory.latest(word) != nil else { throw RunDirectory.lack(of: word) }
             throw ClusterError(
-                "no run is called \(word)",
-                hint: names.isEmpty
-                    ? "Make one: atoll run -- PROGRAM"
-                    : "There are \(names.joined(separator: ", "))."
+                "\(word) has kept no traffic",
+                hint: "Runs on real processes do, simulated ones do not."
             )
         }
         let json = try? JSONValue(parsing: Files.read(run.traffic))
-        return ("\(run.name)-\(run.number)", json ?? .null)
+        return (run.folder, json ?? .null)
     }
 }

@@ -225,9 +225,7 @@ extension Double {
         guard let whole = UInt64(exactly: (self * Double(scale)).rounded()) else {
             return "\(self)"
         }
-        var digits = Array(String(whole / scale))
-        for place in stride(from: digits.count - 3, to: 0, by: -3) { digits.insert(",", at: place) }
         let fraction = String(whole % scale + scale).dropFirst()
-        return String(digits) + (decimals > 0 ? "." + fraction : "")
+        return Figures.grouped(whole / scale) + (decimals > 0 ? "." + fraction : "")
     }
 }

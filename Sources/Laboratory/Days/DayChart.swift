@@ -29,7 +29,7 @@ struct DayChart {
         }
         var text = ""
         for row in (1...Self.rows).reversed() {
-            let label = row % 5 == 0 ? DayText.grouped(top * row / Self.rows) : ""
+            let label = row % 5 == 0 ? Figures.grouped(top * row / Self.rows) : ""
             let cells = columns.map { column in
                 let isRefused = column.served < column.demand
                 let served = min(height(column.served), height(column.demand) - (isRefused ? 1 : 0))

@@ -17,12 +17,7 @@ enum DayCommand {
             plan = read
             outcome = try DayRun.outcome(of: plan, path: path)
         } catch {
-            console.error(
-                "this experiment cannot be run"
-                    + error.faults.map { "\n  \($0.description)" }.joined(),
-                hint: "docs/SCALING.md has every key and every figure."
-            )
-            return ExitCode.notUnderstood
+            throw UsageError(experiment: error, see: "docs/SCALING.md")
         }
         try self.take(command, into: &plan)
         let report = DayReport(plan, outcome)
@@ -51,9 +46,8 @@ enum DayCommand {
             )
         }
         let texts = command.values("--expect")
-        if !texts.isEmpty { plan.expectations = [] }
-        do throws(ExpectationError) {
-            for text in texts { plan.expectations.append(try DayPlanReader.expectation(text)) }
+        do throws(LineError) {
+            if !texts.isEmpty { plan.expectations = try texts.map(DayPlanReader.expectation) }
         } catch {
             throw UsageError(error.message, hint: "For example: --expect 'refused < 1%'")
         }

@@ -1,3 +1,4 @@
+import Fleet
 import HTTP
 import Measures
 
@@ -63,7 +64,7 @@ enum DayFigure: String, CaseIterable, Sendable {
 
     func text(_ value: UInt64) -> String {
         if self.isTime { return DayText.span(Int(value)) }
-        return self == .refused ? DayText.share(value) : DayText.grouped(Int(value))
+        return self == .refused ? DayText.share(value) : Figures.grouped(Int(value))
     }
 }
 
@@ -94,12 +95,5 @@ enum DayText {
     static func share(_ partsPerMillion: UInt64) -> String {
         let hundredths = (partsPerMillion + 99) / 100
         return "\(hundredths / 100).\(hundredths / 10 % 10)\(hundredths % 10)%"
-    }
-
-    /// `12,345`.
-    static func grouped(_ number: Int) -> String {
-        number < 1_000
-            ? "\(number)"
-            : Self.grouped(number / 1_000) + "," + "\(1_000 + number % 1_000)".dropFirst()
     }
 }

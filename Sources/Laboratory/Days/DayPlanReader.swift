@@ -17,10 +17,9 @@ struct DayPlanReader: FileReader {
 
     /// Nil for a file without the key `scaling`: that is another kind of experiment, or none.
     static func plan(_ bytes: [UInt8], path: String) throws(TopologyError) -> DayPlan? {
-        guard let root = try? YAMLParser.document(in: bytes),
-            case .mapping(let entries) = root.content,
-            entries.contains(where: { $0.key == "scaling" })
-        else { return nil }
+        guard let root = try? YAMLParser.document(in: bytes), root["scaling"] != nil else {
+            return nil
+        }
         var reader = DayPlanReader(path: path)
         let plan = reader.plan(root)
         guard reader.faults.isEmpty else { throw TopologyError(faults: reader.sortedFaults) }
@@ -55,7 +54,7 @@ struct DayPlanReader: FileReader {
         for node in self.list(fields["expect"], of: "expect") {
             guard let text = self.text(node, of: "expect", allowed: "a limit such as refused < 1%")
             else { continue }
-            do throws(ExpectationError) {
+            do throws(LineError) {
                 plan.expectations.append(try Self.expectation(text))
             } catch {
                 self.report(node.line, error.message)
@@ -164,14 +163,14 @@ struct DayPlanReader: FileReader {
     }
 
     /// `refused < 1%`, `reaction <= 4m`, `failed = 0`.
-    static func expectation(_ text: String) throws(ExpectationError) -> DayExpectation {
+    static func expectation(_ text: String) throws(LineError) -> DayExpectation {
         let words = text.split(separator: " ").map(String.init)
         guard words.count == 3, let relation = Expectation.Relation(rawValue: words[1]) else {
-            throw ExpectationError(message: "\(Self.quoted(text)) is no limit; write refused < 1%")
+            throw LineError(message: "\(Self.quoted(text)) is no limit; write refused < 1%")
         }
         guard let figure = DayFigure(rawValue: words[0]) else {
             let names = DayFigure.allCases.map(\.rawValue).joined(separator: ", ")
-            throw ExpectationError(
+            throw LineError(
                 message: "no figure is called \(Self.quoted(words[0])); figures are \(names)"
             )
         }
@@ -189,7 +188,7 @@ struct DayPlanReader: FileReader {
                 (UInt64(words[2]), "a number")
             }
         guard let limit else {
-            throw ExpectationError(
+            throw LineError(
                 message: "\(figure.rawValue) is not \(Self.quoted(words[2])); write \(form)"
             )
         }

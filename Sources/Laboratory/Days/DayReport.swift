@@ -141,7 +141,7 @@ struct DayReport {
             table.row([
                 .plain(DayText.clock(start)), after(shortage.refusedFrom), after(shortage.raisedAt),
                 after(end < self.plan.seconds ? end : nil),
-                .number(DayText.grouped(shortage.refused)),
+                .number(Figures.grouped(shortage.refused)),
             ])
         }
         return "\n" + table.rendered(style) + Self.more(self.shortages.count)
@@ -152,7 +152,7 @@ struct DayReport {
         guard !activities.isEmpty else { return "" }
         var table = ReportTable(indent: 2, headings: ["scaling at", "from", "to", ""])
         for activity in activities.prefix(Self.linesMax) {
-            let units = { (units: Int?) in TableCell.number(units.map(DayText.grouped) ?? "") }
+            let units = { (units: Int?) in TableCell.number(units.map(Figures.grouped) ?? "") }
             let isLimit = activity.message?.contains("decreases are limited") == true
             let failure =
                 isLimit ? "refused: four decreases a day, then one an hour" : activity.message ?? ""
@@ -172,8 +172,8 @@ struct DayReport {
 
     private var bill: String {
         let peak = self.outcome.seconds.map(\.demand).max() ?? 0
-        let hours = { (units: Int) in DayText.grouped(units / 3_600) }
-        return "  refused  \(DayText.grouped(self.outcome.sum { $0.demand - $0.served })) units, "
+        let hours = { (units: Int) in Figures.grouped(units / 3_600) }
+        return "  refused  \(Figures.grouped(self.outcome.sum { $0.demand - $0.served })) units, "
             + "\(self.measured(.refused)) of all, during \(self.measured(.throttled))\n"
             + "  paid     \(self.measured(.unitHours)) unit-hours; "
             + "\(hours(self.outcome.sum(\.served))) were used, "

@@ -5,38 +5,29 @@ import HTTP
 /// A program in one region, which asks as any SDK would.
 ///
 /// Its items have an `id` and one number.
-@FleetLoop final class Customer {
+@FleetLoop struct Customer {
     let region: String
     private let port: UInt16
     /// What the items' number is called.
     let number: String
     private let http: HTTPClient
-    private let table: String
+    private var table = Customer.table
 
     static let table = "shop"
 
     /// The port is that of the region, or of one of its nodes.
-    convenience init(in region: String, port: UInt16, counting number: String, on loop: EventLoop) {
-        self.init(region, port, number, Self.table, HTTPClient(loop))
-    }
-
-    private init(
-        _ region: String,
-        _ port: UInt16,
-        _ number: String,
-        _ table: String,
-        _ http: HTTPClient
-    ) {
+    init(in region: String, port: UInt16, counting number: String, on loop: EventLoop) {
         self.region = region
         self.port = port
         self.number = number
-        self.table = table
-        self.http = http
+        self.http = HTTPClient(loop)
     }
 
     /// The same program with another table.
     func using(_ table: String) -> Customer {
-        Customer(self.region, self.port, self.number, table, self.http)
+        var other = self
+        other.table = table
+        return other
     }
 
     // MARK: Writing

@@ -5,7 +5,7 @@ import Topology
 
 /// `atoll demo`: shows colleagues what happens between regions, on a cluster of its own.
 enum DemoCommand {
-    static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError) -> Int32 {
+    static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         guard let name = command.positional(0) else {
             console.print(self.list(console.style))
             return ExitCode.done
@@ -21,23 +21,18 @@ enum DemoCommand {
             )
         }
         raiseFileDescriptorLimit()
-        do throws(ClusterError) {
-            let isLive = try self.canRedraw(console.style)
-            let performance = Performance(
-                demonstration: demonstration,
-                style: console.style,
-                isLive: isLive,
-                // Without a terminal nobody would know that a key is waited for.
-                isAutomatic: command.has("--auto") || !isLive,
-                pace: command.value("--pace").flatMap { Int($0) } ?? 100
-            )
-            let failure = try FleetLoop.run { loop in await performance.run(on: loop) }
-            if let failure { throw failure }
-            return ExitCode.done
-        } catch {
-            console.error(error.message, hint: error.hint)
-            return ExitCode.failed
-        }
+        let isLive = try self.canRedraw(console.style)
+        let performance = Performance(
+            demonstration: demonstration,
+            style: console.style,
+            isLive: isLive,
+            // Without a terminal nobody would know that a key is waited for.
+            isAutomatic: command.has("--auto") || !isLive,
+            pace: command.value("--pace").flatMap { Int($0) } ?? 100
+        )
+        let failure = try FleetLoop.run { loop in await performance.run(on: loop) }
+        if let failure { throw failure }
+        return ExitCode.done
     }
 
     /// Whether lines that were printed can be changed.

@@ -65,26 +65,3 @@ struct Performance: Sendable {
         return Stage(screen, audience, directory, on: loop)
     }
 }
-
-extension RunDirectory {
-    /// One that nobody keeps.
-    static func temporary() throws(ClusterError) -> RunDirectory {
-        let wish = getenv("TMPDIR").map { String(cString: $0) } ?? ""
-        let parent = wish.isEmpty ? "/tmp" : Files.absolute(wish)
-        var path = Array("\(parent)/atoll-demo-XXXXXX".utf8CString)
-        guard mkdtemp(&path) != nil else {
-            throw ClusterError(
-                "cannot make a folder in \(parent): \(String(cString: strerror(errno)))",
-                hint: "Choose another place: TMPDIR=/path"
-            )
-        }
-        let bytes = path.dropLast().map { UInt8(bitPattern: $0) }
-        return RunDirectory(temporary: String(decoding: bytes, as: UTF8.self))
-    }
-
-    private init(temporary path: String) {
-        self.name = "demo"
-        self.number = 0
-        self.path = path
-    }
-}

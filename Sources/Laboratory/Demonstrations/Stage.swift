@@ -93,17 +93,8 @@ import Topology
             Customer(in: region.name, port: region.port, counting: scenery.number, on: self.loop)
         }
         (self.virginia, self.ireland) = (regions[0], regions[1])
-        try await TableMaker(cluster.state, on: self.loop).make(
-            TableDescription(
-                name: Customer.table,
-                regions: regions.map(\.region),
-                request: [
-                    "TableName": .string(Customer.table), "BillingMode": "PAY_PER_REQUEST",
-                    "KeySchema": [["AttributeName": "id", "KeyType": "HASH"]],
-                    "AttributeDefinitions": [["AttributeName": "id", "AttributeType": "S"]],
-                ]
-            )
-        )
+        let table = TableDescription(Customer.table, key: "id", in: regions.map(\.region))
+        try await TableMaker(cluster.state, on: self.loop).make([table])
     }
 
     /// Ends the cluster and deletes all that it kept.
@@ -244,6 +235,14 @@ import Topology
                 )
             }
             await self.loop.sleep(milliseconds: 1)
+        }
+    }
+
+    /// Returns when both regions have so many items.
+    func waitForOrders(_ count: Int) async throws(ClusterError) {
+        try await self.wait(until: "both regions have \(count) orders") {
+            let (left, right) = (await self.virginia.count(), await self.ireland.count())
+            return left == count && right == count
         }
     }
 

@@ -3,9 +3,6 @@ import Monitoring
 import Primitives
 import Topology
 
-/// Why a line is no expectation, and what would be one.
-struct ExpectationError: Error, Equatable { var message: String }
-
 /// Reads lines such as `unavailable in eu-west-1 < 1s`, `latency p99 of GetItem < 50ms`,
 /// `late < 10`, `converged < 5s after heal`.
 struct ExpectationReader {
@@ -19,25 +16,23 @@ struct ExpectationReader {
         self.alarms = plan.alarms.map(\.definition.name)
     }
 
-    func all(_ texts: [String]) throws(ExpectationError) -> [Expectation] {
-        var expectations: [Expectation] = []
-        for text in texts { expectations.append(try self.read(text)) }
-        return expectations
+    func all(_ texts: [String]) throws(LineError) -> [Expectation] {
+        try texts.map(self.read)
     }
 
-    func read(_ text: String) throws(ExpectationError) -> Expectation {
+    func read(_ text: String) throws(LineError) -> Expectation {
         // The longer signs first: "<" is in "<=".
         let found = Expectation.Relation.allCases.lazy.compactMap { relation in
             text.firstRange(of: relation.rawValue).map { (relation, $0) }
         }.first
         guard let (relation, range) = found else {
-            throw ExpectationError(message: "\(Self.quoted(text)) has no limit; write lost = 0")
+            throw LineError(message: "\(Self.quoted(text)) has no limit; write lost = 0")
         }
         let subject = try self.subject(String(text[..<range.lowerBound]))
         let value = text[range.upperBound...].split(separator: " ").map(String.init)
         let isHeal = subject.figure == .converged && value.dropFirst() == ["after", "heal"]
         guard let word = value.first, value.count == 1 || isHeal else {
-            throw ExpectationError(message: "\(Self.quoted(text)) needs one value behind the sign")
+            throw LineError(message: "\(Self.quoted(text)) needs one value behind the sign")
         }
         return try self.limited(text, subject, relation, word)
     }
@@ -47,7 +42,7 @@ struct ExpectationReader {
     // MARK: The figure
 
     /// `latency p99 of PutItem in us-east-1`.
-    private func subject(_ text: String) throws(ExpectationError) -> Subject {
+    private func subject(_ text: String) throws(LineError) -> Subject {
         var words = text.split(separator: " ").map(String.init)
         let figure = try self.figure(&words)
         var subject = Subject(figure)
@@ -72,7 +67,7 @@ struct ExpectationReader {
             case "to" where figure == .lag: subject.destination = try self.region(value)
             case "of" where figure == .latency: subject.kind = try Self.kind(value)
             default:
-                throw ExpectationError(
+                throw LineError(
                     message: "\(figure.rawValue) does not know \(Self.quoted(word)); write "
                         + Self.forms(of: figure)
                 )
@@ -82,18 +77,15 @@ struct ExpectationReader {
         return subject
     }
 
-    private func figure(_ words: inout [String]) throws(ExpectationError) -> Figure {
-        let names = Figure.allCases.map(\.rawValue)
+    private func figure(_ words: inout [String]) throws(LineError) -> Figure {
         for count in [3, 2, 1] where words.count >= count {
             if let figure = Figure(rawValue: words.prefix(count).joined(separator: " ")) {
                 words.removeFirst(count)
                 return figure
             }
         }
-        let word = words.first ?? ""
-        let known = "; figures are " + names.joined(separator: ", ")
-        let hint = Suggestion.clause(for: word, among: names, otherwise: known)
-        throw ExpectationError(message: "no figure is called \(Self.quoted(word))\(hint)")
+        let names = Figure.allCases.map(\.rawValue)
+        throw .unknown("figure", words.first ?? "", among: names, heading: "figures are")
     }
 
     private static func forms(of figure: Figure) -> String {
@@ -118,29 +110,25 @@ struct ExpectationReader {
         return parts[1].count == 1 ? Int(parts[1]).map { whole * 10 + $0 } : nil
     }
 
-    private func region(_ word: String) throws(ExpectationError) -> String {
+    private func region(_ word: String) throws(LineError) -> String {
         if self.regions.contains(word) { return word }
-        let list = "; regions are " + self.regions.joined(separator: ", ")
-        let hint = Suggestion.clause(for: word, among: self.regions, otherwise: list)
-        throw ExpectationError(message: "no region is called \(Self.quoted(word))\(hint)")
+        throw .unknown("region", word, among: self.regions, heading: "regions are")
     }
 
-    private func alarm(_ word: String) throws(ExpectationError) -> String {
+    private func alarm(_ word: String) throws(LineError) -> String {
         if self.alarms.contains(word) { return word }
         let list =
             self.alarms.isEmpty
             ? "; an experiment's file defines them under alarms"
             : "; alarms are " + self.alarms.joined(separator: ", ")
         let hint = Suggestion.clause(for: word, among: self.alarms, otherwise: list)
-        throw ExpectationError(message: "no alarm is called \(Self.quoted(word))\(hint)")
+        throw LineError(message: "no alarm is called \(Self.quoted(word))\(hint)")
     }
 
-    private static func kind(_ word: String) throws(ExpectationError) -> RequestKind {
+    private static func kind(_ word: String) throws(LineError) -> RequestKind {
         if let kind = RequestKind.allCases.first(where: { $0.name == word }) { return kind }
         let names = RequestKind.allCases.map(\.name)
-        let list = "; known are " + names.joined(separator: ", ")
-        let hint = Suggestion.clause(for: word, among: names, otherwise: list)
-        throw ExpectationError(message: "no request is called \(self.quoted(word))\(hint)")
+        throw .unknown("request", word, among: names, heading: "known are")
     }
 
     // MARK: The limit
@@ -150,7 +138,7 @@ struct ExpectationReader {
         _ subject: Subject,
         _ relation: Expectation.Relation,
         _ word: String
-    ) throws(ExpectationError) -> Expectation {
+    ) throws(LineError) -> Expectation {
         var subject = subject
         for unit in subject.figure.units {
             if let limit = Self.value(word, unit) {
@@ -159,7 +147,7 @@ struct ExpectationReader {
             }
         }
         let forms = subject.figure.units.map(Self.example).joined(separator: " or ")
-        throw ExpectationError(
+        throw LineError(
             message: "\(subject.figure.rawValue) is measured in other units than "
                 + "\(Self.quoted(word)); write \(forms)"
         )

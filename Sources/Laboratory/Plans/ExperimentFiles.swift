@@ -12,11 +12,8 @@ struct ExperimentFiles {
 
     /// `scripts/experiments` below `$ATOLL_HOME`, then below the current directory.
     static var standard: ExperimentFiles {
-        let home = getenv("ATOLL_HOME").map { String(cString: $0) + "/" } ?? ""
-        return ExperimentFiles(
-            folders: (home.isEmpty ? [] : [home]).map { $0 + "scripts/experiments" }
-                + ["scripts/experiments"]
-        )
+        let home = getenv("ATOLL_HOME").map { [String(cString: $0) + "/"] } ?? []
+        return ExperimentFiles(folders: (home + [""]).map { $0 + "scripts/experiments" })
     }
 
     /// The file that a word means: itself when it is one, else the experiment of that name.

@@ -144,7 +144,7 @@ extension PlanReader {
         }
         if work.hasPrefix("fail") { return self.failover(work, at, line, topology) }
         if work.hasPrefix("route") { return self.route(work, at, line, topology) }
-        do throws(TableStepError) {
+        do throws(LineError) {
             let step = try TableStep(work, regions: topology.regions.map(\.name))
             return ExperimentPlan.Step(at: at, text: work, action: .table(step))
         } catch {
@@ -198,7 +198,7 @@ extension PlanReader {
         _ line: Int,
         _ topology: Topology
     ) -> ExperimentPlan.Step? {
-        do throws(FaultLineError) {
+        do throws(LineError) {
             let (json, duration) = try FaultLine.request(text, topology)
             return ExperimentPlan.Step(
                 at: at,
@@ -213,15 +213,13 @@ extension PlanReader {
     }
 }
 
-struct FaultLineError: Error { var message: String }
-
 /// A fault as people type it: the words behind `atoll fault`.
 enum FaultLine {
     /// What the control API is asked for, and how long it will last.
     static func request(
         _ text: String,
         _ topology: Topology
-    ) throws(FaultLineError) -> (JSONValue, Nanoseconds) {
+    ) throws(LineError) -> (JSONValue, Nanoseconds) {
         let words = ["fault"] + text.split(separator: " ").map(String.init)
         let json: JSONValue
         do throws(UsageError) {
@@ -231,19 +229,19 @@ enum FaultLine {
             }
             json = try self.json(command)
         } catch {
-            throw FaultLineError(message: "\(error.message). \(error.hint)")
+            throw LineError(message: "\(error.message). \(error.hint)")
         }
         let fault: any Fault
         do throws(FaultError) {
             fault = try FaultRegistry.fault(FaultArguments(topology: topology, json: json))
         } catch {
-            throw FaultLineError(
+            throw LineError(
                 message: error.message + (error.hint.isEmpty ? "" : ". " + error.hint)
             )
         }
         let duration = topology.tables.time.span(written: .milliseconds(json["forMs"]?.uint64 ?? 0))
         guard duration > 0 || !fault.lasts else {
-            throw FaultLineError(message: "it would never end; say how long: \(text) --for 30s")
+            throw LineError(message: "it would never end; say how long: \(text) --for 30s")
         }
         return (json, duration)
     }

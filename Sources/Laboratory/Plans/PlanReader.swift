@@ -122,7 +122,7 @@ public struct PlanReader: FileReader {
     {
         let allowed = "a list such as [unavailable < 20s, lost = 0]"
         return self.texts(node, of: "expect", allowed: allowed).compactMap { text, line in
-            do throws(ExpectationError) {
+            do throws(LineError) {
                 return try ExpectationReader(plan).read(text)
             } catch {
                 self.report(line, error.message)
@@ -143,8 +143,7 @@ public struct PlanReader: FileReader {
         allowed: String
     ) -> [(text: String, line: Int)] {
         guard let node else { return [] }
-        var nodes = [node]
-        if case .sequence(let items) = node.content { nodes = items }
+        let nodes = if case .sequence(let items) = node.content { items } else { [node] }
         guard nodes.count <= PlanLimits.listMax else {
             self.report(node.line, "\(name) has more than \(PlanLimits.listMax) lines")
             return []
@@ -294,9 +293,8 @@ public struct PlanReader: FileReader {
     /// Reports what is none.
     mutating func isRegion(_ name: String, among regions: [String], _ line: Int) -> Bool {
         if regions.contains(name) { return true }
-        let known = "; regions are " + regions.joined(separator: ", ")
-        let hint = Suggestion.clause(for: name, among: regions, otherwise: known)
-        self.report(line, "no region is called \(Self.quoted(name))\(hint)")
+        let error = LineError.unknown("region", name, among: regions, heading: "regions are")
+        self.report(line, error.message)
         return false
     }
 }

@@ -48,8 +48,6 @@ public struct TableStep: Equatable, Sendable {
     var isUse: Bool { if case .use = self.action { true } else { false } }
 }
 
-struct TableStepError: Error { var message: String }
-
 extension TableStep {
     /// By verb: the words that may follow its table, each with a value, and how it is written.
     private static let forms: [(verb: String, words: [String], text: String)] = [
@@ -70,13 +68,13 @@ extension TableStep {
     ]
 
     /// Reads `restore orders as orders-2 to 5s`; without `in` the first region is meant.
-    init(_ text: String, regions: [String]) throws(TableStepError) {
+    init(_ text: String, regions: [String]) throws(LineError) {
         let words = text.split(separator: " ").map(String.init)
         let verb = words.first ?? ""
         guard let form = Self.forms.first(where: { $0.verb == verb }) else {
-            throw Self.unknown("step", verb, among: Self.forms.map(\.verb))
+            throw .unknown("step", verb, among: Self.forms.map(\.verb), heading: "there are")
         }
-        let mistake = TableStepError(message: "write \(form.text)")
+        let mistake = LineError(message: "write \(form.text)")
         guard words.count.isMultiple(of: 2) else { throw mistake }
         var values: [String: String] = [:]
         for place in stride(from: 2, to: words.count, by: 2) {
@@ -87,17 +85,17 @@ extension TableStep {
         guard let action = Self.action(verb, values) else { throw mistake }
         self.init(action: action, table: words[1], region: values["in"] ?? regions[0])
         guard regions.contains(self.region) else {
-            throw Self.unknown("region", self.region, among: regions)
+            throw .unknown("region", self.region, among: regions, heading: "there are")
         }
         for name in [self.table, self.other ?? self.table] where !Self.isTableName(name) {
-            throw TableStepError(
+            throw LineError(
                 message:
                     "\(PlanReader.quoted(name)) is no table's name: "
                     + "3 to 255 letters, digits and _ - ."
             )
         }
         guard self.other != self.table else {
-            throw TableStepError(message: "it names \(PlanReader.quoted(self.table)) twice")
+            throw LineError(message: "it names \(PlanReader.quoted(self.table)) twice")
         }
     }
 
@@ -128,13 +126,5 @@ extension TableStep {
         guard before == nil, let time = try? Quantity.duration(to), time <= PlanLimits.timeMax
         else { return nil }
         return .time(time)
-    }
-
-    private static func unknown(_ what: String, _ word: String, among known: [String])
-        -> TableStepError
-    {
-        let list = "; there are " + known.joined(separator: ", ")
-        let hint = Suggestion.clause(for: word, among: known, otherwise: list)
-        return TableStepError(message: "no \(what) is called \(PlanReader.quoted(word))\(hint)")
     }
 }

@@ -15,11 +15,7 @@ struct FilmedDetails {
     /// What a film does not show, in a sentence.
     let note: String
 
-    /// - Parameters:
-    ///   - footage: of the run.
-    ///   - history: of the run, which names keys and writes.
-    ///   - focus: what has to be shown if not everything can be, in nanoseconds of the run.
-    ///   - messagesMax: that are shown.
+    /// `focus` is the time of the run that has to be shown if not everything can be.
     init(_ footage: Footage, _ history: History, focus: UInt64, messagesMax: Int) {
         self.messagesMax = messagesMax
         self.footage = footage

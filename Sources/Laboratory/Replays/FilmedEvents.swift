@@ -5,21 +5,14 @@ import Views
 
 /// What happened in a simulated run, line by line, for people.
 struct FilmedEvents {
-    private let report: Report
-    private let history: History
-    private let footage: Footage
-    private let names: [String]
+    let report: Report
+    let history: History
+    let footage: Footage
+    let names: [String]
     /// Leaders that a node becomes within this time share a line.
     private static let together: Nanoseconds = .milliseconds(100)
     /// As many as one looks through.
     private static let leadersMax = 500
-
-    init(_ report: Report, _ history: History, _ footage: Footage, nodes: [String]) {
-        self.report = report
-        self.history = history
-        self.footage = footage
-        self.names = nodes
-    }
 
     /// In their order, so that none has to be put between others.
     func all(_ faults: [FaultBand], _ verdict: VerdictPath?) -> [FilmEvent] {

@@ -19,9 +19,7 @@ struct FilmedFaults {
 
     private var groups: [Group] = []
 
-    /// - Parameters:
-    ///   - footage: of the run.
-    ///   - steps: of the experiment that the run was: when each began, and its text.
+    /// `steps` are those of the experiment that the run was: when each began, and its text.
     init(_ footage: Footage, steps: [(at: Instant, text: String)]) {
         for span in footage.faults {
             let place = self.groups.lastIndex { group in

@@ -21,10 +21,7 @@ struct FilmedRun {
         self.report = nil
     }
 
-    /// - Parameters:
-    ///   - kept: as a file has it.
-    ///   - title: of the film.
-    ///   - report: of the experiment that it was, which the checkers were not asked about.
+    /// `report` is that of the experiment that it was, which the checkers were not asked about.
     init(_ kept: KeptScenario, title: String, report: JSONValue? = nil) {
         self.scenario = kept.scenario
         self.options.bug = kept.bug

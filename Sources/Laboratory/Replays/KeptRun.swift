@@ -28,8 +28,6 @@ struct KeptRun {
         return KeptRun(directory: directory, report: report)
     }
 
-    private var name: String { "\(self.directory.name)-\(self.directory.number)" }
-
     /// What its cluster showed, as the film of a run; nil when it was not filmed.
     func film() throws(ClusterError) -> [UInt8]? {
         guard Files.exists(self.directory.film) else { return nil }
@@ -39,7 +37,7 @@ struct KeptRun {
             throw ClusterError("\(self.directory.film) cannot be read", hint: "Run it again.")
         }
         film["kind"] = "run"
-        film["title"] = self.report["title"] ?? .string(self.name)
+        film["title"] = self.report["title"] ?? .string(self.directory.folder)
         let faultAt = film["faults"]?.array?.first?["from"]
         film["experiment"] = FilmedExperiment.json(self.report, faultAt: faultAt)
         return film.serialized()
@@ -49,7 +47,7 @@ struct KeptRun {
     func simulation() throws(ClusterError) -> FilmedRun? {
         guard Files.exists(self.directory.scenario) else { return nil }
         let kept = try KeptScenario.read(self.directory.scenario)
-        let title = self.report["title"]?.string ?? self.name
+        let title = self.report["title"]?.string ?? self.directory.folder
         return FilmedRun(
             kept,
             title: "\(title), seed \(kept.scenario.seed)",
@@ -59,7 +57,7 @@ struct KeptRun {
 
     var lackOfFilm: ClusterError {
         ClusterError(
-            "\(self.name) was not filmed",
+            "\(self.directory.folder) was not filmed",
             hint: self.report["kinds"] == nil
                 ? "Its report: \(self.directory.page). Filmed is what atoll run does."
                 : "Each kind of table has a film: atoll replay \(self.directory.name)-strong"

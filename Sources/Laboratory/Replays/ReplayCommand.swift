@@ -10,20 +10,14 @@ struct ReplayCommand {
     let command: ParsedCommand
     let console: Console
 
-    func run() throws(UsageError) -> Int32 {
-        let seed = try self.seed()
-        do throws(ClusterError) {
-            switch try self.source(seed) {
-            case .film(let film): return try self.show(film)
-            case .simulation(let run) where self.command.has("--worker"):
-                ParentWatch.dieWithParent()
-                FilmWorker.serve(run, self.console)
-                return ExitCode.done
-            case .simulation(let run): return try self.show(self.film(of: run))
-            }
-        } catch {
-            self.console.error(error.message, hint: error.hint)
-            return ExitCode.failed
+    func run() throws -> Int32 {
+        switch try self.source() {
+        case .film(let film): return try self.show(film)
+        case .simulation(let run) where self.command.has("--worker"):
+            ParentWatch.dieWithParent()
+            FilmWorker.serve(run, self.console)
+            return ExitCode.done
+        case .simulation(let run): return try self.show(self.film(of: run))
         }
     }
 
@@ -50,8 +44,8 @@ struct ReplayCommand {
         case simulation(FilmedRun)
     }
 
-    private func source(_ seed: FilmedRun?) throws(ClusterError) -> Source {
-        if let seed { return .simulation(seed) }
+    private func source() throws -> Source {
+        if let seed = try self.seed() { return .simulation(seed) }
         let word = self.command.positional(0)
         if let word, word.hasSuffix(".json") {
             return .simulation(FilmedRun(try KeptScenario.read(word), title: word))

@@ -50,7 +50,12 @@ public struct SimulatedFilm {
         let verdict = failure.map { failure in
             VerdictPath(failure, self.history, self.footage, plan)
         }
-        let events = FilmedEvents(self.report, self.history, self.footage, nodes: names)
+        let events = FilmedEvents(
+            report: self.report,
+            history: self.history,
+            footage: self.footage,
+            names: names
+        )
         for event in events.all(bands, verdict) { film.add(event) }
         let focus = verdict?.opensAt ?? self.footage.faults.first?.from.nanoseconds
         let opensAt = focus ?? self.report.clientsBegan.nanoseconds

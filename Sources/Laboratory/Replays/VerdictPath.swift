@@ -146,11 +146,11 @@ struct VerdictPath {
         }
         self.addMissing(Set(records.map(\.stamp)))
         let trail = VersionTrail(
-            records,
-            self.footage,
-            self.history,
-            nodes: self.names,
-            regions: self.regionOfNode
+            records: records,
+            footage: self.footage,
+            history: self.history,
+            names: self.names,
+            regionOfNode: self.regionOfNode
         )
         let shown = trail.applications(most: Self.applicationsMax)
         self.steps += shown.map { trail.step($0) }

@@ -4,31 +4,13 @@ import Simulation
 
 /// Where a few versions went: which replicas took them or refused them, and what brought them.
 struct VersionTrail {
-    private let records: [Application]
-    private let footage: Footage
-    private let history: History
-    private let names: [String]
-    private let regionOfNode: [Int]
-
-    /// - Parameters:
-    ///   - records: the first decision of every node about each version.
-    ///   - footage: of the run.
-    ///   - history: of the run.
-    ///   - nodes: their names.
-    ///   - regions: of the nodes.
-    init(
-        _ records: [Application],
-        _ footage: Footage,
-        _ history: History,
-        nodes: [String],
-        regions: [Int]
-    ) {
-        self.records = records
-        self.footage = footage
-        self.history = history
-        self.names = nodes
-        self.regionOfNode = regions
-    }
+    /// The first decision of every node about each version.
+    let records: [Application]
+    let footage: Footage
+    let history: History
+    /// Of the nodes.
+    let names: [String]
+    let regionOfNode: [Int]
 
     /// Every decision, or the first of each region where there are too many.
     func applications(most: Int) -> [Application] {

@@ -6,15 +6,10 @@ import Measures
 /// All figures of a run, each beside that of the run before.
 struct FigureList {
     let measures: Measures
-    let previous: [JSONValue]
+    /// The report of the run before.
+    let previous: JSONValue?
     /// Judging a history across regions takes its time, and is for those who ask.
     let hasConsistency: Bool
-
-    init(_ measures: Measures, _ previous: JSONValue?, hasConsistency: Bool) {
-        self.hasConsistency = hasConsistency
-        self.measures = measures
-        self.previous = previous?.list("figures") ?? []
-    }
 
     private struct Entry {
         var subject: Subject
@@ -64,7 +59,9 @@ struct FigureList {
         let reading = self.measures.reading(of: subject)
         let name: JSONValue = .string(subject.figure.rawValue)
         let scope: JSONValue = entry.scope.map { .string($0) } ?? .null
-        let former = self.previous.first { $0["name"] == name && $0["scope"] == scope }
+        let former = self.previous?.list("figures").first {
+            $0["name"] == name && $0["scope"] == scope
+        }
         var why: String?
         switch reading {
         case .known: break

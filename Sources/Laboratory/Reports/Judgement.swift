@@ -7,10 +7,10 @@ import Primitives
 struct JudgedLine: Equatable, Sendable {
     var text: String
     /// As the report's figures are called; empty for what is no figure.
-    var figure: String
+    var figure = ""
     var measured: String
     var limit: String
-    var limitValue: JSONValue
+    var limitValue: JSONValue = .null
     /// What was measured, as a number.
     var value: JSONValue = .null
     var result: Holding
@@ -36,9 +36,16 @@ struct Judgement: Sendable {
             }
         }
         if let end = events.programEnd, end != .stopped, end != .status(0) {
-            self.lines.append(Self.failure(of: end, at: events.programEndedAt))
+            let ended = events.programEndedAt
+            self.lines.append(
+                Self.broken("the program ends well", end.text, not: "exit 0", at: ended)
+            )
         }
-        self.lines += events.steps.compactMap(Self.finding)
+        self.lines += events.steps.compactMap { step in
+            step.finding.map {
+                Self.broken("the template completes", $0, not: "completed", at: step.endedAt)
+            }
+        }
         self.doubt = Self.doubt(plan, events, measures)
         self.isClusterGone = events.isClusterGone
     }
@@ -110,31 +117,16 @@ struct Judgement: Sendable {
         return expectation.result(of: reading) == .held
     }
 
-    private static func failure(of end: RunProgram.End, at time: UInt64?) -> JudgedLine {
-        JudgedLine(
-            text: "the program ends well",
-            figure: "",
-            measured: end.text,
-            limit: "exit 0",
-            limitValue: .null,
-            result: .broken,
-            breachedAt: time,
-            reason: nil
-        )
-    }
-
-    private static func finding(of step: StepResult) -> JudgedLine? {
-        guard let finding = step.finding else { return nil }
-        return JudgedLine(
-            text: "the template completes",
-            figure: "",
-            measured: finding,
-            limit: "completed",
-            limitValue: .null,
-            result: .broken,
-            breachedAt: step.endedAt,
-            reason: nil
-        )
+    /// Of what is no figure, and has gone wrong.
+    private static func broken(
+        _ text: String,
+        _ measured: String,
+        not limit: String,
+        at time: UInt64?
+    )
+        -> JudgedLine
+    {
+        JudgedLine(text: text, measured: measured, limit: limit, result: .broken, breachedAt: time)
     }
 
     /// What makes all figures worth nothing.

@@ -46,7 +46,11 @@ struct ReportBuilder {
 
     func json() -> JSONValue {
         let hasKind = self.plan.consistency != nil
-        let figures = FigureList(self.measures, self.previous, hasConsistency: hasKind)
+        let figures = FigureList(
+            measures: self.measures,
+            previous: self.previous,
+            hasConsistency: hasKind
+        )
         return [
             "format": .integer(Self.format), "atoll": .string(self.identity.atoll),
             "title": .string(self.identity.title), "name": .string(self.identity.name),

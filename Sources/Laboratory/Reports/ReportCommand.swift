@@ -53,13 +53,7 @@ struct ReportCommand {
     private func kept() throws(ClusterError) -> (JSONValue, RunDirectory) {
         let word = self.command.positional(0)
         guard let directory = RunDirectory.latest(word), let report = directory.report else {
-            let names = RunDirectory.names
-            throw ClusterError(
-                word.map { "no run is called \($0)" } ?? "there are no runs here",
-                hint: names.isEmpty
-                    ? "Make one: atoll run -- PROGRAM"
-                    : "There are \(names.joined(separator: ", "))."
-            )
+            throw RunDirectory.lack(of: word)
         }
         return (report, directory)
     }
@@ -127,7 +121,7 @@ struct ReportCommand {
             topologyText: []
         )
         let reader = ExpectationReader(regions: cluster.regions.map(\.name))
-        do throws(ExpectationError) {
+        do throws(LineError) {
             plan.expectations = try reader.all(self.command.values("--expect"))
         } catch {
             throw ClusterError(error.message, hint: "For example: --expect 'lost = 0'")

@@ -64,7 +64,7 @@ import Topology
         self.runbook = Runbook(cluster, file: directory.tablesInUse, plan.time, on: loop)
         self.steps = StepTaker(plan.steps, cluster, progress, self.runbook, on: loop)
         self.plannedEnd = plan.end
-        self.functions = LoadFunctions(cluster, on: loop)
+        self.functions = LoadFunctions(cluster: cluster, loop: loop)
         progress.begin()
     }
 
@@ -173,17 +173,15 @@ import Topology
         let maker = TableMaker(self.cluster.state, on: self.loop)
         if case .load(let load) = self.plan.traffic {
             let names = [load.table] + load.idleTables
-            _ = try await maker.make(names.map { self.plan.shaped(self.table($0, of: load)) })
+            try await maker.make(names.map { self.plan.shaped(self.table($0, of: load)) })
             for region in try await self.functions.missing(load.triggers) {
                 try await self.setUp(LoadFunctions.command(in: region))
             }
         }
-        if !self.plan.tables.isEmpty {
-            for file in self.plan.tables {
-                let path = file.hasPrefix("/") ? file : self.plan.directory + "/" + file
-                for name in try await maker.make(from: path, shaped: self.plan.shaped) {
-                    self.progress.say("table \(name)")
-                }
+        for file in self.plan.tables {
+            let path = file.hasPrefix("/") ? file : self.plan.directory + "/" + file
+            for name in try await maker.make(from: path, shaped: self.plan.shaped) {
+                self.progress.say("table \(name)")
             }
         }
         guard let setup = self.plan.setup else { return }
@@ -206,15 +204,7 @@ import Topology
     }
 
     private func table(_ name: String, of load: LoadPlan) -> TableDescription {
-        var table = TableDescription(
-            name: name,
-            regions: self.cluster.state.regions.map(\.name),
-            request: [
-                "TableName": .string(name), "BillingMode": "PAY_PER_REQUEST",
-                "KeySchema": [["AttributeName": "pk", "KeyType": "HASH"]],
-                "AttributeDefinitions": [["AttributeName": "pk", "AttributeType": "S"]],
-            ]
-        )
+        var table = TableDescription(name, key: "pk", in: self.cluster.state.regions.map(\.name))
         if !load.triggers.isEmpty {
             table.request["StreamSpecification"] = [
                 "StreamEnabled": true, "StreamViewType": "NEW_AND_OLD_IMAGES",
@@ -435,7 +425,7 @@ import Topology
         let start = self.loop.now
         while !self.isInterrupted, self.program?.end == nil {
             let span = self.loop.now - start
-            let isServed = !self.live.isFailing(at: self.loop.now)
+            let isServed = self.live.failing(at: self.loop.now).isEmpty
             if span > Self.aftermath.most || span > Self.aftermath.least && isServed { return }
             await self.pause()
         }

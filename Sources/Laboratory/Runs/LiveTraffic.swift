@@ -132,10 +132,7 @@ struct LiveTraffic {
         self.open.values.count { $0.time + 1_000_000_000 < now }
     }
 
-    /// Whether somebody was refused within the last second, or waits for longer.
-    func isFailing(at now: HistoryTime) -> Bool { !self.failing(at: now).isEmpty }
-
-    /// The regions where that is so.
+    /// The regions in which somebody was refused within the last second, or waits for longer.
     func failing(at now: HistoryTime) -> [String] {
         let before = now - min(now, 1_000_000_000)
         return self.counts.indices.filter { index in

@@ -52,7 +52,7 @@ import Primitives
         self.plan = plan
         self.cluster = cluster
         self.previous = directory.previous?.report
-        self.run = "\(directory.name)-\(directory.number)"
+        self.run = directory.folder
         self.loop = loop
         self.look = look
         self.attempts = attempts

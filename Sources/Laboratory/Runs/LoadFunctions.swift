@@ -5,13 +5,8 @@ import Primitives
 
 /// Functions that the table of a load calls, and whether functions have got everything.
 @FleetLoop struct LoadFunctions {
-    private let cluster: RunCluster
-    private let loop: EventLoop
-
-    init(_ cluster: RunCluster, on loop: EventLoop) {
-        self.cluster = cluster
-        self.loop = loop
-    }
+    let cluster: RunCluster
+    let loop: EventLoop
 
     /// Takes what it is given, once a second, so that a load of thousands starts few processes.
     nonisolated private static let function = "true"

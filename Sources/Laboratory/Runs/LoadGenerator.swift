@@ -22,7 +22,7 @@ extension LoadPlan {
     private let loop: EventLoop
     private let clients: [LoadClient]
     private let endpoints: [LoadEndpoint]
-    private var timers: [LoopTimer] = []
+    private var timer: LoopTimer?
     /// What clients saw of caches until now.
     private(set) var caches = CacheLog()
 
@@ -31,7 +31,7 @@ extension LoadPlan {
         _ plan: LoadPlan,
         _ cluster: ClusterState,
         cachedIn cached: [String],
-        through globalPort: UInt16? = nil,
+        through globalPort: UInt16?,
         on loop: EventLoop
     ) throws(ClusterError) {
         var endpoints: [LoadEndpoint] = []
@@ -64,13 +64,9 @@ extension LoadPlan {
         let now = self.loop.now
         for client in self.clients { client.begin(at: now) }
         // Each turn makes the requests that are due since the last one.
-        let timer = self.loop.timer(
-            afterNanoseconds: 1_000_000,
-            everyNanoseconds: 1_000_000
-        ) {
+        self.timer = self.loop.timer(afterNanoseconds: 1_000_000, everyNanoseconds: 1_000_000) {
             for client in self.clients { client.makeDueRequests() }
         }
-        self.timers.append(timer)
     }
 
     /// From now on the first table is read, and all are written.
@@ -90,7 +86,7 @@ extension LoadPlan {
 
     /// Makes no more requests, and gives those under way their time.
     func stop() async -> [Attempt] {
-        for timer in self.timers { timer.cancel() }
+        self.timer?.cancel()
         await self.loop.sleep(milliseconds: Attempt.patience / 1_000_000 + 50)
         return self.clients.flatMap { $0.finish() }
     }
@@ -182,13 +178,8 @@ private final class LoadClient {
         if isRead, self.plan.readsStrongly { body["ConsistentRead"] = true }
         let endpoint = self.endpoint
         let place = self.attempts.count
-        self.attempts.append(
-            Attempt(
-                start: start,
-                region: endpoint.rank,
-                kind: isRead ? .getItem : .putItem
-            )
-        )
+        let kind: RequestKind = isRead ? .getItem : .putItem
+        self.attempts.append(Attempt(start: start, region: endpoint.rank, kind: kind))
         guard self.busyCount < Self.busyMax else {
             self.attempts[place].end = start
             self.attempts[place].answer = .failed

@@ -171,13 +171,3 @@ struct RealRun {
         )
     }
 }
-
-extension RunDirectory {
-    /// What was found in it; nil when nothing can be read.
-    var report: JSONValue? {
-        guard let bytes = try? Files.read(self.json), var json = try? JSONValue(parsing: bytes)
-        else { return nil }
-        json["folder"] = .string("\(self.name)-\(self.number)")
-        return json
-    }
-}

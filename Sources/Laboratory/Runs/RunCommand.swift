@@ -1,5 +1,5 @@
 import EventLoop
-public import Fleet
+import Fleet
 import Glibc
 import HTTP
 import Measures
@@ -8,14 +8,14 @@ import Simulation
 import Topology
 
 /// `atoll run`: breaks a cluster while a program uses it, measures, and gives a verdict.
-public struct RunCommand {
+struct RunCommand {
     private let command: ParsedCommand
     private let console: Console
     private let version: String
     private var plan: ExperimentPlan
     private let progress: RunProgress
 
-    public static func run(
+    static func run(
         _ command: ParsedCommand,
         _ console: Console,
         version: String
@@ -26,12 +26,7 @@ public struct RunCommand {
         do throws(TopologyError) {
             plan = try self.plan(command, regions: regions, time)
         } catch {
-            console.error(
-                "this experiment cannot be run"
-                    + error.faults.map { "\n  \($0.description)" }.joined(),
-                hint: "docs/EXPERIMENTS.md has every key and every figure."
-            )
-            return ExitCode.notUnderstood
+            throw UsageError(experiment: error, see: "docs/EXPERIMENTS.md")
         }
         let region = command.value("--region")
         if !plan.setTemplates(region: region, minute: minute), region != nil || minute != nil {
@@ -87,7 +82,7 @@ public struct RunCommand {
         _ plan: ExperimentPlan
     ) throws(UsageError) -> [Expectation] {
         let reader = ExpectationReader(plan)
-        do throws(ExpectationError) {
+        do throws(LineError) {
             return try reader.all(command.values("--expect"))
         } catch {
             throw UsageError(error.message, hint: "For example: --expect 'unavailable < 5s'")
@@ -123,7 +118,7 @@ public struct RunCommand {
         raiseFileDescriptorLimit()
         try self.refuseWhatCountsForNothing()
         let seeds = try self.seeds()
-        let count = try self.number("--repeat") ?? 1
+        let count = try self.repetitions()
         do throws(ClusterError) {
             let directory = try RunDirectory.make(self.plan.name)
             if self.command.has("--both") {
@@ -184,12 +179,12 @@ public struct RunCommand {
         throw UsageError("--both compares one seed", hint: "Name one: --both --seeds 7")
     }
 
-    private func number(_ option: String) throws(UsageError) -> Int? {
-        guard let text = self.command.value(option) else { return nil }
+    private func repetitions() throws(UsageError) -> Int {
+        guard let text = self.command.value("--repeat") else { return 1 }
         guard let number = Int(text), (1...1_000).contains(number) else {
             throw UsageError(
-                "\(option) \(text) is not a number from 1 to 1000",
-                hint: "For example: \(option) 5"
+                "--repeat \(text) is not a number from 1 to 1000",
+                hint: "For example: --repeat 5"
             )
         }
         return number
@@ -249,7 +244,7 @@ public struct RunCommand {
     {
         var reports: [JSONValue] = []
         for kind in Consistency.allCases {
-            self.say("on \(kind.rawValue) tables")
+            self.progress.say("on \(kind.rawValue) tables")
             var one = self
             one.plan = self.plan.on(kind)
             one.plan.name += "-\(kind.rawValue)"
@@ -276,7 +271,7 @@ public struct RunCommand {
         )
         var reports: [JSONValue] = []
         for number in 1...count {
-            if count > 1 { self.say("run \(number) of \(count)") }
+            if count > 1 { self.progress.say("run \(number) of \(count)") }
             let (report, kept, isInterrupted) = try run.report(in: directory, self.identity())
             reports.append(report)
             // Film and traffic are of the run that the report tells of.
@@ -302,11 +297,11 @@ public struct RunCommand {
         guard let seed = broken?["seed"]?.string.flatMap({ UInt64($0) }),
             !self.command.has("--no-shrink")
         else { return reports }
-        self.say("making seed \(seed) small")
+        self.progress.say("making seed \(seed) small")
         guard let scenario = series.shrunk(seed: seed) else { return reports }
         let path = "\(directory.path)/seed-\(seed).json"
-        try? Files.write(Array((scenario.json.pretty() + "\n").utf8), to: path)
-        self.say("the smallest that breaks the same: atoll sim --replay \(path) --draw")
+        try? KeptScenario(scenario: scenario).write(to: path)
+        self.progress.say("the smallest that breaks the same: atoll sim --replay \(path) --draw")
         return reports
     }
 
@@ -327,8 +322,6 @@ public struct RunCommand {
     }
 
     // MARK: Telling
-
-    private func say(_ text: String) { self.progress.say(text) }
 
     private func tell(_ report: JSONValue, _ directory: RunDirectory) {
         if self.command.has("--json") { return self.console.print(report) }

@@ -1,5 +1,6 @@
 import Fleet
 import Glibc
+import HTTP
 
 /// Where a run leaves what it found: `.atoll/runs/NAME-N/`.
 ///
@@ -36,7 +37,7 @@ struct RunDirectory: Sendable {
         }
         let first = (known.last?.number ?? 0) + 1
         for number in first..<(first + 100) {
-            let directory = RunDirectory(name: name, number: number)
+            let directory = self.kept(name, number)
             if mkdir(directory.path, 0o755) == 0 { return directory }
             guard errno == EEXIST else { break }
         }
@@ -62,12 +63,8 @@ struct RunDirectory: Sendable {
 
     /// Every run of a name, the oldest first.
     static func all(_ name: String) -> [RunDirectory] {
-        Files.names(in: self.root).compactMap { file -> RunDirectory? in
-            guard file.hasPrefix(name + "-"), let number = Int(file.dropFirst(name.count + 1))
-            else {
-                return nil
-            }
-            return RunDirectory(name: name, number: number)
+        Files.names(in: self.root).filter { $0.hasPrefix(name + "-") }.compactMap { file in
+            Int(file.dropFirst(name.count + 1)).map { self.kept(name, $0) }
         }.sorted { $0.number < $1.number }
     }
 
@@ -77,7 +74,7 @@ struct RunDirectory: Sendable {
         where isWanted: (RunDirectory) -> Bool = { _ in true }
     ) -> RunDirectory? {
         let wanted = self.names.flatMap { self.all($0) }.filter { run in
-            let isMeant = word.map { $0 == run.name || $0 == "\(run.name)-\(run.number)" }
+            let isMeant = word.map { $0 == run.name || $0 == run.folder }
             return (isMeant ?? true) && Files.exists(run.json) && isWanted(run)
         }
         return wanted.max { Files.modified($0.json) < Files.modified($1.json) }
@@ -92,11 +89,37 @@ struct RunDirectory: Sendable {
         return Set(names).sorted()
     }
 
-    private init(name: String, number: Int) {
-        self.name = name
-        self.number = number
-        self.path = "\(Self.root)/\(name)-\(number)"
+    /// That ``latest(_:where:)`` has found none.
+    static func lack(of word: String?) -> ClusterError {
+        let names = self.names
+        return ClusterError(
+            word.map { "no run is called \($0)" } ?? "there are no runs here",
+            hint: names.isEmpty
+                ? "Make one: atoll run -- PROGRAM" : "There are \(names.joined(separator: ", "))."
+        )
     }
+
+    private static func kept(_ name: String, _ number: Int) -> RunDirectory {
+        RunDirectory(name: name, number: number, path: "\(self.root)/\(name)-\(number)")
+    }
+
+    /// One that nobody keeps.
+    static func temporary() throws(ClusterError) -> RunDirectory {
+        let wish = getenv("TMPDIR").map { String(cString: $0) } ?? ""
+        let parent = wish.isEmpty ? "/tmp" : Files.absolute(wish)
+        var path = Array("\(parent)/atoll-demo-XXXXXX".utf8CString)
+        guard mkdtemp(&path) != nil else {
+            throw ClusterError(
+                "cannot make a folder in \(parent): \(String(cString: strerror(errno)))",
+                hint: "Choose another place: TMPDIR=/path"
+            )
+        }
+        let bytes = path.dropLast().map { UInt8(bitPattern: $0) }
+        return RunDirectory(name: "demo", number: 0, path: String(decoding: bytes, as: UTF8.self))
+    }
+
+    /// `lose-a-region-3`.
+    var folder: String { "\(self.name)-\(self.number)" }
 
     var topology: String { self.path + "/topology.yaml" }
     var record: String { self.path + "/record" }
@@ -113,5 +136,12 @@ struct RunDirectory: Sendable {
     /// The run before this one that has a report.
     var previous: RunDirectory? {
         Self.all(self.name).last { $0.number < self.number && Files.exists($0.json) }
+    }
+
+    /// What was found in it; nil when nothing can be read.
+    var report: JSONValue? {
+        var json = try? JSONValue(parsing: Files.read(self.json))
+        json?["folder"] = .string(self.folder)
+        return json
     }
 }

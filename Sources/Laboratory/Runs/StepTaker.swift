@@ -126,7 +126,7 @@ import Primitives
     /// Whether something that this run broke is not mended yet.
     ///
     /// `counts` chooses among the faults that its commands, or people, have made.
-    func isBroken(or counts: (RunCluster.Fault) -> Bool = { _ in false }) async -> Bool {
+    func isBroken(or counts: (RunCluster.Fault) -> Bool) async -> Bool {
         do throws(ClusterError) {
             let inForce = try await self.cluster.faultsInForce()
             self.silentCount = 0

@@ -18,6 +18,18 @@ public struct TableDescription: Equatable, Sendable {
     var witness: String?
 }
 
+extension TableDescription {
+    /// A table on demand whose key is one text.
+    init(_ name: String, key: String, in regions: [String]) {
+        let request: JSONValue = [
+            "TableName": .string(name), "BillingMode": "PAY_PER_REQUEST",
+            "KeySchema": [["AttributeName": .string(key), "KeyType": "HASH"]],
+            "AttributeDefinitions": [["AttributeName": .string(key), "AttributeType": "S"]],
+        ]
+        self.init(name: name, regions: regions, request: request)
+    }
+}
+
 /// What two tables must have in common to be the same one, as texts for people.
 ///
 /// Capacity, protection, tags and classes are not among it: programs work the same with either.

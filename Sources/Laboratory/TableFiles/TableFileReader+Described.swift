@@ -16,7 +16,7 @@ extension TableFileReader {
     mutating func readDescribed(_ answer: YAMLNode) {
         let table = answer["Table"] ?? answer["TableDescription"] ?? answer
         guard let name = table["TableName"]?.text, table["KeySchema"] != nil else {
-            return self.report(answer.line, Self.riddle(answer))
+            return self.report(answer.line, Self.whyNoTable(answer))
         }
         let place = self.tables.count
         defer { self.readConsistency(table, ofTableAt: place) }
@@ -51,8 +51,8 @@ extension TableFileReader {
         self.add(request, in: places, line: table.line)
     }
 
-    /// Why something is no table, for whom took the wrong file.
-    private static func riddle(_ answer: YAMLNode) -> String {
+    /// For somebody who took the wrong file.
+    private static func whyNoTable(_ answer: YAMLNode) -> String {
         if answer["TableNames"] != nil {
             return "these are names alone; print each with \"aws dynamodb describe-table "
                 + "--table-name NAME\", one behind the other in this file"

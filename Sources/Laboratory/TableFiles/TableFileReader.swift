@@ -1,5 +1,6 @@
 import Fleet
 import HTTP
+import Service
 import Topology
 
 /// Turns a file's tree into tables, and collects every fault on the way.
@@ -130,7 +131,7 @@ struct TableFileReader: FileReader {
         request["DeletionProtectionEnabled"] = nil
         Self.complete(&request)
         if self.isWhole {
-            if let fault = TableRules.fault(in: request) { self.report(line, "\(name): \(fault)") }
+            if let fault = Self.refusal(of: request) { self.report(line, "\(name): \(fault)") }
             if self.tables.contains(where: { $0.name == name }) {
                 self.report(line, "table \(name) again; once is allowed")
             }
@@ -155,6 +156,17 @@ struct TableFileReader: FileReader {
         )
         self.leftOut = []
         self.isWhole = true
+    }
+
+    /// What the service would refuse of a request to make a table; nil when it is fine.
+    private static func refusal(of request: JSONValue) -> String? {
+        let bytes = request.serialized()
+        do throws(ServiceError) {
+            _ = try OperationDecoder.decode(.createTable, body: 0..<bytes.count, in: bytes)
+            return nil
+        } catch {
+            return error.message
+        }
     }
 
     /// What a request must say, and files leave out.

@@ -36,15 +36,12 @@ import HTTP
     {
         let regions = self.cluster.regions.map(\.name)
         let file = try TableFile.read(path, TableFile.Settings(regions: regions))
-        _ = try await self.make(file.tables.map(shaped))
+        try await self.make(file.tables.map(shaped))
         return file.tables.map(\.name)
     }
 
-    func make(_ table: TableDescription) async throws(ClusterError) {
-        _ = try await self.make([table])
-    }
-
     /// Makes all tables, or none if one of them cannot be made beside what is there.
+    @discardableResult
     func make(_ tables: [TableDescription]) async throws(ClusterError) -> [Outcome] {
         var places: [[String]] = []
         for table in tables { places.append(try await self.regions(of: table)) }
@@ -187,13 +184,10 @@ import HTTP
         }
     }
 
-    private func update(
-        _ table: String,
-        _ change: JSONValue,
-        in region: String
-    ) async throws(ClusterError) {
-        var order = change
-        order["TableName"] = .string(table)
+    private func update(_ table: String, _ change: JSONValue, in region: String)
+        async throws(ClusterError)
+    {
+        let order = change.adding(["TableName": .string(table)])
         _ = try await self.client.ask("UpdateTable", order, in: region)
     }
 }

@@ -169,13 +169,11 @@ struct TemplateFunctions {
                 )
             }
         }
-        guard let text else { return try self.unknown(name, line: line) }
+        guard let text else {
+            return YAMLNode(line: line, content: .scalar(try self.named(name, line: line)))
+        }
         return isList
             ? Self.list(text, by: ",", line: line) : YAMLNode(line: line, content: .scalar(text))
-    }
-
-    private func unknown(_ name: String, line: Int) throws(Failure) -> YAMLNode {
-        YAMLNode(line: line, content: .scalar(try self.named(name, line: line)))
     }
 
     private static func list(_ text: String, by separator: String, line: Int) -> YAMLNode {
@@ -262,5 +260,13 @@ struct TemplateFunctions {
             return isAll
         default: return try self.text(node) == "true"
         }
+    }
+}
+
+extension YAMLNode {
+    /// The function that this is: a mapping of one, whose key is a function's name.
+    fileprivate var call: YAMLEntry? {
+        guard self.entries.count == 1, let entry = self.entries.first else { return nil }
+        return ["Ref", "Condition"].contains(entry.key) || entry.key.hasPrefix("Fn::") ? entry : nil
     }
 }

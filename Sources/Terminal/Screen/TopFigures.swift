@@ -7,9 +7,7 @@ enum TopFigures {
     /// `0`, `1,204`, `1.2M`.
     static func count(_ value: UInt64) -> String {
         guard value < 1_000_000 else { return "\(value / 1_000_000).\(value / 100_000 % 10)M" }
-        guard value >= 1_000 else { return "\(value)" }
-        let rest = "\(value % 1_000)"
-        return "\(value / 1_000)," + String(repeating: "0", count: 3 - rest.count) + rest
+        return Figures.grouped(value)
     }
 
     /// `0.4 ms`, `81 ms`, `1.2 s`, `41 s`, `2:05`; of microseconds.
@@ -39,14 +37,9 @@ enum TopFigures {
     static func span(_ value: UInt64) -> String {
         let seconds = value / 1_000_000
         func padded(_ number: UInt64) -> String { number < 10 ? "0\(number)" : "\(number)" }
-        let rest = "\(padded(seconds % 60))"
+        let rest = padded(seconds % 60)
         guard seconds >= 3_600 else { return "\(seconds / 60):\(rest)" }
         return "\(seconds / 3_600):\(padded(seconds / 60 % 60)):\(rest)"
-    }
-
-    /// `1 node`, `1,204 writes`.
-    static func count(_ value: UInt64, _ noun: String) -> String {
-        self.count(value) + " \(noun)\(value == 1 ? "" : "s")"
     }
 
     static func list(_ words: [String]) -> String {

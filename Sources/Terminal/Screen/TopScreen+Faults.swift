@@ -40,7 +40,7 @@ extension TopScreen {
 
     private func drawFault(_ fault: FaultBand, _ row: Int, _ area: Area, _ frame: inout Frame) {
         let start = area.columns.lowerBound + 2
-        var text = "\(TopFigures.span(self.now - min(fault.from, self.now)))"
+        var text = TopFigures.span(self.now - min(fault.from, self.now))
         switch fault.state {
         case .measuring: text = "being proved  \(text)"
         case .healing: text = "healing  \(text)"

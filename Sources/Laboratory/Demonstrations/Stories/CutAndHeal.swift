@@ -23,7 +23,7 @@ import Fleet
 
     func play(on stage: Stage) async throws(ClusterError) {
         try await self.takeOrders(virginia: 5, ireland: 3, stage)
-        try await self.waitForAll(stage)
+        try await stage.waitForOrders(self.virginia + self.ireland)
         await stage.still()
 
         await stage.scene("We cut the line. Both sides take orders, each alone.")
@@ -33,7 +33,7 @@ import Fleet
 
         await stage.scene("We heal the line.")
         try await stage.run("heal --all")
-        try await self.waitForAll(stage)
+        try await stage.waitForOrders(self.virginia + self.ireland)
         await stage.say("All \(self.virginia + self.ireland) orders are on both sides.")
 
         await stage.scene("Is that so? Atoll compares every item.", showsRegions: false)
@@ -60,14 +60,6 @@ import Fleet
                 self.ireland += 1
             }
             await stage.pause(milliseconds: 250)
-        }
-    }
-
-    private func waitForAll(_ stage: Stage) async throws(ClusterError) {
-        let all = self.virginia + self.ireland
-        try await stage.wait(until: "both regions have \(all) orders") {
-            let (left, right) = (await stage.virginia.count(), await stage.ireland.count())
-            return left == all && right == all
         }
     }
 

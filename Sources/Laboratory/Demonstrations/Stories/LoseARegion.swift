@@ -25,7 +25,7 @@ import Fleet
 
     func play(on stage: Stage) async throws(ClusterError) {
         try await self.takeOrders(12, in: stage.virginia)
-        try await self.waitForAll(stage)
+        try await stage.waitForOrders(self.virginia + self.ireland)
         await stage.still()
 
         await stage.scene("Eight more orders, and Virginia falls silent. No error, only no answer.")
@@ -55,7 +55,7 @@ import Fleet
         await stage.scene("Virginia comes back.")
         try await stage.run("heal --all")
         self.isSilent = false
-        try await self.waitForAll(stage)
+        try await stage.waitForOrders(self.virginia + self.ireland)
         await stage.say(
             "All \(self.virginia + self.ireland) orders are on both sides: \(missing) came late, "
                 + "and none was lost."
@@ -68,14 +68,6 @@ import Fleet
             let number = isFirst ? self.virginia : self.ireland
             try await region.set("\(region.region)-\(number)", to: 1)
             if isFirst { self.virginia += 1 } else { self.ireland += 1 }
-        }
-    }
-
-    private func waitForAll(_ stage: Stage) async throws(ClusterError) {
-        let all = self.virginia + self.ireland
-        try await stage.wait(until: "both regions have \(all) orders") {
-            let (left, right) = (await stage.virginia.count(), await stage.ireland.count())
-            return left == all && right == all
         }
     }
 
