@@ -2,14 +2,14 @@ import Ciphers
 import EventLoop
 import Fleet
 import Glibc
-public import HTTP
+import HTTP
 import Primitives
 
 /// What a job was told, and its ways to the nodes and to whoever has started it.
 ///
 /// A job is a process of its own, and blocks.
-public final class JobContext {
-    public let order: JSONValue
+final class JobContext {
+    let order: JSONValue
     private var connections: [UInt16: BlockingConnection] = [:]
     /// The node that answered last, in each region.
     private var favourites: [String: Int] = [:]
@@ -22,7 +22,7 @@ public final class JobContext {
     private static let answerMilliseconds = 10_000
     private static let progressInterval: Nanoseconds = .milliseconds(100)
 
-    public init(_ order: JSONValue) {
+    init(_ order: JSONValue) {
         self.order = order
         if order["isClosedInside"] == true { Dialling.keepToOwnUser() }
     }
@@ -39,14 +39,8 @@ public final class JobContext {
 
     // MARK: Time
 
-    var now: Instant { Instant(nanoseconds: Self.read(CLOCK_MONOTONIC)) }
-    var wall: WallTime { WallTime(nanoseconds: Self.read(CLOCK_REALTIME)) }
-
-    private static func read(_ clock: clockid_t) -> UInt64 {
-        var time = timespec()
-        clock_gettime(clock, &time)
-        return .seconds(UInt64(time.tv_sec)) + UInt64(time.tv_nsec)
-    }
+    var now: Instant { Instant(nanoseconds: readClock(CLOCK_MONOTONIC)) }
+    var wall: WallTime { WallTime(nanoseconds: readClock(CLOCK_REALTIME)) }
 
     /// Tries something until it gives a value, ever more slowly; nil when time is up.
     func retry<Value>(
@@ -65,7 +59,7 @@ public final class JobContext {
     // MARK: Telling
 
     /// Tells how far the job is; what comes too soon after the last is dropped.
-    public func progress(_ json: @autoclosure () -> JSONValue) {
+    func progress(_ json: @autoclosure () -> JSONValue) {
         guard self.now.since(self.toldAt) >= Self.progressInterval else { return }
         self.toldAt = self.now
         self.tell(["progress": json()])
@@ -84,7 +78,7 @@ public final class JobContext {
     /// The answer of a node of the region; another is asked while they fail or throttle.
     ///
     /// - Throws: a refusal by the name of its exception, or that no node answers.
-    public func ask(
+    func ask(
         _ operation: String,
         _ body: JSONValue,
         in region: String

@@ -3,14 +3,14 @@ import Fleet
 import Primitives
 
 /// Why a job has ended without its result.
-public struct JobFailure: Error, Equatable, Sendable {
+struct JobFailure: Error, Equatable, Sendable {
     /// A word for programs, such as `Damaged`.
-    public var code: String
-    public var message: String
+    var code: String
+    var message: String
     /// The same job may succeed later.
-    public var isPassing: Bool
+    var isPassing: Bool
 
-    public init(_ code: String, _ message: String, isPassing: Bool = false) {
+    init(_ code: String, _ message: String, isPassing: Bool = false) {
         self.code = code
         self.message = message
         self.isPassing = isPassing

@@ -24,8 +24,7 @@ enum RestoreJob {
             }
         }
         var result = JSONValue.null
-        try TableLoader.load(target, context) {
-            loader throws(JobFailure) in
+        try TableLoader.load(target, context) { loader throws(JobFailure) in
             result = try self.read(source, context, loader.add)
         }
         try? Files.remove(note)
@@ -33,10 +32,8 @@ enum RestoreJob {
     }
 
     static func verify(_ context: JobContext) throws(JobFailure) -> JSONValue {
-        try self.read(try TableAtMoment(context.order["source"] ?? .null, context), context) {
-            _,
-            _ in
-        }
+        let source = try TableAtMoment(context.order["source"] ?? .null, context)
+        return try self.read(source, context) { _, _ in }
     }
 
     private static func read(

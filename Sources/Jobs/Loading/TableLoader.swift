@@ -1,12 +1,12 @@
-public import DataModel
-public import HTTP
+import DataModel
+import HTTP
 import Primitives
 import Service
 
 /// Fills a table that was made to be loaded, and has it serve.
 ///
 /// Whatever is sent may be sent again, so a node that dies costs a moment.
-public final class TableLoader {
+final class TableLoader {
     private let target: TargetTable
     private let context: JobContext
     private var waiting: [(key: ItemKey, item: Item)] = []
@@ -38,7 +38,7 @@ public final class TableLoader {
     ///
     /// `fill` is called again if the table loses its partitions meanwhile. For a table that serves
     /// already, because this job had ended before, it is called to count, and nothing is sent.
-    public static func load(
+    static func load(
         _ target: JSONValue,
         _ context: JobContext,
         _ fill: (TableLoader) throws(JobFailure) -> Void
@@ -55,7 +55,7 @@ public final class TableLoader {
         }
     }
 
-    public func add(_ key: ItemKey, _ item: Item) throws(JobFailure) {
+    func add(_ key: ItemKey, _ item: Item) throws(JobFailure) {
         self.waiting.append((key, item))
         self.waitingBytes += item.bytes.count + key.bytes.count
         if self.waitingBytes >= Self.bytesMax { try self.send() }

@@ -75,9 +75,7 @@ struct LiveArchive {
 
     /// Makes a copy one of the archive's own, from which restores begin.
     func keep(_ copy: TableCopy) throws(JobFailure) {
-        try JobFailure.catchingFiles { () throws(FileError) in
-            try self.folder.finish(copy)
-        }
+        try JobFailure.catchingFiles { () throws(FileError) in try self.folder.finish(copy) }
     }
 
     private func attemptCopy(

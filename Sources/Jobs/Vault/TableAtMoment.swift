@@ -1,23 +1,23 @@
 import Archive
-public import DataModel
-public import HTTP
-public import Primitives
+import DataModel
+import HTTP
+import Primitives
 
 /// The source of a job: a table as it was, in a backup or in an archive.
-public struct TableAtMoment {
+struct TableAtMoment {
     private let folder: VaultFolder
     private let table: PointInTime
 
     /// For so long a restore to the latest moment waits for nodes that may be down.
     private static let patience: Nanoseconds = .seconds(5)
 
-    public var moment: WallTime { self.table.moment }
-    public var schema: KeySchema { self.table.copy.schema }
+    var moment: WallTime { self.table.moment }
+    var schema: KeySchema { self.table.copy.schema }
     /// Each has the keys of a partition.
-    public var parts: Int { self.table.parts }
+    var parts: Int { self.table.parts }
 
     /// With `since` it can tell what has changed from then on.
-    public init(_ source: JSONValue, _ context: JobContext, since: WallTime? = nil)
+    init(_ source: JSONValue, _ context: JobContext, since: WallTime? = nil)
         throws(JobFailure)
     {
         var moment = WallTime(nanoseconds: try source.required("moment", \.uint64))
@@ -46,7 +46,7 @@ public struct TableAtMoment {
     }
 
     /// Visits the items of a part in the order of their keys.
-    public func read(
+    func read(
         part: Int,
         _ visit: (ItemKey, Item) throws(JobFailure) -> Void
     ) throws(JobFailure) {
@@ -61,7 +61,7 @@ public struct TableAtMoment {
     }
 
     /// Visits the items of a part that were written after a moment: as they were, are, and when.
-    public func changes(
+    func changes(
         since: WallTime,
         part: Int,
         _ visit: (ItemKey, _ former: Item?, _ current: Item?, WallTime) throws(JobFailure) -> Void
