@@ -182,10 +182,8 @@ struct KeysCommand {
         try self.tellGateway()
         guard !self.command.has("--json") else { return self.console.print(Self.json(key)) }
         func quoted(_ text: String) -> String {
-            "'"
-                + text.split(separator: "'", omittingEmptySubsequences: false).joined(
-                    separator: "'\\''"
-                ) + "'"
+            let parts = text.split(separator: "'", omittingEmptySubsequences: false)
+            return "'" + parts.joined(separator: "'\\''") + "'"
         }
         self.console.print(
             "export AWS_ACCESS_KEY_ID=\(quoted(key.id))\n"

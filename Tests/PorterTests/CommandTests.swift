@@ -25,7 +25,7 @@ import Testing
     }
 
     @Test("names and values of a filter get placeholders") func filter() throws {
-        let json = try ExportFilter.specification(
+        let json = try WrittenFilter.specification(
             where: #"year != -1.5 and not (begins_with("a b".c[2], 'it''s') OR year IN (true))"#,
             select: "year, size"
         )
@@ -39,7 +39,7 @@ import Testing
         #expect(json?["ExpressionAttributeNames"] == names)
         #expect(json?["ExpressionAttributeValues"] == values)
         #expect(throws: ClusterError.self) {
-            try ExportFilter.specification(where: "a = 'b", select: nil)
+            try WrittenFilter.specification(where: "a = 'b", select: nil)
         }
     }
 

@@ -8,17 +8,17 @@ struct Window {
     /// Nil until the first copy is made.
     var earliest: UInt64?
 
+    private init(_ json: JSONValue) {
+        self.region = json.text("region")
+        self.days = json["days"]?.int ?? 0
+        self.earliest = json["earliestNs"]?.uint64
+    }
+
     /// Of all regions that have continuous backups of a table, in the cluster's order.
     ///
     /// The supervisor is asked, since a region that is down has its backups all the same.
     static func all(of table: String, _ errand: Errand) throws(ClusterError) -> [Window] {
-        let windows = try errand.overview(table: table).list("windows").map {
-            Window(
-                region: $0.text("region"),
-                days: $0["days"]?.int ?? 0,
-                earliest: $0["earliestNs"]?.uint64
-            )
-        }
+        let windows = try errand.overview(table: table).list("windows").map(Window.init)
         return errand.regions.flatMap { region in windows.filter { $0.region == region } }
     }
 
@@ -46,7 +46,7 @@ struct Window {
         in region: String,
         _ errand: Errand
     ) throws(ClusterError) -> Window? {
-        try errand.wait { () throws(ClusterError) in
+        try errand.wait { () throws(ClusterError) -> Window? in
             guard let json = try errand.overview(table: table, region: region).list("windows").first
             else {
                 throw ClusterError(
@@ -58,9 +58,8 @@ struct Window {
                 "the first copy of \(table) in \(region): "
                     + (json["trouble"]?.string ?? "under way")
             )
-            return json["earliestNs"]?.uint64.map {
-                Window(region: region, days: json["days"]?.int ?? 0, earliest: $0)
-            }
+            let window = Window(json)
+            return window.earliest == nil ? nil : window
         }
     }
 
@@ -96,14 +95,12 @@ extension Errand {
             .list("backups").filter {
                 [$0.text("name"), $0.text("arn"), BackupsView.id(of: $0)].contains(word)
             }
-        guard found.count > 1 else {
-            guard let backup = found.first else {
-                throw ClusterError(
-                    "there is no backup \(word)" + (table.map { " of \($0)" } ?? ""),
-                    hint: "\(self.line("backups")) lists them."
-                )
-            }
-            return backup
+        if found.count == 1 { return found[0] }
+        guard !found.isEmpty else {
+            throw ClusterError(
+                "there is no backup \(word)" + (table.map { " of \($0)" } ?? ""),
+                hint: "\(self.line("backups")) lists them."
+            )
         }
         let choices = found.suffix(10).map {
             "\n    \(BackupsView.id(of: $0))  \($0.text("table")) in \($0.text("region")), "

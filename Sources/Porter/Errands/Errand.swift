@@ -21,10 +21,8 @@ struct Errand {
 
         var name: String { self.json.text("TableName") }
         var regions: [String] {
-            [self.region]
-                + self.json.list("Replicas").map { $0.text("RegionName") }.filter {
-                    $0 != self.region
-                }
+            let replicas = self.json.list("Replicas").map { $0.text("RegionName") }
+            return [self.region] + replicas.filter { $0 != self.region }
         }
     }
 

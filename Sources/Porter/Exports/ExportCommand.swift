@@ -76,7 +76,7 @@ struct ExportCommand {
 
     private func request() throws(ClusterError) -> JSONValue {
         var request: JSONValue = ["ExportFormat": self.format == .ion ? "ION" : "DYNAMODB_JSON"]
-        request["FilterSpecification"] = try ExportFilter.specification(
+        request["FilterSpecification"] = try WrittenFilter.specification(
             where: self.command.value("--where"),
             select: self.command.value("--select")
         )

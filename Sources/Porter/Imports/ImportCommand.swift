@@ -156,10 +156,8 @@ struct ImportCommand {
         do { try Files.write(Array(mapping.yaml.utf8), to: path) } catch {
             throw ClusterError(error.description, hint: "")
         }
-        let options = ["--into", "--format", "--delimiter", "--region", "--cluster"].flatMap {
-            name in
-            self.command.value(name).map { [name, $0] } ?? []
-        }
+        let options = ["--into", "--format", "--delimiter", "--region", "--cluster"]
+            .flatMap { name in self.command.value(name).map { [name, $0] } ?? [] }
         let line =
             ["atoll", "table", "import", self.command.positionals[0], "--mapping", path] + options
         self.voice.say(

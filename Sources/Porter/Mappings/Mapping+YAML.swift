@@ -116,7 +116,7 @@ private struct MappingReader {
     }
 
     private func text(_ entry: YAMLEntry) throws(ClusterError) -> String {
-        guard case .scalar(let text) = entry.value.content else {
+        guard let text = entry.value.text else {
             let hint = "A template stands in quotes: \"{id}\""
             throw self.fault("\(entry.key) takes a text", entry.line, hint: hint)
         }

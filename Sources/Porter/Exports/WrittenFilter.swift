@@ -5,7 +5,7 @@ public import HTTP
 ///
 /// Nobody has to know which words are reserved: every name gets a placeholder. `'text'`, numbers,
 /// `true`, `false` and `null` are values; `"any name"` is a name.
-public struct ExportFilter {
+public struct WrittenFilter {
     private static let keywords = ["AND", "OR", "NOT", "BETWEEN", "IN"]
     private static let literals: [String: JSONValue] = [
         "TRUE": ["BOOL": true], "FALSE": ["BOOL": false], "NULL": ["NULL": true],
@@ -20,7 +20,7 @@ public struct ExportFilter {
         select: String?
     ) throws(ClusterError) -> JSONValue? {
         guard condition != nil || select != nil else { return nil }
-        var (filter, json) = (ExportFilter(), [:] as JSONValue)
+        var (filter, json) = (WrittenFilter(), [:] as JSONValue)
         if let condition { json["FilterExpression"] = .string(try filter.expression(condition)) }
         if let select { json["ProjectionExpression"] = .string(try filter.expression(select)) }
         if !filter.names.isEmpty { json["ExpressionAttributeNames"] = .object(filter.names) }
