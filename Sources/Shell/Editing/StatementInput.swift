@@ -11,6 +11,9 @@ enum StatementInput {
 
     static func isStatement(_ text: String) -> Bool { self.verbs.contains(self.verb(text)) }
 
+    /// Nil for what is no statement.
+    static func parsed(_ text: String) -> Statement? { try? Statement(parsing: Array(text.utf8)) }
+
     /// The last statement of a text that goes on in the next line: until a semicolon.
     static func openPiece(of text: String) -> StatementText.Piece? {
         let bytes = Array(text.utf8)

@@ -59,7 +59,7 @@ struct RegionComparison {
         _ endpoints: Endpoints,
         _ tables: inout TableBook
     ) throws(ClusterError) {
-        let parsed = try? Statement(parsing: Array(statement.utf8))
+        let parsed = StatementInput.parsed(statement)
         let table = parsed?.table ?? ""
         if case .select(let selection)? = parsed {
             self.showsAll = selection.list == nil && selection.source.index == nil
@@ -92,14 +92,14 @@ struct RegionComparison {
     /// The same SELECT with the table's keys in its list: without them nobody could tell which
     /// items are the same.
     private static func keyed(_ text: String, _ keys: [String]) -> String {
-        guard case .select(let selection)? = try? Statement(parsing: Array(text.utf8)),
+        guard case .select(let selection)? = StatementInput.parsed(text),
             selection.list != nil
         else { return text }
         let missing = keys.filter { !selection.attributes.contains(Array($0.utf8)) }
         guard !missing.isEmpty else { return text }
         let names = missing.map(StatementText.quoted).joined(separator: ", ")
         let longer = "SELECT \(names), \(text.dropFirst("SELECT".count))"
-        return (try? Statement(parsing: Array(longer.utf8))) == nil ? text : longer
+        return StatementInput.parsed(longer) == nil ? text : longer
     }
 
     /// What all regions refuse alike, as they do what is wrong with the question.

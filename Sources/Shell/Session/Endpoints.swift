@@ -61,16 +61,12 @@ struct Endpoints {
     }
 
     func ask(_ questions: [Question]) throws(ClusterError) -> [Result<Answer, Refusal>] {
-        let ports = Dictionary(
-            self.cluster.regions.map { ($0.name, $0.port) },
-            uniquingKeysWith: { first, _ in first }
-        )
-        let asked = questions.map {
+        let asked = questions.map { question in
             HTTPClient.Question(
-                $0.operation,
-                $0.body,
-                port: ports[$0.region] ?? 0,
-                tellsStamp: $0.tellsStamp
+                question.operation,
+                question.body,
+                port: self.cluster.regions.first { $0.name == question.region }?.port ?? 0,
+                tellsStamp: question.tellsStamp
             )
         }
         let patience = self.patience

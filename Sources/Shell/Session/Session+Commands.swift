@@ -49,8 +49,7 @@ extension Session {
             try self.print(self.isJSON ? "items as JSON\n" : "items as tables\n")
         case "\\?": try self.print(self.help)
         default:
-            self.console.error("there is no command \(name)", hint: "\\? lists what there is.")
-            return .refused
+            return self.refuse("there is no command \(name)", hint: "\\? lists what there is.")
         }
         return .done
     }
@@ -77,8 +76,7 @@ extension Session {
             fitting.count == 1 || region == name
         else {
             let known = self.endpoints.regions.joined(separator: ", ")
-            self.console.error("there is no region \(name)", hint: "Regions are \(known).")
-            return .refused
+            return self.refuse("there is no region \(name)", hint: "Regions are \(known).")
         }
         self.region = region
         self.tables.forget()
@@ -88,8 +86,7 @@ extension Session {
     private func listTables() throws(ClusterError) -> Outcome {
         self.tables.forget()
         if let refusal = self.tables.learnNames(self.endpoints, in: self.region) {
-            self.console.error("\(self.region): \(refusal.message)")
-            return .refused
+            return self.refuse("\(self.region): \(refusal.message)")
         }
         let entries = self.tables.names.map { name in
             (name, self.tables.entry(of: name, self.endpoints, in: self.region))
@@ -129,27 +126,19 @@ extension Session {
         let last = self.last.map { $0.hasPrefix("\\regions") ? $0.dropFirst(8) : $0[...] }
         let statement = argument.isEmpty ? String(last ?? "").trimmed : argument
         guard !statement.isEmpty else {
-            self.console.error(
+            return self.refuse(
                 "\\regions needs a SELECT",
                 hint: "For example: \\regions SELECT * FROM music"
             )
-            return .refused
         }
         guard self.isGood(statement) else { return .refused }
         guard Self.isRead(statement) else {
-            self.console.error("\\regions asks, and changes nothing: it takes a SELECT")
-            return .refused
+            return self.refuse("\\regions asks, and changes nothing: it takes a SELECT")
         }
-        self.remember("\\regions \(statement)")
+        self.last = "\\regions \(statement)"
         let comparison = try RegionComparison(statement, self.endpoints, &self.tables)
-        guard !Interrupt.hasCome else {
-            self.console.error("stopped")
-            return .refused
-        }
-        if let refusal = comparison.refusal {
-            self.console.error(refusal.message)
-            return .refused
-        }
+        guard !Interrupt.hasCome else { return self.refuse("stopped") }
+        if let refusal = comparison.refusal { return self.refuse(refusal.message) }
         let view = RegionView(comparison: comparison, style: self.console.style)
         try self.print(self.isJSON ? view.json : view.text)
         return comparison.isAnswered ? .done : .refused

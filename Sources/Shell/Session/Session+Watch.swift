@@ -23,24 +23,21 @@ extension Session {
         var period = Self.periodUsual
         if let time {
             guard let given = try? Quantity.duration(time), given >= Self.periodMin else {
-                self.console.error("\(time) is too short, or no time", hint: "For example: 1s")
-                return .refused
+                return self.refuse("\(time) is too short, or no time", hint: "For example: 1s")
             }
             period = given
         }
         guard let question = question.trimmed.isEmpty ? self.last : question.trimmed else {
-            self.console.error(
+            return self.refuse(
                 "there is nothing to repeat yet",
                 hint: "For example: \\watch 1s SELECT * FROM music"
             )
-            return .refused
         }
         let isForAll = question.hasPrefix("\\regions")
         let statement = isForAll ? String(question.dropFirst(8)).trimmed : question
         guard statement.isEmpty || self.isGood(statement) else { return .refused }
         guard statement.isEmpty || Self.isRead(statement) else {
-            self.console.error("only what changes nothing is repeated: a SELECT, or \\regions")
-            return .refused
+            return self.refuse("only what changes nothing is repeated: a SELECT, or \\regions")
         }
         return try self.loop(question, every: period)
     }

@@ -6,10 +6,8 @@ import PartiQL
 /// What became of a line.
 enum Outcome {
     case done
-    /// It was not carried out; what is wrong is printed.
+    /// It is not known to be carried out; what is wrong is printed.
     case refused
-    /// Nobody knows whether it was carried out.
-    case unknown
 }
 
 /// What the shell knows while it runs, and what it does with a line.
@@ -25,7 +23,7 @@ enum Outcome {
     /// What is printed later, all at once; nil: at once.
     var held: String?
     /// The last question, which `\watch` and `\regions` repeat.
-    private(set) var last: String?
+    var last: String?
     /// What is still to be shown of the last SELECT.
     private var rest: Rest?
 
@@ -57,9 +55,6 @@ enum Outcome {
         return try self.show(Rest(statement: text, region: self.region))
     }
 
-    /// Remembers what `\watch` is to repeat.
-    func remember(_ text: String) { self.last = text }
-
     // MARK: Statements
 
     /// Whether a statement may be sent; what is wrong with it is marked below its line.
@@ -78,7 +73,7 @@ enum Outcome {
     }
 
     static func isRead(_ statement: String) -> Bool {
-        (try? Statement(parsing: Array(statement.utf8)))?.isRead ?? false
+        StatementInput.parsed(statement)?.isRead ?? false
     }
 
     /// Shows the next rows of a SELECT, or that a write is done.
@@ -108,9 +103,9 @@ enum Outcome {
 
     /// Reads the next page.
     private func read(_ rest: inout Rest) throws(ClusterError) -> Endpoints.Refusal? {
-        var members = [JSONValue.Member("Statement", .string(rest.statement))]
-        if let token = rest.token { members.append(.init("NextToken", .string(token))) }
-        switch try self.endpoints.ask("ExecuteStatement", .object(members), in: rest.region) {
+        var body: JSONValue = ["Statement": .string(rest.statement)]
+        body["NextToken"] = rest.token.map { .string($0) }
+        switch try self.endpoints.ask("ExecuteStatement", body, in: rest.region) {
         case .failure(let refusal): return refusal
         case .success(let answer):
             rest.elapsed += answer.elapsed
@@ -124,7 +119,7 @@ enum Outcome {
     private func show(_ items: [JSONValue], of statement: String) throws(ClusterError) {
         guard !items.isEmpty else { return }
         if self.isJSON { return try self.print(ItemText.lines(items)) }
-        let table = (try? Statement(parsing: Array(statement.utf8)))?.table ?? ""
+        let table = StatementInput.parsed(statement)?.table ?? ""
         let keys = self.tables.keys(of: table, self.endpoints, in: self.region)
         let view = ItemTable(items: items, keys: keys, isVertical: self.isVertical)
         try self.print(view.text(self.console.style))
@@ -162,23 +157,28 @@ enum Outcome {
 
     // MARK: Troubles
 
+    /// Says why a line is not carried out.
+    func refuse(_ message: String, hint: String = "") -> Outcome {
+        self.console.error(message, hint: hint)
+        return .refused
+    }
+
     private func refuse(_ refusal: Endpoints.Refusal, _ rest: Rest) -> Outcome {
         let isLost = refusal.isUnknown && !Self.isRead(rest.statement)
         let message = Interrupt.hasCome ? "stopped" : refusal.message
         let hint =
             isLost ? "It may have been done, or may still be: look before you repeat it." : ""
-        self.console.error(
+        return self.refuse(
             refusal.name.isEmpty ? "\(rest.region): \(message)" : message,
             hint: hint.isEmpty && !Interrupt.hasCome ? self.hint(refusal, rest.statement) : hint
         )
-        return isLost ? .unknown : .refused
     }
 
     private func hint(_ refusal: Endpoints.Refusal, _ statement: String) -> String {
         switch refusal.name {
         case "": return "\\regions shows who answers, \\region NAME asks another."
         case "ValidationException" where refusal.message.contains("all key attributes"):
-            let table = (try? Statement(parsing: Array(statement.utf8)))?.table ?? ""
+            let table = StatementInput.parsed(statement)?.table ?? ""
             let keys = self.tables.keys(of: table, self.endpoints, in: self.region)
             let names = keys.map(ItemText.name).joined(separator: ", ")
             return keys.isEmpty ? "" : "The key of \(table) is \(names)."

@@ -11,7 +11,7 @@ struct TableBook {
         var isSampled = false
     }
 
-    private(set) var entries: [String: Entry] = [:]
+    private var entries: [String: Entry] = [:]
     private(set) var names: [String] = []
 
     private static let attributesMax = 200
