@@ -42,7 +42,7 @@ struct StateSentence {
     private var up: String {
         let count = self.states.count
         let up = self.states.filter(\.isServed).count
-        return (up == count ? "" : "\(up) of ") + "\(count) region\(count == 1 ? "" : "s") up"
+        return (up == count ? "" : "\(up) of ") + Figures.count(count, "region") + " up"
     }
 
     /// Two at most are named.

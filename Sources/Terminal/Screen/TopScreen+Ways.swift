@@ -7,8 +7,8 @@ extension TopScreen {
     func drawWays(in area: Area, _ frame: inout Frame) {
         let grid = Grid(self.film, area)
         let head = area.rows.lowerBound
-        let ways = self.orderedWays(fitting: area.rows.count - 1)
         let height = area.rows.count - 1
+        let ways = self.orderedWays(fitting: height)
         let title = ways.count > height ? "REPLICATION, \(height) of \(ways.count)" : "REPLICATION"
         frame.put(title, .dim, row: head, at: grid.name)
         frame.put("link", .dim, row: head, at: grid.link)
@@ -28,8 +28,7 @@ extension TopScreen {
 
     /// As they stand beneath each other.
     var shownWays: [Int] {
-        let rows = self.bodyRows
-        return self.orderedWays(fitting: Layout(self, rows: rows).ways.rows.count - 1)
+        self.orderedWays(fitting: Layout(self, rows: self.bodyRows).ways.rows.count - 1)
     }
 
     /// In their order; where not all fit, those that something is wrong with come first.

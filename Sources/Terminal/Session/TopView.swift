@@ -100,16 +100,27 @@ import HTTP
 
     // MARK: The cluster
 
+    /// Follows the live film: server-sent events, and a new connection whenever one ends.
     private func listen() {
-        let feed = FilmFeed(self.loop) { name, data in
-            self.received(name, data)
-        } onEnd: {
-            self.loop.timer(afterNanoseconds: Self.retryAfter) { self.listenAgain() }
+        let port = self.cluster.controlPort
+        self.loop.connect(port: port) { result in
+            guard case .success(let tcp) = result else { return self.listenLater() }
+            var events = ServerSentEvents()
+            tcp.onRead = { bytes in
+                for event in events.read(bytes) {
+                    guard let data = try? JSONValue(parsing: event.data) else { continue }
+                    self.received(event.name, data)
+                }
+                if events.isRefused { tcp.abort() }
+            }
+            tcp.onClose = { _ in self.listenLater() }
+            let target = "/v1/film/live?every=\(Self.interval / 1_000_000)"
+            tcp.write(HTTPRequestBuilder.control("GET", target, host: "127.0.0.1:\(port)").bytes())
         }
-        feed.listen(
-            port: self.cluster.controlPort,
-            everyMilliseconds: Int(Self.interval / 1_000_000)
-        )
+    }
+
+    private func listenLater() {
+        self.loop.timer(afterNanoseconds: Self.retryAfter) { self.listenAgain() }
     }
 
     /// The cluster has ended, or only its answer has: its directory tells.
@@ -119,7 +130,7 @@ import HTTP
             self.listen()
         } catch {
             self.state.contactChanged(to: .ended)
-            self.loop.timer(afterNanoseconds: Self.retryAfter) { self.listenAgain() }
+            self.listenLater()
         }
     }
 
