@@ -85,7 +85,12 @@ public struct FilmEvent: Sendable {
 }
 
 extension [FilmEvent] {
-    /// The place of the one that is to go first: conflicts come by the thousand, and would push out
-    /// what caused them.
-    var leastNeeded: Int { self.firstIndex { $0.kind == .conflict } ?? 0 }
+    /// Puts an event where its time is: some are told late.
+    ///
+    /// Of too many a conflict goes first: they come by the thousand, and would push out what caused
+    /// them.
+    mutating func add(_ event: FilmEvent, most: Int) {
+        self.insert(event, at: self.lastIndex { $0.at <= event.at }.map { $0 + 1 } ?? 0)
+        if self.count > most { self.remove(at: self.firstIndex { $0.kind == .conflict } ?? 0) }
+    }
 }

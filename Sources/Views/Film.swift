@@ -104,13 +104,8 @@ public struct Film: Sendable {
         self.faults.removeAll { $0.to.map { $0 < start } ?? false }
     }
 
-    /// Puts an event where its time is: some are told late.
     public mutating func add(_ event: FilmEvent) {
-        let place = self.events.lastIndex { $0.at <= event.at }.map { $0 + 1 } ?? 0
-        self.events.insert(event, at: place)
-        if self.events.count > self.limits.eventsMax {
-            self.events.remove(at: self.events.leastNeeded)
-        }
+        self.events.add(event, most: self.limits.eventsMax)
     }
 
     /// Adds a fault, or replaces what was said of it before; whether that is news.

@@ -99,9 +99,7 @@ public struct FilmCopy: Sendable {
     @discardableResult
     private mutating func add(event json: JSONValue) -> Bool {
         guard let event = FilmEvent(json) else { return false }
-        let place = self.events.lastIndex { $0.at <= event.at }.map { $0 + 1 } ?? 0
-        self.events.insert(event, at: place)
-        if self.events.count > Self.eventsMax { self.events.remove(at: self.events.leastNeeded) }
+        self.events.add(event, most: Self.eventsMax)
         return true
     }
 

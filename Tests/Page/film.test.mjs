@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import "./modules.mjs";
 
-const { Film, countText, lagText, sumOf } = await import("atoll/film.js");
+const { Film, countText, lagText } = await import("atoll/film.js");
 const { sentence } = await import("atoll/sentence.js");
 
 const second = 1e6;
@@ -84,14 +84,6 @@ test("unknown is never written as zero, and a bound stays one", () => {
   assert.equal(lagText(null), "unknown");
   assert.deepEqual([38_500, 999_900, 12.34e6, 125e6, 7320e6].map((time) => lagText(time).replaceAll("\u00a0", " ")),
     ["39 ms", "1 s", "12.3 s", "2 min 5 s", "2 h 2 min"]);
-});
-
-test("a sum claims no more than its parts", () => {
-  assert.equal(sumOf([1, 2]), 3);
-  assert.equal(sumOf([1, null]), "≥1");
-  assert.equal(sumOf([0, null]), null);
-  assert.equal(sumOf(["≥12", 3, "≤4"]), "≥15");
-  assert.equal(sumOf(["≤4", 3]), "≤7");
 });
 
 test("a replay opens shortly before it breaks, not where the long way to it began", () => {

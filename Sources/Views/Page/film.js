@@ -191,13 +191,3 @@ export function countText(value) {
 
 /** The number in a count or bound, to draw or to compare; null: not known. */
 export const numberOf = (value) => isKnown(value) ? Number(String(value).replace(/^[≥≤]/, "")) : null;
-
-/** A sum that claims no more than its parts do: with one unknown among them it is "≥12", and null if that says nothing. */
-export function sumOf(values) {
-  const isAbove = (value) => String(value).startsWith("≤");
-  const hasOpen = values.some((value) => !isKnown(value) || String(value).startsWith("≥"));
-  // An upper bound beside a lower one adds nothing that is certain.
-  const sum = values.filter((value) => !(hasOpen && isAbove(value))).reduce((all, value) => all + (numberOf(value) ?? 0), 0);
-  if (hasOpen) return sum > 0 ? `≥${sum}` : null;
-  return values.some(isAbove) ? `≤${sum}` : sum;
-}

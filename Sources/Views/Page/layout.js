@@ -8,13 +8,17 @@ export function layOut(count, width, box) {
   return width < 560 ? inColumn(count, width, box) : onRing(count, width, box);
 }
 
-function onRing(count, width, box) {
+/** So many places on a ring, the first at the top left: their x and their y, each stretched to reach from 0 to 1. */
+export function ringOf(count) {
   const angles = Array.from({ length: count }, (_, i) => (2 * i - 1) / count * Math.PI - Math.PI / 2);
-  const spread = (values) => {
+  return [angles.map(Math.cos), angles.map(Math.sin)].map((values) => {
     const [low, high] = [Math.min(...values), Math.max(...values)];
     return values.map((value) => high - low < 1e-9 ? 0.5 : (value - low) / (high - low));
-  };
-  const [xs, ys] = [spread(angles.map(Math.cos)), spread(angles.map(Math.sin))];
+  });
+}
+
+function onRing(count, width, box) {
+  const [xs, ys] = ringOf(count);
   const height = ringHeight(count, width, box.height);
   const boxes = xs.map((x, i) => ({ left: x * (width - box.width), top: ys[i] * (height - box.height) }));
   const middle = ({ left, top }) => [left + box.width / 2, top + box.height / 2];

@@ -32,7 +32,7 @@ export function makeMenu(root, actions) {
         make("b", {}, label), make("span", { class: "soft" }, note))));
     root.showPopover();
     root.focus();
-    actions.redraw(true);
+    actions.redraw();
     stand(anchor);
   }
 

@@ -1,5 +1,7 @@
 // Where the nodes of a simulation stand, and how messages go between them. Pure geometry, in pixels.
 
+import { ringOf } from "atoll/layout.js";
+
 export const radius = 16;
 
 /** Regions on a ring in the order of the map, the first at the top left; a region's nodes on a small ring. */
@@ -12,8 +14,7 @@ export function placeNodes(film, width) {
   const depth = ring * (1 - Math.cos(Math.floor(most / 2) / most * 2 * Math.PI));
   const box = { width: 2 * ring + 74, height: depth + 86 };
   const height = count < 3 ? box.height + 2 : count < 5 ? 2 * box.height + 70 : box.height * (count < 9 ? 3.5 : 4.3);
-  const angles = film.regions.map((_, region) => (2 * region - 1) / count * Math.PI - Math.PI / 2);
-  const [xs, ys] = [spread(angles.map(Math.cos)), spread(angles.map(Math.sin))];
+  const [xs, ys] = ringOf(count);
   const regions = film.regions.map((_, region) =>
     ({ ...box, left: 1 + xs[region] * (width - box.width - 2), top: 1 + ys[region] * (height - box.height - 2) }));
   const nodes = film.nodes.map(({ region }, node) => {
@@ -23,12 +24,6 @@ export function placeNodes(film, width) {
     return [left + box.width / 2 + ring * Math.cos(angle), top + (isLow(top, height) ? 26 : 44) + ring * (1 + Math.sin(angle))];
   });
   return { regions, nodes, height };
-}
-
-/** Values moved and stretched so that they reach from 0 to 1. */
-function spread(values) {
-  const [low, high] = [Math.min(...values), Math.max(...values)];
-  return values.map((value) => high - low < 1e-9 ? 0.5 : (value - low) / (high - low));
 }
 
 /** A region in the lower half has its name below, where no messages cross it. */

@@ -6,7 +6,7 @@ import { delayScale, timeTicks } from "atoll/scales.js";
 
 export const gutter = 50;
 const row = 22;
-const most = { rows: 4 };
+const rowsMax = 4;
 
 /**
  * What is drawn stays as it is until the next call, also while its film goes on.
@@ -67,8 +67,8 @@ function placeFaults(film, view, x, width) {
     const text = shorten(fault.title, width - gutter);
     const start = Math.max(Math.min(left, width - textWidth(text)), gutter);
     const free = ends.findIndex((end) => end < Math.min(start, left));
-    const line = free >= 0 ? free : Math.min(ends.length, most.rows - 1);
-    const hasRoom = free >= 0 || ends.length < most.rows;
+    const line = free >= 0 ? free : Math.min(ends.length, rowsMax - 1);
+    const hasRoom = free >= 0 || ends.length < rowsMax;
     if (hasRoom) ends[line] = Math.max(start + textWidth(text), right) + 10;
     return { fault, left, right, line, name: hasRoom && { x: start, text } };
   });
@@ -99,7 +99,7 @@ const round = (value) => Math.round(value * 10) / 10;
 
 const pen = document.createElement("canvas").getContext("2d");
 
-export function textWidth(text) {
+function textWidth(text) {
   pen.font = `600 12px ${getComputedStyle(document.body).fontFamily}`;
   return pen.measureText(text).width;
 }

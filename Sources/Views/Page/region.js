@@ -41,10 +41,9 @@ export function makeRegion(film, region, actions) {
 }
 
 function makeNode(film, place, onclick) {
-  const { name, region, host } = film.nodes[place];
-  const short = name.replace(`${film.regions[region].name}-`, "");
+  const { name, host } = film.nodes[place];
   const state = make("small");
-  const box = make("button", { type: "button", class: "node", onclick }, make("b", { "aria-hidden": "true" }, short),
+  const box = make("button", { type: "button", class: "node", onclick }, make("b", { "aria-hidden": "true" }, film.nodeName(place)),
     make("span", { class: "aloud" }, name), state);
 
   function draw(moment) {
