@@ -79,11 +79,6 @@ struct ClusterRecord: Sendable {
         throw ServiceFailure("TagQuotaPerResourceExceeded", message)
     }
 
-    var tagList: JSONValue {
-        let tags = self.tags.sorted { $0.key < $1.key }
-        return .array(tags.map { ["Key": .string($0.key), "Value": .string($0.value)] })
-    }
-
     func arn(in region: String) -> String {
         "arn:aws:dax:\(region):\(OwnAccount.id):cache/\(self.name)"
     }
@@ -131,7 +126,7 @@ extension ClusterRecord {
         }
         return [
             "ClusterName": .string(self.name), "Slot": .integer(self.slot), "Nodes": .array(nodes),
-            "ParameterGroupName": .string(self.parameterGroup), "Tags": self.tagList,
+            "ParameterGroupName": .string(self.parameterGroup), "Tags": .tags(self.tags),
             "SubnetGroupName": .string(self.subnetGroup), "Details": self.details,
         ]
     }

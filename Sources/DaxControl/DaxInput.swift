@@ -21,12 +21,6 @@ struct DaxInput: ServiceInput {
         try self.need(name, try self.text(name, 1...1_024))
     }
 
-    func integer(_ name: String) throws(ServiceFailure) -> Int? {
-        try self.value(name, as: "an integer") {
-            $0.int.flatMap(Int32.init(exactly:)).map(Int.init)
-        }
-    }
-
     func list(_ name: String) throws(ServiceFailure) -> [JSONValue]? {
         try self.value(name, as: "a list of at most 100") {
             $0.array.flatMap { $0.count <= 100 ? $0 : nil }
@@ -69,10 +63,7 @@ struct DaxInput: ServiceInput {
         guard let page = ServicePage(of: sorted, after: token, size: size, key: \.key) else {
             throw .value("The NextToken is not valid.")
         }
-        var json: JSONValue = [:]
-        json[name] = .array(page.entries.map(\.json))
-        json["NextToken"] = page.token.map { .string($0) }
-        return json
+        return page.json(name) { $0.json }
     }
 }
 

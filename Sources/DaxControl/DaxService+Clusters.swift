@@ -224,7 +224,7 @@ extension DaxService {
                 throw ServiceFailure("TagNotFoundFault", "Tag \(key) not found.")
             }
         }
-        return ["Tags": self.clusters[index].tagList]
+        return ["Tags": .tags(self.clusters[index].tags)]
     }
 
     // MARK: Finding

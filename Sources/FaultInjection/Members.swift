@@ -10,6 +10,10 @@ extension ServiceFailure {
         ServiceFailure("ConflictException", message, status: 409)
     }
 
+    static func tooLong(_ name: String) -> ServiceFailure {
+        .invalid("Maximum length exceeded: \(name)")
+    }
+
     /// `what` is a plural.
     static func quota(_ what: String, _ max: Int, end: String = ".") -> ServiceFailure {
         let message = "The number of \(what) cannot exceed \(max)\(end)"
@@ -32,15 +36,12 @@ struct Members: ServiceInput {
         switch flaw {
         case .absent: .invalid("Missing required parameter: \(name)")
         case .isNot(let kind): .invalid("\(name) must be \(kind).")
-        case .length: .invalid("Maximum length exceeded: \(name)")
+        case .length: .tooLong(name)
         }
     }
 
-    static func bounded(_ text: String, _ name: String, max: Int) throws(ServiceFailure) -> String {
-        guard text.unicodeScalars.count <= max else {
-            throw .invalid("Maximum length exceeded: \(name)")
-        }
-        return text
+    static func check(_ text: String, _ name: String, max: Int) throws(ServiceFailure) {
+        guard text.unicodeScalars.count <= max else { throw .tooLong(name) }
     }
 
     func text(_ name: String, max: Int) throws(ServiceFailure) -> String? {
@@ -79,7 +80,7 @@ struct Members: ServiceInput {
     /// The members of an object whose names the user chooses.
     func entries(_ name: String, nameMax: Int = 64) throws(ServiceFailure) -> [JSONValue.Member] {
         let entries = try self.object(name).json.members ?? []
-        for entry in entries { _ = try Self.bounded(entry.name, name, max: nameMax) }
+        for entry in entries { try Self.check(entry.name, name, max: nameMax) }
         return entries
     }
 
@@ -89,14 +90,14 @@ struct Members: ServiceInput {
             guard let text = entry.value.string else {
                 throw .invalid("\(entry.name) in \(name) must be a string.")
             }
-            _ = try Self.bounded(text, entry.name, max: max)
+            try Self.check(text, entry.name, max: max)
         }
         return try self.object(name)
     }
 
     func tags(_ name: String = "tags") throws(ServiceFailure) -> JSONValue {
         guard try self.entries(name, nameMax: 128).count <= Quotas.tagsMax else {
-            throw .invalid("Maximum length exceeded: \(name)")
+            throw .tooLong(name)
         }
         return try self.map(name, nameMax: 128, max: 256).json
     }

@@ -16,8 +16,6 @@ enum Page {
         guard let page = ServicePage(of: all, after: token, size: size, key: { $0.key }) else {
             throw .invalid("Invalid nextToken.")
         }
-        var output: JSONValue = [name: .array(page.entries.map(\.json))]
-        output["nextToken"] = page.token.map { .string($0) }
-        return output
+        return page.json(name, token: "nextToken") { $0.json }
     }
 }

@@ -53,10 +53,8 @@ struct KeyInput: ServiceInput {
         let marker = try self.text("Marker", 1...1_024)
         let page = ServicePage(of: all, after: marker, size: size) { $0[key]?.string ?? "" }
         guard let page else { throw ServiceFailure("InvalidMarkerException", "Invalid marker") }
-        var answer: JSONValue = ["Truncated": .bool(page.token != nil)]
-        answer[name] = .array(page.entries)
-        answer["NextMarker"] = page.token.map { .string($0) }
-        return answer
+        let answer: JSONValue = ["Truncated": .bool(page.token != nil)]
+        return answer.adding(page.json(name, token: "NextMarker") { $0 })
     }
 }
 

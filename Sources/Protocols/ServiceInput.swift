@@ -39,6 +39,12 @@ extension ServiceInput {
         return value
     }
 
+    /// Of 32 bits, as the services' models have them.
+    public func integer(_ name: String) throws(ServiceFailure) -> Int? {
+        try self.value(name, as: "an integer") { $0.int.flatMap { Int32(exactly: $0) } }
+            .map { Int($0) }
+    }
+
     /// Lengths are counted in code points.
     public func text(_ name: String, _ length: ClosedRange<Int>) throws(ServiceFailure) -> String? {
         guard let text = try self.value(name, as: "a string", { $0.string }) else { return nil }

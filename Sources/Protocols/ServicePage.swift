@@ -1,3 +1,5 @@
+public import HTTP
+
 /// So much of a list as one answer has.
 ///
 /// Its token names the key of its last entry, so what comes and goes meanwhile moves no other.
@@ -25,5 +27,16 @@ public struct ServicePage<Entry> {
         let entries = Array(rest.prefix(size))
         self.entries = entries
         self.token = rest.count > size ? entries.last.map { Self.mark + key($0).description } : nil
+    }
+
+    /// An answer with the entries under `name`, and the token if there is one.
+    public func json(
+        _ name: String,
+        token tokenName: String = "NextToken",
+        _ describe: (Entry) -> JSONValue
+    ) -> JSONValue {
+        var json: JSONValue = [name: .array(self.entries.map(describe))]
+        json[tokenName] = self.token.map { .string($0) }
+        return json
     }
 }

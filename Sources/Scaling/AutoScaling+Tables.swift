@@ -52,19 +52,11 @@ extension AutoScaling {
         guard self.sights[activity.key.table]?.isActive == true else { return }
         let done = "Successfully set \(Activity.goal(activity.key, change.to)). "
         if units == change.to {
-            self.activities.end(
-                activity,
-                .successful,
-                done + "Change successfully fulfilled by dynamodb.",
-                at: time
-            )
+            let message = done + "Change successfully fulfilled by dynamodb."
+            self.activities.end(activity, .successful, message, at: time)
         } else if activity.status == .inProgress {
-            self.activities.end(
-                activity,
-                .overridden,
-                done + "Found it was later changed to \(units).",
-                at: time
-            )
+            let message = done + "Found it was later changed to \(units)."
+            self.activities.end(activity, .overridden, message, at: time)
         } else if units != change.from {
             // It was worked out for another capacity: a step out might now be a step in.
             let message = "The capacity was changed to \(units) before this was tried."

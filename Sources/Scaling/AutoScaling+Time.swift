@@ -1,6 +1,7 @@
 import HTTP
 public import Monitoring
 public import Primitives
+import Protocols
 
 /// What begins activities: alarms, schedules, and new bounds.
 extension AutoScaling {
@@ -30,13 +31,9 @@ extension AutoScaling {
                 at: time
             )
             guard let bounds = action.bounds.applied(to: self.targets[place].bounds) else {
-                let reason = "Maximum capacity cannot be less than minimum capacity"
-                self.activities.end(
-                    activity,
-                    .failed,
-                    "Failed to set \(goal). Reason: \(reason)",
-                    at: time
-                )
+                let reason = ServiceFailure.invertedBounds.message
+                let message = "Failed to set \(goal). Reason: \(reason)"
+                self.activities.end(activity, .failed, message, at: time)
                 continue
             }
             self.targets[place].bounds = bounds

@@ -18,10 +18,6 @@ struct ScalingInput: ServiceInput {
 
     func bool(_ name: String) throws(ServiceFailure) -> Bool? { try self.value(name) { $0.bool } }
 
-    func integer(_ name: String) throws(ServiceFailure) -> Int? {
-        try self.value(name) { $0.int.flatMap { Int32(exactly: $0) }.map { Int($0) } }
-    }
-
     /// Whole seconds since 1970, before the year 10000.
     func time(_ name: String) throws(ServiceFailure) -> Int? {
         try self.value(name) { $0.real.flatMap { (0..<253e9).contains($0) ? Int($0) : nil } }

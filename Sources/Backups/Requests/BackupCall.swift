@@ -6,7 +6,7 @@ public enum CallStep: Error, Equatable, Sendable {
     case reply(status: Int, JSONValue)
     /// The call is to hear the answer.
     case ask(NodeQuestion)
-    /// For chores, a moment.
+    /// The call is to be stepped again when chores have had a moment.
     case wait
 
     static func refusal(_ name: String, _ message: String, status: Int = 400) -> CallStep {

@@ -93,8 +93,7 @@ extension Backups {
             all.removeFirst(last + 1)
         }
         let meant = all.compactMap { work in summary(work).map { (work: work, summary: $0) } }
-        var answer: JSONValue = [:]
-        answer[member] = .array(meant.prefix(size).map(\.summary))
+        var answer: JSONValue = [member: .array(meant.prefix(size).map(\.summary))]
         if meant.count > size { answer["NextToken"] = .string(token(meant[size - 1].work)) }
         return answer
     }

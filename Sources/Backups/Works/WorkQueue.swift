@@ -79,7 +79,7 @@ struct WorkQueue: Sendable {
             if work.reason == nil { work.isCancelled = false }
         }
         self.paces[id]?.dueAt = .zero
-        self.ended += self[id].map { [$0] } ?? []
+        if let work = self[id] { self.ended.append(work) }
     }
 
     private mutating func fail(_ id: UInt64, _ code: String, _ message: String, at now: WallTime) {

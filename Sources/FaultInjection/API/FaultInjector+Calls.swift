@@ -58,14 +58,14 @@ extension FaultInjector {
             let members = ["id", "arn", "description", "targets", "tags"]
             return try Page.of(all.map { ($0.key, $0.json.keeping(members)) }, as: "actions", call)
         }
-        _ = try Members.bounded(id, "id", max: 128)
+        try Members.check(id, "id", max: 128)
         guard let action = all.first(where: { $0.key == id }) else {
             throw .notFound("Action with ID \(id) not found.")
         }
         return ["action": action.json]
     }
 
-    /// Likewise.
+    /// One of them, or without an id the list.
     private func resourceTypes(
         _ id: String,
         _ call: ServiceCall
@@ -76,8 +76,10 @@ extension FaultInjector {
             }
             return try Page.of(all, as: "targetResourceTypes", call)
         }
-        guard let type = ResourceType(rawValue: try Members.bounded(id, "resourceType", max: 128))
-        else { throw .notFound("Target resource type \(id) not found.") }
+        try Members.check(id, "resourceType", max: 128)
+        guard let type = ResourceType(rawValue: id) else {
+            throw .notFound("Target resource type \(id) not found.")
+        }
         return ["targetResourceType": type.json]
     }
 

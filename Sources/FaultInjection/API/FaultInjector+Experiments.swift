@@ -53,7 +53,7 @@ extension FaultInjector {
     }
 
     private func experiment(_ id: String) throws(ServiceFailure) -> Record {
-        _ = try Members.bounded(id, "id", max: 64)
+        try Members.check(id, "id", max: 64)
         guard let record = self.experiments.first(where: { $0.id == id }) else {
             throw .notFound("Experiment with ID \(id) not found.")
         }
@@ -66,7 +66,7 @@ extension FaultInjector {
 
     func listExperiments(_ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
         let wanted = call.value("experimentTemplateId")
-        _ = try Members.bounded(wanted ?? "", "experimentTemplateId", max: 64)
+        try Members.check(wanted ?? "", "experimentTemplateId", max: 64)
         let members = [
             "id", "arn", "experimentTemplateId", "state", "creationTime", "tags",
             "experimentOptions",
@@ -89,7 +89,7 @@ extension FaultInjector {
     }
 
     func resolvedTargets(_ id: String, _ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
-        _ = try Members.bounded(id, "experimentId", max: 64)
+        try Members.check(id, "experimentId", max: 64)
         // The service words it otherwise here than for GetExperiment.
         guard let record = try? self.experiment(id) else { throw .notFound("Experiment not found") }
         guard record.resolved != nil || record.status?.isFinal == true else {

@@ -33,7 +33,7 @@ extension FaultInjector {
     }
 
     func place(ofTemplate id: String) throws(ServiceFailure) -> Int {
-        _ = try Members.bounded(id, "id", max: 64)
+        try Members.check(id, "id", max: 64)
         guard let index = self.templates.firstIndex(where: { $0.id == id }) else {
             throw .notFound("ExperimentTemplate not found.")
         }

@@ -40,9 +40,7 @@ struct Target: Sendable {
         }
         let parameters = try members.map("parameters", max: 1_024)
         let arns = try members.texts("resourceArns")
-        guard arns.count <= Quotas.arnsMax else {
-            throw .invalid("Maximum length exceeded: resourceArns")
-        }
+        guard arns.count <= Quotas.arnsMax else { throw .tooLong("resourceArns") }
         for arn in arns {
             guard let name = ResourceName(arn) else { throw .invalid("Invalid ARN: \(arn)") }
             self.arns.append(name)

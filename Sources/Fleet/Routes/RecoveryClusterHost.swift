@@ -64,11 +64,7 @@ import Routing
             "ControlPanelArn": .string(Self.panel), "ControlPanelName": "atoll",
             "Owner": .string(OwnAccount.id),
         ]
-        var json: JSONValue = [
-            "RoutingControls": .array(page.entries.map { self.describe($0).adding(panel) })
-        ]
-        json["NextToken"] = page.token.map { .string($0) }
-        return json
+        return page.json("RoutingControls") { self.describe($0).adding(panel) }
     }
 
     private func describe(_ region: String) -> JSONValue {

@@ -74,16 +74,13 @@ extension AlarmHistory {
         if !isAscending { found.reverse() }
         let most = try input.count("MaxRecords", most: 100) ?? 100
         let page = try input.page(of: found, size: most) { isAscending ? $0.number : -$0.number }
-        let items = page.entries.map { item -> JSONValue in
+        return page.json("AlarmHistoryItems") { item in
             [
                 "AlarmName": .string(item.alarm), "AlarmType": .string(item.alarmType),
                 "Timestamp": .seconds(item.at), "HistoryItemType": .string(item.kind.rawValue),
                 "HistorySummary": .string(item.summary), "HistoryData": item.data.embedded,
             ]
         }
-        var output: JSONValue = ["AlarmHistoryItems": .array(items)]
-        output["NextToken"] = page.token.map { .string($0) }
-        return output
     }
 }
 

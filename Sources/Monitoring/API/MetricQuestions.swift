@@ -23,9 +23,7 @@ extension MetricStore {
         }
         let numbered = Array(found.enumerated())
         let page = try input.page(of: numbered, size: Self.metricsAPage) { $0.offset }
-        var output: JSONValue = ["Metrics": .array(page.entries.map(\.element.json))]
-        output["NextToken"] = page.token.map { .string($0) }
-        return output
+        return page.json("Metrics") { $0.element.json }
     }
 
     /// `GetMetricStatistics`.

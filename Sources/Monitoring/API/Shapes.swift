@@ -155,13 +155,6 @@ extension Metric {
 extension JSONValue {
     static func strings(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
 
-    static func tags(_ tags: [String: String]) -> JSONValue {
-        .array(
-            tags.sorted { $0.key < $1.key }
-                .map { ["Key": .string($0.key), "Value": .string($0.value)] }
-        )
-    }
-
     /// JSON as a text within JSON.
     var embedded: JSONValue { .string(String(decoding: self.serialized(), as: UTF8.self)) }
 }

@@ -74,9 +74,4 @@ public struct Datapoint: Equatable, Sendable {
     /// When the period begins, since 1970.
     public var second: Int
     public var value: Double
-
-    public init(second: Int, value: Double) {
-        self.second = second
-        self.value = value
-    }
 }

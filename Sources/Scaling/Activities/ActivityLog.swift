@@ -32,8 +32,7 @@ struct ActivityLog: Sendable {
         self.open[place].status = .inProgress
         self.open[place].message =
             "Successfully set \(Activity.goal(self.open[place].key, change.to)). "
-            + "Waiting for change "
-            + "to be fulfilled by dynamodb."
+            + "Waiting for change to be fulfilled by dynamodb."
         self.revision += 1
     }
 

@@ -6,15 +6,9 @@ import Protocols
 extension AutoScaling {
     func describeTargets(_ input: ScalingInput) throws(ServiceFailure) -> JSONValue {
         let filter = try Filter(input, resources: try input.texts("ResourceIds"), "resource IDs")
-        return try Self.page(
-            "ScalableTargets",
-            self.targets.filter { filter.passes($0.key) },
-            input
-        ) {
-            $0.serial
-        } json: {
-            $0.json(in: self.region)
-        }
+        let targets = self.targets.filter { filter.passes($0.key) }
+        return try input.page(of: targets) { $0.serial }
+            .json("ScalableTargets") { $0.json(in: self.region) }
     }
 
     func describePolicies(
@@ -25,9 +19,8 @@ extension AutoScaling {
         let policies = self.targets.filter { filter.passes($0.key) }
             .compactMap { target in target.policy.map { (serial: target.serial, policy: $0) } }
             .filter { names.isEmpty || names.contains($0.policy.name) }
-        return try Self.page("ScalingPolicies", policies, input, sizeMax: 10) {
-            $0.serial
-        } json: {
+        let page = try input.page(of: policies, sizeMax: 10) { $0.serial }
+        return page.json("ScalingPolicies") {
             $0.policy.json.adding(["Alarms": $0.policy.alarms.json(watch)])
         }
     }
@@ -38,11 +31,8 @@ extension AutoScaling {
             .flatMap { target in target.actions.map { (target: target, action: $0) } }
             .filter { names.isEmpty || names.contains($0.action.name) }
             .sorted { $0.action.serial < $1.action.serial }
-        return try Self.page("ScheduledActions", actions, input) {
-            $0.action.serial
-        } json: {
-            $0.action.json(of: $0.target, in: self.region)
-        }
+        return try input.page(of: actions) { $0.action.serial }
+            .json("ScheduledActions") { $0.action.json(of: $0.target, in: self.region) }
     }
 
     func describeActivities(_ input: ScalingInput) throws(ServiceFailure) -> JSONValue {
@@ -51,30 +41,21 @@ extension AutoScaling {
         let activities = self.activities.all.filter {
             filter.passes($0.key) && (hasAll || $0.notScaled == nil)
         }
-        return try Self.page("ScalingActivities", activities, input) {
-            -$0.serial
-        } json: {
-            $0.json
-        }
+        return try input.page(of: activities) { -$0.serial }.json("ScalingActivities") { $0.json }
     }
+}
 
+extension ScalingInput {
     /// The entries are in the order of their ranks.
-    private static func page<Entry>(
-        _ member: String,
-        _ entries: [Entry],
-        _ input: ScalingInput,
-        sizeMax: Int = 50,
-        rank: (Entry) -> Int,
-        json: (Entry) -> JSONValue
-    ) throws(ServiceFailure) -> JSONValue {
-        let token = try input.value("NextToken", { $0.string }).flatMap { $0.isEmpty ? nil : $0 }
-        let size = min(max(try input.integer("MaxResults") ?? sizeMax, 1), sizeMax)
+    fileprivate func page<Entry>(of entries: [Entry], sizeMax: Int = 50, rank: (Entry) -> Int)
+        throws(ServiceFailure) -> ServicePage<Entry>
+    {
+        let token = try self.value("NextToken", { $0.string }).flatMap { $0.isEmpty ? nil : $0 }
+        let size = min(max(try self.integer("MaxResults") ?? sizeMax, 1), sizeMax)
         guard let page = ServicePage(of: entries, after: token, size: size, key: rank) else {
             throw ServiceFailure("InvalidNextTokenException", "The NextToken value is not valid")
         }
-        var output: JSONValue = [member: .array(page.entries.map(json))]
-        output["NextToken"] = page.token.map { .string($0) }
-        return output
+        return page
     }
 }
 

@@ -122,11 +122,8 @@ struct Cron: Equatable, Sendable {
                 }
             }
             // A range may go round the end.
-            for value in stride(
-                from: first,
-                through: last < first ? last + range.count : last,
-                by: step
-            ) {
+            if last < first { last += range.count }
+            for value in stride(from: first, through: last, by: step) {
                 values.insert((value - range.lowerBound) % range.count + range.lowerBound)
             }
         }

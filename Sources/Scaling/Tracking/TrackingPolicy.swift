@@ -72,11 +72,9 @@ struct TrackingPolicy: Sendable {
         let consumed = isOut ? latest.value : alarm.recent.map(\.value).max() ?? latest.value
         let wanted = self.settings.capacity(for: consumed)
         guard isOut ? wanted > present : wanted < present else { return nil }
+        let bounded = min(max(wanted, bounds.lowerBound), bounds.upperBound)
         // A capacity that was set beyond the bounds by hand is not moved against the alarm.
-        let units =
-            isOut
-            ? max(present, min(max(wanted, bounds.lowerBound), bounds.upperBound))
-            : min(present, min(max(wanted, bounds.lowerBound), bounds.upperBound))
+        let units = isOut ? max(present, bounded) : min(present, bounded)
         guard units == present || !self.isCooling(units - present, at: time) else { return nil }
         return Decision(
             cause:
