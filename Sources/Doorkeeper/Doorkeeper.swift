@@ -50,12 +50,8 @@ public final class Doorkeeper: Door {
         self.headers.read(visit.request, visit.bytes)
         let now = WallTime(nanoseconds: readClock(CLOCK_REALTIME))
         guard self.settings.tls != .required || visit.isSecure || self.isOfAtoll(visit) else {
-            return self.turnAway(
-                visit,
-                ServiceError.notSecure.kind.typeName,
-                ServiceError.notSecure.message,
-                now: now
-            )
+            let error = ServiceError.notSecure
+            return self.turnAway(visit, error.kind.typeName, error.message, now: now)
         }
         let caller: Caller
         do throws(SignatureFault) {

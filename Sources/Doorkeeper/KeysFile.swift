@@ -55,7 +55,8 @@ final class KeysFile {
             ] : []
         guard version != self.version else { return }
         self.version = version
-        self.fault = isThere ? self.read(status) : self.take(Keyring())
+        self.fault = isThere ? self.read(status) : nil
+        if !isThere { self.take(Keyring()) }
         if let fault = self.fault { log("\(self.path) is not taken: \(fault)") }
     }
 
@@ -76,15 +77,15 @@ final class KeysFile {
         }
         guard let json = try? JSONValue(parsing: bytes) else { return "it is not JSON" }
         do throws(KeyringFault) {
-            return self.take(try Keyring(json))
+            self.take(try Keyring(json))
+            return nil
         } catch {
             return error.message
         }
     }
 
-    private func take(_ keyring: Keyring) -> String? {
+    private func take(_ keyring: Keyring) {
         self.keyring = keyring
         self.holders = Dictionary(uniqueKeysWithValues: keyring.keys.map { ($0.id, KeyHolder($0)) })
-        return nil
     }
 }

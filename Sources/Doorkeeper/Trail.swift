@@ -3,6 +3,7 @@ import EventLoop
 import Gateway
 import Glibc
 import HTTP
+import Primitives
 
 /// The file of audit records, a line each, and the one before it.
 ///
@@ -109,11 +110,6 @@ final class Trail {
     private static func newID() -> String {
         let high = UInt64.random(in: 0 ... .max) & ~0xF000 | 0x4000
         let low = UInt64.random(in: 0 ... .max) >> 2 | 1 << 63
-        // The leading one keeps leading zeros.
-        var digits = [high >> 32, high, low >> 32, low].flatMap {
-            String(1 << 32 | $0 & 0xFFFF_FFFF, radix: 16).utf8.dropFirst()
-        }
-        for place in [20, 16, 12, 8] { digits.insert(UInt8(ascii: "-"), at: place) }
-        return String(decoding: digits, as: UTF8.self)
+        return ResourceID(high: high, low: low).text
     }
 }

@@ -112,7 +112,7 @@ final class ClientConnection {
 
     /// Passes a node's response on, and goes on with the next request.
     func answer(_ response: HTTPResponse, from parser: ResponseParser) {
-        self.takeRecord()?.answered(response, parser.bytes)
+        self.record.take()?.answered(response, parser.bytes)
         self.onEnd.take()?(
             VisitAnswer(
                 status: response.status,
@@ -136,7 +136,7 @@ final class ClientConnection {
 
     /// Answers instead of a node, which was not asked.
     func answer(_ error: ErrorAnswer) {
-        self.takeRecord()?.refused(error.name)
+        self.record.take()?.refused(error.name)
         if self.state == .busy, let region = self.region, let request = self.operation {
             let now = self.gateway.loop.now
             self.gateway.ownErrors.count(error, to: request, in: region.name, now: now)
@@ -146,18 +146,13 @@ final class ClientConnection {
 
     /// Answers instead of a node that was asked and is gone.
     func lost(_ node: String) {
-        self.takeRecord()?.lost("\(node) was lost")
+        self.record.take()?.lost("\(node) was lost")
         self.answer(.internalError("Internal server error: \(node) was lost"))
-    }
-
-    private func takeRecord() -> (any RequestRecord)? {
-        defer { self.record = nil }
-        return self.record
     }
 
     /// The door lets it go no further: below 500 that is no failure of the region.
     func refuse(status: Int, name: String, body: [UInt8]) {
-        self.takeRecord()?.refused(name)
+        self.record.take()?.refused(name)
         self.answer(status: status, .amazonJSON, body, isError: status >= 500)
     }
 
@@ -344,8 +339,7 @@ final class ClientConnection {
                 self.answer(status: 404, .text, Array(place.utf8))
                 return
             }
-            self.gateway.control(self)
-            return
+            return self.gateway.control(self)
         }
         guard let region = self.targetRegion() else { return }
         if self.passesToService(in: region) { return }
@@ -445,12 +439,8 @@ final class ClientConnection {
         if let region = self.gateway.regions.first(where: { $0.nameBytes.elementsEqual(name) }) {
             return region
         }
-        self.answer(
-            .unknownRegion(
-                String(decoding: name, as: UTF8.self),
-                known: self.gateway.regions.map(\.name)
-            )
-        )
+        let known = self.gateway.regions.map(\.name)
+        self.answer(.unknownRegion(String(decoding: name, as: UTF8.self), known: known))
         return nil
     }
 
@@ -531,7 +521,7 @@ final class ClientConnection {
         if self.isSent {
             (self.unanswered ?? self.record)?.left()
         } else {
-            self.takeRecord()?.refused("the client has gone")
+            self.record.take()?.refused("the client has gone")
             self.onEnd.take()?(nil)
         }
         self.gateway.clientClosed(self)

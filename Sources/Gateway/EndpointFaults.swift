@@ -9,11 +9,11 @@ public struct EndpointFaults: Equatable, Sendable {
     /// What to answer instead of asking a node.
     public var answer: ErrorAnswer?
     /// What to answer to some requests; the first that strikes does.
-    public var rules: [ErrorRule] = []
+    var rules: [ErrorRule] = []
     /// Delay before a request goes on, in nanoseconds.
     public var latency: UInt64
     /// The name server has no address for the region.
-    public var hasEmptyRecord = false
+    var hasEmptyRecord = false
 
     public init(refuses: Bool = false, isSilent: Bool = false, latency: UInt64 = 0) {
         self.refuses = refuses
@@ -23,7 +23,7 @@ public struct EndpointFaults: Equatable, Sendable {
 
     public static let none = EndpointFaults()
     /// The longest delay, in nanoseconds.
-    public static let latencyMax: UInt64 = 600_000_000_000
+    static let latencyMax: UInt64 = 600_000_000_000
 
     /// Reads `{"refuse", "silent", "error", "rules", "latencyUs", "emptyRecord"}`, all optional.
     public init(json: JSONValue) throws(GatewayError) {

@@ -1,17 +1,17 @@
-public import HTTP
+import HTTP
 
 /// An error for some of the requests to an endpoint: of operations, of a table, or by chance.
-public struct ErrorRule: Equatable, Sendable {
-    public var answer: ErrorAnswer
+struct ErrorRule: Equatable, Sendable {
+    var answer: ErrorAnswer
     /// `PutItem`; none means all.
-    public var operations: [String]
+    var operations: [String]
     /// Nil means all.
-    public var table: String?
+    var table: String?
     /// The share of those requests that get it.
-    public var perMillion: UInt32
+    var perMillion: UInt32
 
     /// Reads `{"error", "operations", "table", "sharePpm"}`, of which the first is needed.
-    public init(json: JSONValue) throws(GatewayError) {
+    init(json: JSONValue) throws(GatewayError) {
         self.answer = try ErrorAnswer(json: json["error"] ?? .null)
         self.operations = json["operations"]?.array?.compactMap(\.string) ?? []
         self.table = json["table"]?.string

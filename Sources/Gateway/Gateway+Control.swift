@@ -104,15 +104,13 @@ extension Gateway {
     /// `{"type": "fault" | "heal" | "note", "text", "at"}`: a line for people in the history.
     private func remark(_ client: ClientConnection) {
         guard let recorder = self.recorder else {
-            self.reply(client, 409, ["error": "no history is kept"])
-            return
+            return self.reply(client, 409, ["error": "no history is kept"])
         }
         let json = try? JSONValue(parsing: client.body)
         let type = json?["type"]?.string ?? "note"
         guard let text = json?["text"]?.string, recorder.remark(type, text, at: json?["at"]?.uint64)
         else {
-            self.reply(client, 400, ["error": "the body must be {\"type\", \"text\"}"])
-            return
+            return self.reply(client, 400, ["error": "the body must be {\"type\", \"text\"}"])
         }
         self.reply(client, 200, ["ok": true])
     }
@@ -127,10 +125,7 @@ extension Gateway {
             throw .malformed("the body must be a JSON object with a region")
         }
         try self.setFaults(EndpointFaults(json: json), of: name)
-        guard let region = self.regions.first(where: { $0.name == name }) else {
-            throw .unknownRegion(name, known: self.regions.map(\.name))
-        }
-        return region
+        return try self.region(named: name)
     }
 
     private func status() -> JSONValue {

@@ -134,13 +134,11 @@ public final class Gateway {
     /// Serves these regions, by these nodes, from now on; faults in force stay so.
     ///
     /// - Throws: when the port of a new region cannot be had; all else is done even so.
-    public func follow(_ wanted: [GatewayConfiguration.Region]) throws(GatewayError) {
+    func follow(_ wanted: [GatewayConfiguration.Region]) throws(GatewayError) {
         precondition(!wanted.isEmpty, "a gateway needs a region")
         let before = self.regions
         for region in before where !wanted.contains(where: { $0.name == region.name }) {
-            var refusal = EndpointFaults.none
-            refusal.refuses = true
-            try self.setFaults(refusal, of: region.name)
+            try self.setFaults(EndpointFaults(refuses: true), of: region.name)
             region.follow([], on: self.loop)
             self.former.append(region)
         }
@@ -162,8 +160,13 @@ public final class Gateway {
         }
     }
 
-    public func port(of region: String) -> UInt16? {
-        self.regions.first { $0.name == region }?.port
+    public func port(of region: String) -> UInt16? { try? self.region(named: region).port }
+
+    func region(named name: String) throws(GatewayError) -> Region {
+        guard let region = self.regions.first(where: { $0.name == name }) else {
+            throw .unknownRegion(name, known: self.regions.map(\.name))
+        }
+        return region
     }
 
     private func listen(for region: Region) throws(LoopError) {
@@ -253,15 +256,10 @@ public final class Gateway {
     func handle(_ client: ClientConnection, for region: Region) {
         if !client.isRouteCheck { region.requests += 1 }
         let faults = region.faults
-        if faults.refuses {
-            client.tcp.abort()
-        } else if faults.isSilent {
-            client.swallow()
-        } else if faults.latency > 0 {
-            self.loop.timer(afterNanoseconds: faults.latency) { self.proceed(client, for: region) }
-        } else {
-            self.proceed(client, for: region)
+        guard faults.latency > 0, !faults.refuses, !faults.isSilent else {
+            return self.proceed(client, for: region)
         }
+        self.loop.timer(afterNanoseconds: faults.latency) { self.proceed(client, for: region) }
     }
 
     private func proceed(_ client: ClientConnection, for region: Region) {
@@ -275,11 +273,8 @@ public final class Gateway {
         } else if !region.faults.rules.isEmpty, let answer = self.ruled(client, in: region) {
             client.answer(answer)
         } else if client.isHealthCheck, !client.isRouteCheck {
-            client.answer(
-                status: 200,
-                .text,
-                Array("healthy: dynamodb.\(region.name).amazonaws.com ".utf8)
-            )
+            let text = "healthy: dynamodb.\(region.name).amazonaws.com "
+            client.answer(status: 200, .text, Array(text.utf8))
         } else {
             client.knock(for: region)
         }
@@ -301,9 +296,7 @@ public final class Gateway {
 
     /// Replaces the faults of a region's endpoint.
     public func setFaults(_ faults: EndpointFaults, of name: String) throws(GatewayError) {
-        guard let region = self.regions.first(where: { $0.name == name }) else {
-            throw .unknownRegion(name, known: self.regions.map(\.name))
-        }
+        let region = try self.region(named: name)
         let known = region.operations
         if let unknown = faults.rules.flatMap(\.operations).first(where: { !known.contains($0) }) {
             throw .malformed("no operation \(unknown); \"atoll operations\" lists them")
@@ -318,9 +311,7 @@ public final class Gateway {
         }
         region.faults = faults
         self.global?.noteFaults(of: region)
-        if faults.refuses && !before.refuses {
-            region.close()
-        }
+        if faults.refuses && !before.refuses { region.close() }
         for client in self.clients.values
         where client.portRegion === region || client.region === region {
             if faults.refuses || client.isSwallowed && !faults.isSilent {
@@ -332,7 +323,7 @@ public final class Gateway {
     }
 }
 
-/// Why the faults of an endpoint could not be changed.
+/// Why a gateway could not start, or not do what it was told.
 public enum GatewayError: Error, Equatable, Sendable {
     case unknownRegion(String, known: [String])
     case cannotListen(String)
@@ -342,8 +333,7 @@ public enum GatewayError: Error, Equatable, Sendable {
         switch self {
         case .unknownRegion(let name, let known):
             "no region \(name); known are \(known.joined(separator: ", "))"
-        case .cannotListen(let reason): reason
-        case .malformed(let reason): reason
+        case .cannotListen(let reason), .malformed(let reason): reason
         }
     }
 }

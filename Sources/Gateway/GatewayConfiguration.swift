@@ -74,9 +74,9 @@ public struct GatewayConfiguration: Sendable {
     public var isClosedInside = false
     /// Where nodes are that run elsewhere, by port.
     public var hosts: [UInt16: String] = [:]
-    /// What of it reads items and what changes them, for the figures of a region's traffic.
+    /// Which operations read items and which change them, for the figures of a region's traffic.
     public var operations = OperationKinds()
-    /// Where the supervisor answers for CloudWatch, Application Auto Scaling and FIS.
+    /// Where the supervisor answers for the services beside DynamoDB, and for backups.
     public var servicesPort: UInt16?
     /// Where spans go; nil for nowhere.
     public var traces: TraceSettings?

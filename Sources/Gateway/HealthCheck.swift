@@ -72,10 +72,7 @@ final class HealthCheck {
             self.again(after: min(self.limits.healthInterval, self.limits.suspectAfter / 2))
             return
         }
-        guard let tcp = self.tcp else {
-            self.connect()
-            return
-        }
+        guard let tcp = self.tcp else { return self.connect() }
         self.askedAt = self.loop.now
         tcp.write(HTTPRequestBuilder(method: "GET", target: "/", host: "127.0.0.1").bytes())
         self.again(after: self.limits.healthInterval)
@@ -120,8 +117,7 @@ final class HealthCheck {
 
     private func closed() {
         self.tcp = nil
-        let wasAsked = self.askedAt != nil
-        self.askedAt = nil
+        let wasAsked = self.askedAt.take() != nil
         guard !self.isStopped else { return }
         // An end between questions may be an idle time-out; a refused connection tells the rest.
         if wasAsked { self.report(.down) }

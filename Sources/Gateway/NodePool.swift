@@ -180,9 +180,7 @@ final class NodePool {
     private func become(_ health: Health) {
         guard health != self.health else { return }
         self.health = health
-        switch health {
-        case .unknown, .healthy, .partial, .suspect: break
-        case .down:
+        if health == .down {
             // Their closing answers with 500 whatever was under way.
             for connection in self.all.values { connection.tcp.abort() }
             self.idle.removeAll()
@@ -210,10 +208,7 @@ final class NodeConnection {
 
     func begin(_ client: ClientConnection) {
         // A client that has gone meanwhile asks nothing.
-        guard client.isWaiting else {
-            self.pool.release(self)
-            return
-        }
+        guard client.isWaiting else { return self.pool.release(self) }
         self.client = client
         self.wasUsed = true
         client.appendRequest(to: self.tcp)
@@ -223,10 +218,7 @@ final class NodeConnection {
         self.parser.append(bytes)
         // A response that nobody asked for, or bytes that are no response, end the connection; the
         // client then gets a 500.
-        guard let client = self.client else {
-            self.tcp.abort()
-            return
-        }
+        guard let client = self.client else { return self.tcp.abort() }
         do throws(HTTPError) {
             let isHead = client.method == .head
             guard let response = try self.parser.next(answersHead: isHead) else {
@@ -245,8 +237,7 @@ final class NodeConnection {
     }
 
     private func closed() {
-        let client = self.client
-        self.client = nil
+        let client = self.client.take()
         self.pool.closed(self, lost: client)
     }
 }

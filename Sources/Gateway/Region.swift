@@ -85,9 +85,7 @@ final class Region {
         }
         // A gateway that has just started does not know yet.
         guard self.best != nil || self.nodes.contains(where: { $0.health == .unknown }) else {
-            if !client.isRouteCheck { self.failures += 1 }
-            client.answer(.unavailable("No node of \(self.name) answers."))
-            return
+            return self.fail(client, "No node of \(self.name) answers.")
         }
         self.queue(client)
     }
@@ -100,20 +98,20 @@ final class Region {
         guard nodes.allSatisfy({ $0.askedCount == 0 }) else { return self.queue(client) }
         // No connection will become free for those that wait either.
         for client in [client] + self.takeWaiting() {
-            if !client.isRouteCheck { self.failures += 1 }
-            client.answer(
-                .unavailable("The gateway can open no socket: use fewer, or raise 'ulimit -n'.")
-            )
+            self.fail(client, "The gateway can open no socket: use fewer, or raise 'ulimit -n'.")
         }
     }
 
     private func queue(_ client: ClientConnection) {
         guard self.waiting.count - self.waitingHead < self.limits.waitingRequestsMax else {
-            if !client.isRouteCheck { self.failures += 1 }
-            client.answer(.unavailable("\(self.name) has too many requests under way."))
-            return
+            return self.fail(client, "\(self.name) has too many requests under way.")
         }
         self.waiting.append(client)
+    }
+
+    private func fail(_ client: ClientConnection, _ reason: String) {
+        if !client.isRouteCheck { self.failures += 1 }
+        client.answer(.unavailable(reason))
     }
 
     /// The oldest waiting request, when a connection has become free.

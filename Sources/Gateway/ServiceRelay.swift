@@ -20,6 +20,14 @@ final class ServiceRelay {
         ("/experiment", "fis"), ("/actions", "fis"), ("/targetResourceTypes", "fis"),
     ]
 
+    /// The services that other machines may not ask, and what those are told.
+    private static let localOnly = [
+        "fis": "Only the cluster's own machine may break it.",
+        "route53-recovery-cluster": "Only the cluster's own machine may route it.",
+        // It starts processes, whose ports only this machine reaches.
+        "dax": "DAX serves only the cluster's own machine.",
+    ]
+
     private let port: UInt16
     private let loop: EventLoop
     private let limits: GatewayLimits
@@ -74,15 +82,8 @@ final class ServiceRelay {
         guard !request.isOfPage else {
             return client.answer(.refused(403, "Pages in a browser may not ask \(service) here."))
         }
-        guard service != "fis" || client.tcp.isFromHere else {
-            return client.answer(.refused(403, "Only the cluster's own machine may break it."))
-        }
-        guard service != "route53-recovery-cluster" || client.tcp.isFromHere else {
-            return client.answer(.refused(403, "Only the cluster's own machine may route it."))
-        }
-        // It starts processes, whose ports only this machine reaches.
-        guard service != "dax" || client.tcp.isFromHere else {
-            return client.answer(.refused(403, "DAX serves only the cluster's own machine."))
+        if let refusal = Self.localOnly[service], !client.tcp.isFromHere {
+            return client.answer(.refused(403, refusal))
         }
         guard self.underWay < self.limits.serviceCallsMax else {
             return client.answer(.unavailable("Too many requests of \(service) are under way."))

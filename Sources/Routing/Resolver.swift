@@ -1,7 +1,7 @@
-public import Primitives
+import Primitives
 
 /// Keeps answers for their time to live, also empty ones, as the resolver of a client does.
-public struct Resolver: Sendable {
+struct Resolver: Sendable {
     struct Held: Sendable {
         var name: RouteName
         var origin: String
@@ -13,10 +13,8 @@ public struct Resolver: Sendable {
     /// One for each name and origin that was asked for.
     var held: [Held] = []
 
-    public init() {}
-
     /// The region that a name leads to for a client; nil while the answer is empty.
-    public mutating func resolve(
+    mutating func resolve(
         _ name: RouteName,
         from origin: String,
         asking router: inout Router,
