@@ -111,7 +111,6 @@ public final class AppendFile {
 
     /// Flushes and closes; nothing more is taken.
     public func close() {
-        guard self.file >= 0 else { return }
         self.flush()
         guard self.file >= 0 else { return }
         Glibc.close(self.file)
@@ -122,8 +121,7 @@ public final class AppendFile {
         Glibc.close(self.file)
         self.file = -1
         self.failure = error
-        let onFailure = self.onFailure
-        self.onFailure = nil
+        let onFailure = self.onFailure.take()
         onFailure?(error)
     }
 }

@@ -23,7 +23,7 @@ public final class BlockingSocket {
             socklen_t(MemoryLayout<Int32>.size)
         )
         let action = "connect to 127.0.0.1:\(port)"
-        let status = withLoopback(port) {
+        let status = withAddress(.loopback, port) {
             Glibc.connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
         }
         guard status == 0 || errno == EINPROGRESS else { throw systemError(action) }

@@ -59,10 +59,7 @@ public final class ChildProcess: LoopHandle {
     }
 
     /// Ends the child's standard input, its signal to stop in good order.
-    public func closeInput() {
-        self.input?.close()
-        self.input = nil
-    }
+    public func closeInput() { self.input.take()?.close() }
 
     /// Sends a signal; a child that has exited already is an error.
     public func kill(_ signal: Int32) throws(LoopError) {
@@ -74,7 +71,7 @@ public final class ChildProcess: LoopHandle {
 
     /// Kills the child and all that it has started, as far as they are its descendants still.
     public func killWithDescendants() {
-        // Who stands still starts nobody while his children are listed.
+        // A stopped process starts no others while its children are listed.
         guard (try? self.kill(SIGSTOP)) != nil else { return }
         var found = Self.children(of: self.pid)
         var place = 0
@@ -142,8 +139,7 @@ public final class ChildProcess: LoopHandle {
     }
 
     private func exited(_ status: Int64, _ signal: Int32) {
-        let onExit = self.onExit
-        self.onExit = nil
+        let onExit = self.onExit.take()
         self.closeInput()
         self.beginClose()
         if !self.state.isShutDown { onExit?(status, signal) }

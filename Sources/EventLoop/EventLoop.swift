@@ -1,8 +1,8 @@
 import CUV
 import Glibc
 
-/// One libuv loop: sockets, timers, signals, child processes and a worker pool, all called back on
-/// the thread that is inside ``run()``.
+/// One libuv loop: sockets, timers, signals and child processes, all called back on the thread
+/// that is inside ``run()``.
 ///
 /// Deliberately not `Sendable`: the compiler keeps a loop and everything on it on one thread. A
 /// turn is one iteration of the loop; its output leaves at its end, in one write per connection,

@@ -48,8 +48,3 @@ func withAddress<Value>(
         $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { body($0) }
     }
 }
-
-/// Calls `body` with the loopback address of a port.
-func withLoopback<Value>(_ port: UInt16, _ body: (UnsafePointer<sockaddr>) -> Value) -> Value {
-    withAddress(.loopback, port, body)
-}

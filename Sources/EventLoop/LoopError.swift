@@ -16,15 +16,13 @@ public struct LoopError: Error, Equatable, Sendable, CustomStringConvertible {
     }
 
     public var isRefused: Bool { self.code == UV_ECONNREFUSED.rawValue }
-    public var isTimeout: Bool { self.code == UV_ETIMEDOUT.rawValue }
+    var isTimeout: Bool { self.code == UV_ETIMEDOUT.rawValue }
     /// Of a connection to another host: one of its ends did not accept the other's key.
     public var isOfOtherKey: Bool { self.code == UV_EACCES.rawValue }
-    public var isAddressInUse: Bool { self.code == UV_EADDRINUSE.rawValue }
     /// This process has no descriptor or port left: it says nothing of the peer.
     public var isOutOfSockets: Bool {
         [UV_EMFILE, UV_ENFILE, UV_EADDRNOTAVAIL].contains { $0.rawValue == self.code }
     }
-    public var isOutboundOverflow: Bool { self.code == UV_ENOBUFS.rawValue }
 }
 
 /// Turns libuv's negative results into ``LoopError``.

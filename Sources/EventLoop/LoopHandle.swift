@@ -64,3 +64,13 @@ func owner<Owner: LoopHandle>(_ data: UnsafeMutableRawPointer?, _ type: Owner.Ty
     owner.state.hasRun = true
     return owner
 }
+
+/// libuv's callback for room to read into: one buffer serves all handles of a loop.
+func lendReadBuffer(
+    _ handle: UnsafeMutablePointer<uv_handle_t>?,
+    _ suggestedBytes: Int,
+    _ buffer: UnsafeMutablePointer<uv_buf_t>?
+) {
+    guard let state = owner(handle?.pointee.data, LoopHandle.self)?.state else { return }
+    buffer?.pointee = uv_buf_t(base: state.readBuffer, len: LoopState.readBufferBytes)
+}

@@ -18,18 +18,9 @@ private final class InputWatch: LoopHandle {
             let stream = self.pointer(as: uv_stream_t.self), let handle = self.handle
         else { return }
         try check(uv_pipe_open(pipe, STDIN_FILENO), "watch the parent")
-        let status = uv_read_start(
-            stream,
-            { handle, _, buffer in
-                guard let state = owner(handle?.pointee.data, InputWatch.self)?.state else {
-                    return
-                }
-                buffer?.pointee = uv_buf_init(state.readBuffer, UInt32(LoopState.readBufferBytes))
-            },
-            { stream, count, _ in
-                if count < 0 { owner(stream?.pointee.data, InputWatch.self)?.ended() }
-            }
-        )
+        let status = uv_read_start(stream, lendReadBuffer) { stream, count, _ in
+            if count < 0 { owner(stream?.pointee.data, InputWatch.self)?.ended() }
+        }
         try check(status, "watch the parent")
         uv_unref(handle)
     }

@@ -23,7 +23,7 @@ public func portHolder(_ port: UInt16) -> (pid: Int32, command: String)? {
 public func isHeld(port: UInt16) -> Bool { !listeningInodes(port).isEmpty }
 
 /// A process's command line with its arguments, or its short name when it has none.
-public func processCommand(_ pid: Int32) -> String? {
+private func processCommand(_ pid: Int32) -> String? {
     guard var bytes = fileBytes("/proc/\(pid)/cmdline") else { return nil }
     while bytes.last == 0 { bytes.removeLast() }
     if bytes.isEmpty {
@@ -38,9 +38,8 @@ private let commandLengthMax = 60
 
 func portInUseMessage(_ port: UInt16) -> String {
     guard let holder = portHolder(port) else {
-        let isOpen = !listeningInodes(port).isEmpty
         return "port \(port) is in use ("
-            + (isOpen
+            + (isHeld(port: port)
                 ? "by a process of another user)"
                 : "by nobody who listens on it: a connection, or a process that has just ended)")
     }

@@ -64,8 +64,7 @@ public final class OpenQuestion {
     public func abandon() { self.end(.closed) }
 
     fileprivate func end(_ failure: QuestionFailure?) {
-        guard let done = self.done else { return }
-        self.done = nil
+        guard let done = self.done.take() else { return }
         self.timer?.cancel()
         self.tcp?.abort()
         done(failure)

@@ -20,9 +20,8 @@ public enum SocketOwner: Sendable {
         guard probe >= 0 else { return true }
         defer { close(probe) }
         var (address, size) = (sockaddr_in(), socklen_t(MemoryLayout<sockaddr_in>.size))
-        guard withLoopback(0, { bind(probe, $0, size) }) == 0, listen(probe, 1) == 0 else {
-            return true
-        }
+        let status = withAddress(.loopback, 0) { bind(probe, $0, size) }
+        guard status == 0, listen(probe, 1) == 0 else { return true }
         _ = withUnsafeMutablePointer(to: &address) {
             $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(probe, $0, &size) }
         }

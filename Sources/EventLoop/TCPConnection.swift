@@ -84,7 +84,7 @@ public final class TCPConnection: LoopHandle {
     public func flush() {
         guard let stream = self.stream, self.inflight == nil else { return }
         if let cipher = self.cipher, !cipher.encrypt(&self.outbound, from: 0) {
-            return self.fail(LoopError(UV_EPROTO.rawValue, while: "write to a connection"))
+            return self.failWriting(UV_EPROTO.rawValue)
         }
         guard !self.outbound.isEmpty else { return }
         let count = self.outbound.count
@@ -96,10 +96,7 @@ public final class TCPConnection: LoopHandle {
             )
             return Int(uv_try_write(stream, &buffer, 1))
         }
-        if sent < 0 && sent != Int(UV_EAGAIN.rawValue) {
-            self.fail(LoopError(Int32(sent), while: "write to a connection"))
-            return
-        }
+        if sent < 0 && sent != Int(UV_EAGAIN.rawValue) { return self.failWriting(Int32(sent)) }
         let taken = max(0, sent)
         if taken < count {
             self.writeRest(from: taken, on: stream)
@@ -119,13 +116,8 @@ public final class TCPConnection: LoopHandle {
 
     private func queueFlush() {
         if self.pendingBytes > self.outboundBytesMax {
-            self.fail(
-                LoopError(
-                    code: UV_ENOBUFS.rawValue,
-                    description: "the peer does not read: \(self.pendingBytes) bytes wait for it"
-                )
-            )
-            return
+            let text = "the peer does not read: \(self.pendingBytes) bytes wait for it"
+            return self.fail(LoopError(code: UV_ENOBUFS.rawValue, description: text))
         }
         if self.isQueued || self.inflight != nil { return }
         self.isQueued = true
@@ -137,10 +129,7 @@ public final class TCPConnection: LoopHandle {
             WriteRequest(self, UnsafeRawBufferPointer(rebasing: $0[offset...]))
         }
         let status = request.submit(on: stream)
-        if status < 0 {
-            self.fail(LoopError(status, while: "write to a connection"))
-            return
-        }
+        if status < 0 { return self.failWriting(status) }
         self.inflight = request
     }
 
@@ -148,10 +137,7 @@ public final class TCPConnection: LoopHandle {
         self.state.hasRun = true
         self.inflight = nil
         guard self.isOpen else { return }
-        if status < 0 {
-            self.fail(LoopError(status, while: "write to a connection"))
-            return
-        }
+        if status < 0 { return self.failWriting(status) }
         self.flush()
         if self.pendingBytes == 0 && !self.isClosing { self.onDrain?() }
         self.closeWhenDrained()
@@ -163,20 +149,11 @@ public final class TCPConnection: LoopHandle {
     public func resumeReading() {
         guard let stream = self.stream, !self.isReading, !self.isClosing else { return }
         self.isReading = true
-        let status = uv_read_start(
-            stream,
-            { handle, _, buffer in
-                guard let state = owner(handle?.pointee.data, TCPConnection.self)?.state else {
-                    return
-                }
-                buffer?.pointee = uv_buf_init(state.readBuffer, UInt32(LoopState.readBufferBytes))
-            },
-            { stream, count, buffer in
-                let connection = owner(stream?.pointee.data, TCPConnection.self)
-                if count == 0 { return }
-                connection?.received(count, buffer?.pointee.base)
-            }
-        )
+        let status = uv_read_start(stream, lendReadBuffer) { stream, count, buffer in
+            let connection = owner(stream?.pointee.data, TCPConnection.self)
+            if count == 0 { return }
+            connection?.received(count, buffer?.pointee.base)
+        }
         if status < 0 { self.fail(LoopError(status, while: "read from a connection")) }
     }
 
@@ -211,9 +188,8 @@ public final class TCPConnection: LoopHandle {
     }
 
     var descriptor: uv_os_fd_t? {
-        guard let stream = self.stream else { return nil }
+        guard let handle = self.handle else { return nil }
         var descriptor: uv_os_fd_t = -1
-        let handle = UnsafeMutableRawPointer(stream).assumingMemoryBound(to: uv_handle_t.self)
         return uv_fileno(handle, &descriptor) == 0 ? descriptor : nil
     }
 
@@ -287,6 +263,10 @@ public final class TCPConnection: LoopHandle {
         }
     }
 
+    private func failWriting(_ code: Int32) {
+        self.fail(LoopError(code, while: "write to a connection"))
+    }
+
     func fail(_ reason: LoopError) {
         guard self.isOpen else { return }
         self.closeReason = reason
@@ -295,8 +275,7 @@ public final class TCPConnection: LoopHandle {
 
     override func didClose() {
         let onClose = self.onClose
-        self.lingerTimer?.cancel()
-        self.lingerTimer = nil
+        self.lingerTimer.take()?.cancel()
         self.onRead = nil
         self.onEnd = nil
         self.onClose = nil

@@ -75,7 +75,10 @@ public final class TCPListener: LoopHandle {
             throw LoopError(code: status, description: portInUseMessage(port))
         }
         try check(status, "listen on \(address.text):\(port)")
-        self.port = try boundPort(tcp)
+        guard let bound = self.address(by: uv_tcp_getsockname) else {
+            throw LoopError(-errno, while: "ask for a socket's port")
+        }
+        self.port = UInt16(bigEndian: bound.sin_port)
     }
 
     private func accept() {
@@ -212,6 +215,13 @@ extension TCPConnection {
     /// The address of the other end; nil once it has gone.
     public var peer: ListenAddress? { self.address(by: uv_tcp_getpeername).map(ListenAddress.init) }
 
+    fileprivate func disableDelay() {
+        if let tcp = self.pointer(as: uv_tcp_t.self) { uv_tcp_nodelay(tcp, 1) }
+    }
+}
+
+extension LoopHandle {
+    /// Of a handle of TCP alone.
     func address(
         by ask: (
             UnsafePointer<uv_tcp_t>?, UnsafeMutablePointer<sockaddr>?, UnsafeMutablePointer<Int32>?
@@ -225,20 +235,4 @@ extension TCPConnection {
         }
         return status == 0 ? address : nil
     }
-
-    fileprivate func disableDelay() {
-        if let tcp = self.pointer(as: uv_tcp_t.self) { uv_tcp_nodelay(tcp, 1) }
-    }
-}
-
-private func boundPort(_ tcp: UnsafeMutablePointer<uv_tcp_t>) throws(LoopError) -> UInt16 {
-    var address = sockaddr_in()
-    var length = Int32(MemoryLayout<sockaddr_in>.size)
-    let status = withUnsafeMutablePointer(to: &address) {
-        $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-            uv_tcp_getsockname(tcp, $0, &length)
-        }
-    }
-    try check(status, "ask for a socket's port")
-    return UInt16(bigEndian: address.sin_port)
 }

@@ -24,21 +24,12 @@ public final class UDPResponder: LoopHandle {
         guard let udp = self.pointer(as: uv_udp_t.self) else { return }
         try check(uv_udp_init(self.state.loop, udp), "make a socket")
         self.register()
-        let status = withLoopback(port) { uv_udp_bind(udp, $0, 0) }
+        let status = withAddress(.loopback, port) { uv_udp_bind(udp, $0, 0) }
         try check(status, "listen on 127.0.0.1:\(port) for UDP")
-        uv_udp_recv_start(
-            udp,
-            { handle, _, buffer in
-                guard let state = owner(handle?.pointee.data, UDPResponder.self)?.state else {
-                    return
-                }
-                buffer?.pointee = uv_buf_t(base: state.readBuffer, len: LoopState.readBufferBytes)
-            },
-            { udp, count, _, sender, _ in
-                guard count > 0, let sender else { return }
-                owner(udp?.pointee.data, UDPResponder.self)?.received(count, from: sender)
-            }
-        )
+        uv_udp_recv_start(udp, lendReadBuffer) { udp, count, _, sender, _ in
+            guard count > 0, let sender else { return }
+            owner(udp?.pointee.data, UDPResponder.self)?.received(count, from: sender)
+        }
     }
 
     private func received(_ count: Int, from sender: UnsafePointer<sockaddr>) {

@@ -154,7 +154,7 @@ struct ConnectionTests {
         }
         run(loop)
         #expect(reasons.count == 1)
-        #expect(reasons.first??.isOutboundOverflow == true)
+        #expect(reasons.first??.code == -ENOBUFS)
     }
 
     @Test("close sends what is buffered first")
@@ -288,7 +288,7 @@ struct ConnectionTests {
             try loop.listen(port: listener.port) { _ in }
         }
         let text = failure?.description ?? ""
-        #expect(failure?.isAddressInUse == true)
+        #expect(failure?.code == -EADDRINUSE)
         #expect(text.contains("port \(listener.port) is in use by process"), "\(text)")
         let holder = portHolder(listener.port)
         // A long command is cut.
