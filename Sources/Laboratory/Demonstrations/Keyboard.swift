@@ -1,12 +1,11 @@
-import CUV
 import Glibc
 
 /// The keys of a terminal, one by one and without an echo.
-public final class Keyboard {
+final class Keyboard {
     private var former = termios()
 
     /// Nil when nobody can press any: no terminal, or one that others use now.
-    public init?() {
+    init?() {
         guard isatty(STDIN_FILENO) == 1, tcgetpgrp(STDIN_FILENO) == getpgrp(),
             tcgetattr(STDIN_FILENO, &self.former) == 0
         else { return nil }
@@ -23,10 +22,10 @@ public final class Keyboard {
     }
 
     /// Keys that were pressed until now count as not pressed.
-    public func forget() { tcflush(STDIN_FILENO, TCIFLUSH) }
+    func forget() { tcflush(STDIN_FILENO, TCIFLUSH) }
 
     /// Whether a key was pressed since the last look.
-    public var wasPressed: Bool {
+    var wasPressed: Bool {
         var entry = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
         guard poll(&entry, 1, 0) > 0 else { return false }
         // A key such as an arrow sends several bytes.
@@ -35,5 +34,5 @@ public final class Keyboard {
     }
 
     /// The terminal is as it was before.
-    public func restore() { tcsetattr(STDIN_FILENO, TCSAFLUSH, &self.former) }
+    func restore() { tcsetattr(STDIN_FILENO, TCSAFLUSH, &self.former) }
 }
