@@ -73,19 +73,11 @@ extension FileReader {
         if let count = self.integer(fields["nodes"], of: "nodes of dax", in: counts) {
             settings.nodeCount = count
         }
-        for (key, place) in [
-            ("item-ttl", \DaxSettings.itemLifetime), ("query-ttl", \.pageLifetime),
-        ] {
-            let time = self.quantity(
-                fields[key],
-                of: key,
-                .duration,
-                in: 0...TopologyLimits.daxLifetimeMax,
-                text: "0s to 8760h",
-                Quantity.duration
-            )
-            if let time { settings[keyPath: place] = time }
-        }
+        let (times, text) = (0...TopologyLimits.daxLifetimeMax, "0s to 8760h")
+        settings.itemLifetime =
+            self.duration(fields, "item-ttl", in: times, text) ?? settings.itemLifetime
+        settings.pageLifetime =
+            self.duration(fields, "query-ttl", in: times, text) ?? settings.pageLifetime
         let bytes = self.quantity(
             fields["memory"],
             of: "memory",

@@ -129,18 +129,28 @@ extension FileReader {
         return text
     }
 
+    /// What `parse` makes of a plain value, or nil after a report.
+    mutating func parsed<Value>(
+        _ node: YAMLNode?,
+        of name: String,
+        allowed: String,
+        _ parse: (String) -> Value?
+    ) -> Value? {
+        guard let node, let text = self.text(node, of: name, allowed: allowed) else { return nil }
+        if let value = parse(text) { return value }
+        self.report(node.line, "\(name) is \(Self.quoted(text)); allowed is \(allowed)")
+        return nil
+    }
+
     /// A whole number in a range.
     public mutating func integer(_ node: YAMLNode?, of name: String, in range: ClosedRange<Int>)
         -> Int?
     {
         let allowed = "a whole number from \(range.lowerBound) to \(range.upperBound)"
-        guard let node, let text = self.text(node, of: name, allowed: allowed) else { return nil }
-        let isPlain = text.utf8.allSatisfy { $0 >= 0x30 && $0 <= 0x39 }
-        guard isPlain, let value = Int(text), range.contains(value) else {
-            self.report(node.line, "\(name) is \(Self.quoted(text)); allowed is \(allowed)")
-            return nil
+        return self.parsed(node, of: name, allowed: allowed) { text in
+            let isPlain = text.utf8.allSatisfy { $0 >= 0x30 && $0 <= 0x39 }
+            return Int(text).flatMap { isPlain && range.contains($0) ? $0 : nil }
         }
-        return value
     }
 
     /// One of the words of an enumeration.
@@ -198,13 +208,17 @@ extension FileReader {
         of name: String,
         max: Nanoseconds = TopologyLimits.latencyMax
     ) -> Nanoseconds? {
-        self.quantity(
-            node,
-            of: name,
-            .duration,
-            in: 0...max,
-            text: "0ms to \(Quantity.text(nanoseconds: max))",
-            Quantity.duration
-        )
+        let text = "0ms to \(Quantity.text(nanoseconds: max))"
+        return self.quantity(node, of: name, .duration, in: 0...max, text: text, Quantity.duration)
+    }
+
+    /// The duration under a key; `text` says the range.
+    mutating func duration(
+        _ fields: FileFields,
+        _ key: String,
+        in range: ClosedRange<Nanoseconds>,
+        _ text: String
+    ) -> Nanoseconds? {
+        self.quantity(fields[key], of: key, .duration, in: range, text: text, Quantity.duration)
     }
 }

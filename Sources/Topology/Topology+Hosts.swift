@@ -40,18 +40,11 @@ extension TopologyReader {
         guard let node, let entries = self.entries(node, of: "hosts", under: " under hosts")
         else { return [:] }
         let faultsBefore = self.faults.count
-        let names = self.regions.map { region in (0..<region.nodeCount).map(region.nodeName) }
+        let names = self.regions.map(\.nodeNames)
         let known = self.regions.map(\.name) + names.joined()
         var told: [String: String] = [:]
         for entry in entries {
-            if self.hasAllRegions, !known.contains(entry.key) {
-                let hint = self.regionClause(for: entry.key, or: Array(names.joined()))
-                let found = Self.quoted(entry.key)
-                self.report(
-                    entry.line,
-                    "\(found) under hosts is neither a region nor a node\(hint)"
-                )
-            }
+            if !known.contains(entry.key) { self.reportUnknown(entry, under: "hosts") }
             told[entry.key] = self.host(entry)
         }
         var hosts: [String: String] = [:]

@@ -69,12 +69,7 @@ extension Topology {
 extension FileReader {
     /// Reads the key `time`.
     public mutating func timeScale(_ node: YAMLNode?) -> TimeScale? {
-        guard let node, let text = self.text(node, of: "time", allowed: TimeScale.allowed) else {
-            return nil
-        }
-        if let scale = TimeScale(text) { return scale }
-        self.report(node.line, "time is \(Self.quoted(text)); allowed is \(TimeScale.allowed)")
-        return nil
+        self.parsed(node, of: "time", allowed: TimeScale.allowed) { TimeScale($0) }
     }
 
     /// In the order of the file, with a last word when there were more than are kept.
@@ -244,14 +239,8 @@ extension TopologyReader {
             of: "control-plane-delay",
             max: TopologyLimits.controlPlaneDelayMax
         )
-        let period = self.quantity(
-            fields["ttl-sweep"],
-            of: "ttl-sweep",
-            .duration,
-            in: TopologyLimits.expiryPeriods,
-            text: "100ms to 86400s",
-            Quantity.duration
-        )
+        let periods = TopologyLimits.expiryPeriods
+        tables.named[.expiry] = self.duration(fields, "ttl-sweep", in: periods, "100ms to 86400s")
         let bytes = self.size(
             fields,
             "item-collection-limit",
@@ -260,7 +249,6 @@ extension TopologyReader {
         let reads = self.choice(fields["eventual-reads"], of: "eventual-reads", EventualReads.self)
         if let delay { tables.controlPlaneDelay = delay }
         tables.time = self.timeScale(fields["time"]) ?? .real
-        tables.named[.expiry] = period
         if let bytes { tables.collectionBytesMax = bytes }
         if let reads { tables.eventualReads = reads }
         self.readStreams(fields, &tables)
@@ -286,18 +274,9 @@ extension TopologyReader {
     }
 
     private mutating func readStreams(_ fields: FileFields, _ tables: inout TableTopology) {
-        for (key, rule) in [
-            ("shard-age", LongRule.shardAge), ("stream-retention", .streamRetention),
-        ] {
-            tables.named[rule] = self.quantity(
-                fields[key],
-                of: key,
-                .duration,
-                in: TopologyLimits.streamTimes,
-                text: "100ms to 604800s",
-                Quantity.duration
-            )
-        }
+        let (times, text) = (TopologyLimits.streamTimes, "100ms to 604800s")
+        tables.named[.shardAge] = self.duration(fields, "shard-age", in: times, text)
+        tables.named[.streamRetention] = self.duration(fields, "stream-retention", in: times, text)
         let bytes = self.size(fields, "stream-limit", in: TopologyLimits.streamBytes)
         if let bytes { tables.streamBytesMax = bytes }
         tables.kinesisPort = self.localPort(fields["kinesis"], of: "kinesis")
@@ -305,25 +284,18 @@ extension TopologyReader {
 
     private mutating func capacity(_ node: YAMLNode?) -> CapacityScale? {
         let allowed = "off, real, or a part of the service's limits from x0.0001 to x1"
-        guard let node, let text = self.text(node, of: "capacity", allowed: allowed), text != "off"
-        else { return nil }
-        if let scale = CapacityScale(text) { return scale }
-        self.report(node.line, "capacity is \(Self.quoted(text)); allowed is \(allowed)")
-        return nil
+        guard node?.content != .scalar("off") else { return nil }
+        return self.parsed(node, of: "capacity", allowed: allowed) { CapacityScale($0) }
     }
 
     private mutating func localPort(_ node: YAMLNode?, of key: String) -> UInt16? {
         let allowed = "an address of this machine, such as http://localhost:4566"
-        guard let node, let text = self.text(node, of: key, allowed: allowed) else {
-            return nil
-        }
-        for start in ["http://localhost:", "http://127.0.0.1:"] where text.hasPrefix(start) {
+        return self.parsed(node, of: key, allowed: allowed) { text in
+            let starts = ["http://localhost:", "http://127.0.0.1:"]
+            guard let start = starts.first(where: { text.hasPrefix($0) }) else { return nil }
             let rest = text.dropFirst(start.count)
-            if let port = UInt16(rest.hasSuffix("/") ? rest.dropLast() : rest), port > 0 {
-                return port
-            }
+            let port = UInt16(rest.hasSuffix("/") ? rest.dropLast() : rest)
+            return port == 0 ? nil : port
         }
-        self.report(node.line, "\(key) is \(Self.quoted(text)); allowed is \(allowed)")
-        return nil
     }
 }

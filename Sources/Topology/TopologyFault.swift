@@ -29,6 +29,11 @@ public struct TopologyError: Error, Equatable, Sendable {
 
     public init(faults: [TopologyFault]) { self.faults = faults }
 
+    /// Of a file as a whole.
+    init(path: String, _ message: String) {
+        self.faults = [TopologyFault(path: path, message: message)]
+    }
+
     /// One line a fault.
     public var description: String {
         self.faults.map(\.description).joined(separator: "\n")
@@ -74,9 +79,9 @@ public enum Suggestion {
     private static func distance(_ left: [UInt8], _ right: [UInt8]) -> Int {
         var beforeLast = [Int](repeating: 0, count: right.count + 1)
         var last = Array(0...right.count)
-        for row in 1...max(left.count, 1) where row <= left.count {
+        for row in 1..<left.count + 1 {
             var current = [Int](repeating: row, count: right.count + 1)
-            for column in 1...max(right.count, 1) where column <= right.count {
+            for column in 1..<right.count + 1 {
                 let isSame = left[row - 1] == right[column - 1]
                 var best = min(last[column], current[column - 1]) + 1
                 best = min(best, last[column - 1] + (isSame ? 0 : 1))

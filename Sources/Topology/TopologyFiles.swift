@@ -103,12 +103,6 @@ public struct TopologyFiles: Sendable {
 
 }
 
-extension TopologyError {
-    fileprivate init(path: String, _ message: String) {
-        self.init(faults: [TopologyFault(path: path, message: message)])
-    }
-}
-
 extension Topology {
     /// Reads the topology that a name or path means.
     ///

@@ -16,55 +16,55 @@ public enum TopologyLimits {
 
     public static let regionsMax = 32
     /// Regions that a cluster may ever have had: a rank is one byte of a stamp.
-    public static let ranksMax = 256
+    static let ranksMax = 256
     /// Nodes that a cluster may ever have had: each keeps a place in every table of links.
-    public static let nodeIDsMax = 1_024
-    public static let zonesPerRegionMax = 16
+    static let nodeIDsMax = 1_024
+    static let zonesPerRegionMax = 16
     public static let nodesPerRegionMax = 64
     public static let nodesMax = 256
-    public static let replicationFactorMax = PlacementLimits.replicasMax
-    public static let partitionsPerTableMax = 256
+    static let replicationFactorMax = PlacementLimits.replicasMax
+    static let partitionsPerTableMax = 256
     public static let clusterNameBytesMax = 40
-    public static let regionNameBytesMax = 32
-    public static let zoneNameBytesMax = 8
+    static let regionNameBytesMax = 32
+    static let zoneNameBytesMax = 8
 
     // MARK: Tables
 
-    public static let controlPlaneDelayMax: Nanoseconds = .seconds(3_600)
-    public static let expiryPeriods: ClosedRange<Nanoseconds> =
+    static let controlPlaneDelayMax: Nanoseconds = .seconds(3_600)
+    static let expiryPeriods: ClosedRange<Nanoseconds> =
         .milliseconds(100)...(.seconds(86_400))
-    public static let streamTimes: ClosedRange<Nanoseconds> =
+    static let streamTimes: ClosedRange<Nanoseconds> =
         .milliseconds(100)...(.seconds(7 * 86_400))
     /// A megabyte to a terabyte.
-    public static let streamBytes: ClosedRange<UInt64> = (1 << 20)...(1 << 40)
-    public static let splitBytes: ClosedRange<UInt64> = 1_024...(1 << 40)
-    public static let splitUnits: ClosedRange<Int> = 1...1_000_000_000
-    public static let splitTimes: ClosedRange<Nanoseconds> =
+    static let streamBytes: ClosedRange<UInt64> = (1 << 20)...(1 << 40)
+    static let splitBytes: ClosedRange<UInt64> = 1_024...(1 << 40)
+    static let splitUnits: ClosedRange<Int> = 1...1_000_000_000
+    static let splitTimes: ClosedRange<Nanoseconds> =
         .seconds(1)...(.seconds(365 * 86_400))
-    public static let collectionBytes: ClosedRange<UInt64> = 1_024...(10 << 30)
+    static let collectionBytes: ClosedRange<UInt64> = 1_024...(10 << 30)
 
     // MARK: DAX
 
     /// A primary and ten replicas, as on the service.
     public static let daxNodesMax = 11
-    public static let daxLifetimeMax: Nanoseconds = .seconds(365 * 86_400)
-    public static let daxBytes: ClosedRange<UInt64> = 1_000_000...64_000_000_000
+    static let daxLifetimeMax: Nanoseconds = .seconds(365 * 86_400)
+    static let daxBytes: ClosedRange<UInt64> = 1_000_000...64_000_000_000
 
     // MARK: The global endpoint
 
     /// Route 53 has intervals of 10 and 30 seconds; shorter ones make experiments short.
-    public static let checkTimes: ClosedRange<Nanoseconds> = .milliseconds(50)...(.seconds(3_600))
-    public static let checkThresholds = 1...10
-    public static let timeToLiveMax: Nanoseconds = .seconds(86_400)
+    static let checkTimes: ClosedRange<Nanoseconds> = .milliseconds(50)...(.seconds(3_600))
+    static let checkThresholds = 1...10
+    static let timeToLiveMax: Nanoseconds = .seconds(86_400)
     public static let weights = 0...255
 
     // MARK: Links and clocks
 
     public static let latencyMax: Nanoseconds = .seconds(60)
-    public static let roundTripMax: Nanoseconds = .seconds(120)
+    static let roundTripMax: Nanoseconds = .seconds(120)
     public static let lossPerMillionMax: UInt32 = 900_000
     /// Bytes a second: 1 kbit/s to 1 Tbit/s.
-    public static let bandwidthRange: ClosedRange<UInt64> = 125...125_000_000_000
+    static let bandwidthRange: ClosedRange<UInt64> = 125...125_000_000_000
     public static let clockOffsetMax: Nanoseconds = .seconds(7 * 86_400)
     public static let driftPPMMax: Int32 = 100_000
 

@@ -37,6 +37,8 @@ struct RegionDraft {
     /// Nodes go to the zones in turn.
     func zone(ofNode index: Int) -> String { self.zones[index % self.zones.count] }
 
+    var nodeNames: [String] { (0..<self.nodeCount).map(self.nodeName) }
+
     func nodeName(_ index: Int) -> String {
         let round = index / self.zones.count
         return "\(self.name)-\(self.zone(ofNode: index))" + (round == 0 ? "" : "\(round + 1)")
@@ -132,14 +134,9 @@ extension TopologyReader {
     private mutating func regionName(_ node: YAMLNode) -> String? {
         let max = TopologyLimits.regionNameBytesMax
         let allowed = "a name of \(Self.nameForm), at most \(max) bytes"
-        guard let text = self.text(node, of: "a region's name", allowed: allowed) else {
-            return nil
+        return self.parsed(node, of: "a region's name", allowed: allowed) {
+            NameRule.isName($0, bytesMax: max) ? $0 : nil
         }
-        guard NameRule.isName(text, bytesMax: max) else {
-            self.report(node.line, "a region's name is \(Self.quoted(text)); allowed is \(allowed)")
-            return nil
-        }
-        return text
     }
 
     private mutating func zones(_ node: YAMLNode, of region: String) -> [String]? {
@@ -160,13 +157,11 @@ extension TopologyReader {
         }
         var zones: [String] = []
         for item in items {
-            guard let text = self.text(item, of: "a zone of \(region)", allowed: allowed) else {
-                continue
+            let text = self.parsed(item, of: "a zone of \(region)", allowed: allowed) {
+                NameRule.isZone($0) ? $0 : nil
             }
-            if !NameRule.isZone(text) {
-                let found = Self.quoted(text)
-                self.report(item.line, "a zone of \(region) is \(found); allowed is \(allowed)")
-            } else if zones.contains(text) {
+            guard let text else { continue }
+            if zones.contains(text) {
                 self.report(item.line, "zone '\(text)' of \(region) again; names must differ")
             } else {
                 zones.append(text)
@@ -186,11 +181,11 @@ extension TopologyReader {
     private mutating func checkNames(_ regions: [RegionDraft]) {
         let names = Set(regions.map(\.name))
         for region in regions {
-            for index in 0..<region.nodeCount where names.contains(region.nodeName(index)) {
+            for name in region.nodeNames where names.contains(name) {
                 self.report(
                     region.line,
-                    "a node of region '\(region.name)' is named '\(region.nodeName(index))', as a "
-                        + "region is; names must differ"
+                    "a node of region '\(region.name)' is named '\(name)', as a region is; names "
+                        + "must differ"
                 )
             }
         }
@@ -225,26 +220,18 @@ extension TopologyReader {
     mutating func clocks(_ node: YAMLNode?) -> [String: ClockSettings] {
         guard let node, let entries = self.entries(node, of: "clocks", under: " under clocks")
         else { return [:] }
-        let nodeNames = self.regions.flatMap { region in
-            (0..<region.nodeCount).map { region.nodeName($0) }
-        }
+        let nodeNames = self.regions.flatMap(\.nodeNames)
         var clocks: [String: ClockSettings] = [:]
         // Regions before nodes, whatever the order of the file.
         for entry in entries {
             guard let region = self.regions.first(where: { $0.name == entry.key }) else { continue }
             let clock = self.clock(entry, over: .exact)
             clocks[region.name] = clock
-            for index in 0..<region.nodeCount { clocks[region.nodeName(index)] = clock }
+            for name in region.nodeNames { clocks[name] = clock }
         }
         for entry in entries where !self.regions.contains(where: { $0.name == entry.key }) {
             guard nodeNames.contains(entry.key) else {
-                guard self.hasAllRegions else { continue }
-                let hint = self.regionClause(for: entry.key, or: nodeNames)
-                let found = Self.quoted(entry.key)
-                self.report(
-                    entry.line,
-                    "\(found) under clocks is neither a region nor a node\(hint)"
-                )
+                self.reportUnknown(entry, under: "clocks")
                 continue
             }
             clocks[entry.key] = self.clock(entry, over: clocks[entry.key] ?? .exact)

@@ -100,36 +100,23 @@ extension FileReader {
 
     private mutating func readChecks(_ fields: FileFields, _ settings: inout RoutingSettings) {
         let times = TopologyLimits.checkTimes
-        func time(_ key: String, upTo max: Nanoseconds, _ text: String) -> Nanoseconds? {
-            let range = times.lowerBound...max
-            return self.quantity(
-                fields[key],
-                of: key,
-                .duration,
-                in: range,
-                text: text,
-                Quantity.duration
-            )
-        }
         settings.interval =
-            time("interval", upTo: times.upperBound, "50ms to 3600s") ?? settings.interval
+            self.duration(fields, "interval", in: times, "50ms to 3600s") ?? settings.interval
+        let timeouts = times.lowerBound...settings.interval
         settings.timeout =
-            time("timeout", upTo: settings.interval, "50ms to the interval")
+            self.duration(fields, "timeout", in: timeouts, "50ms to the interval")
             ?? min(settings.timeout, settings.interval)
         let counts = TopologyLimits.checkThresholds
         let threshold = self.integer(fields["threshold"], of: "threshold", in: counts)
         if let threshold { settings.threshold = threshold }
         let allowed = "the name of a table: 3 to 255 letters, digits, '_', '-' and '.'"
-        guard let table = self.text(fields["table"], of: "table", allowed: allowed) else { return }
-        let isName = table.allSatisfy {
-            $0.isASCII && ($0.isLetter || $0.isNumber || "_-.".contains($0))
+        let table = self.parsed(fields["table"], of: "table", allowed: allowed) { name in
+            let isPlain = name.allSatisfy {
+                $0.isASCII && ($0.isLetter || $0.isNumber || "_-.".contains($0))
+            }
+            return isPlain && (3...255).contains(name.count) ? name : nil
         }
-        if isName, (3...255).contains(table.count) {
-            settings.table = table
-        } else {
-            let found = Self.quoted(table)
-            self.report(fields["table"]?.line, "table is \(found); allowed is \(allowed)")
-        }
+        if let table { settings.table = table }
     }
 
     private mutating func timeToLive(_ fields: FileFields, _ key: String) -> Nanoseconds? {

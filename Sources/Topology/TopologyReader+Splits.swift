@@ -16,18 +16,12 @@ extension TopologyReader {
             let units = self.integer(fields[key], of: key, in: TopologyLimits.splitUnits)
             if let units { limits[keyPath: place] = UInt64(units) }
         }
-        for (key, place) in [
-            ("split-after", \SplitLimits.splitAfter), ("merge-after", \.mergeAfter),
-        ] {
-            let time = self.quantity(
-                fields[key],
-                of: key,
-                .duration,
-                in: TopologyLimits.splitTimes,
-                text: "1s to 8760h",
-                Quantity.duration
-            )
-            if let time { limits[keyPath: place] = time }
+        let (times, text) = (TopologyLimits.splitTimes, "1s to 8760h")
+        if let time = self.duration(fields, "split-after", in: times, text) {
+            limits.splitAfter = time
+        }
+        if let time = self.duration(fields, "merge-after", in: times, text) {
+            limits.mergeAfter = time
         }
         return limits
     }

@@ -1,9 +1,6 @@
 import Primitives
 
 /// Turns a YAML tree into a ``Topology`` and collects every fault on the way.
-///
-/// Reading never stops at the first fault: what cannot be understood takes its default, so that one
-/// run reports all there is to mend. The result is used only when there was no fault.
 struct TopologyReader: FileReader {
     let path: String
     /// The cluster's name unless the file says one.
@@ -17,10 +14,18 @@ struct TopologyReader: FileReader {
     var commonDax: DaxSettings?
     var network = NetworkDraft(regionCount: 0)
 
-    /// The same where only regions, and perhaps nodes, may be named.
+    /// A hint at the region, or the node, that was meant.
     func regionClause(for word: String, or nodes: [String] = []) -> String {
         let names = self.regions.map(\.name)
         let list = "; regions are " + names.joined(separator: ", ")
         return self.clause(for: word, among: names + nodes, otherwise: list)
+    }
+
+    /// An entry's key should have named a region or a node.
+    mutating func reportUnknown(_ entry: YAMLEntry, under key: String) {
+        guard self.hasAllRegions else { return }
+        let hint = self.regionClause(for: entry.key, or: self.regions.flatMap(\.nodeNames))
+        let found = Self.quoted(entry.key)
+        self.report(entry.line, "\(found) under \(key) is neither a region nor a node\(hint)")
     }
 }

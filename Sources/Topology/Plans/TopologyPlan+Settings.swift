@@ -93,7 +93,7 @@ extension Topology {
                 self.firstPorts.clients,
                 self.firstPorts.peers, self.firstPorts.dax,
             ] + (self.routing == nil ? [] : [self.globalPort, self.dnsPort])
-        return [
+        let live: [Setting] = [
             Setting(key: "link between zones", text: time(self.zoneLatency)),
             Setting(key: "replication", text: self.replication.text),
             Setting(key: "default-region", text: self.region(self.defaultRegion).name),
@@ -119,30 +119,17 @@ extension Topology {
             Setting(key: "split-write-units", text: String(tables.splits.writeUnits)),
             Setting(key: "split-after", text: time(tables.splits.splitAfter)),
             Setting(key: "merge-after", text: time(tables.splits.mergeAfter)),
-            Setting(
-                key: "item-collection-limit",
-                text: "\(tables.collectionBytesMax)",
-                isLive: false
-            ),
-            Setting(
-                key: "kinesis",
-                text: tables.kinesisPort.map { "http://localhost:\($0)" } ?? "none",
-                isLive: false
-            ),
-            Setting(
-                key: "global-endpoint",
-                text: self.routing == nil ? "off" : "on",
-                isLive: false
-            ),
-            Setting(key: "security", text: self.security.text, isLive: false),
-            Setting(key: "durability", text: self.durability.rawValue, isLive: false),
-            Setting(key: "stamps", text: self.stamps.rawValue, isLive: false),
-            Setting(
-                key: "ports",
-                text: ports.map { "\($0)" }.joined(separator: " "),
-                isLive: false
-            ),
         ]
+        let fixed: [(key: String, text: String)] = [
+            ("item-collection-limit", "\(tables.collectionBytesMax)"),
+            ("kinesis", tables.kinesisPort.map { "http://localhost:\($0)" } ?? "none"),
+            ("global-endpoint", self.routing == nil ? "off" : "on"),
+            ("security", self.security.text),
+            ("durability", self.durability.rawValue),
+            ("stamps", self.stamps.rawValue),
+            ("ports", ports.map { "\($0)" }.joined(separator: " ")),
+        ]
+        return live + fixed.map { Setting(key: $0.key, text: $0.text, isLive: false) }
     }
 
     fileprivate func daxText(of region: String) -> String {
