@@ -31,14 +31,15 @@ public struct YAMLParser: ~Copyable {
     }
 
     private init(_ bytes: UnsafeBufferPointer<UInt8>, _ rules: YAMLRules) throws(YAMLError) {
-        self.bytes = bytes
-        self.rules = rules
-        self.parser = .allocate(capacity: 1)
-        guard yaml_parser_initialize(self.parser) == 1 else {
-            self.parser.deallocate()
+        let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
+        guard yaml_parser_initialize(parser) == 1 else {
+            parser.deallocate()
             throw YAMLError(message: "out of memory")
         }
-        yaml_parser_set_input_string(self.parser, bytes.baseAddress, bytes.count)
+        yaml_parser_set_input_string(parser, bytes.baseAddress, bytes.count)
+        self.parser = parser
+        self.bytes = bytes
+        self.rules = rules
     }
 
     deinit {
