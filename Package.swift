@@ -465,7 +465,15 @@ if Context.environment["ATOLL_FUZZ"] != nil {
     )
 }
 
-// For `scripts/test sanitizers`: all tests are linked into one program, so to build a few of them
+// For `scripts/build --quick`. A release build reads each module once, where a debug build reads it
+// for each batch of files.
+if Context.environment["ATOLL_QUICK"] != nil {
+    for target in package.targets where target.swiftSettings != nil {
+        target.swiftSettings = strict.dropLast() + [.unsafeFlags(["-Onone"])]
+    }
+}
+
+// For `scripts/test one` and `sanitizers`: all tests are linked into one program, so to build a few
 // the package must have no others. Without the optimiser unsafe buffers check their bounds, too.
 if let chosen = Context.environment["ATOLL_TEST_TARGETS"] {
     func needed(by name: String) -> Set<String> {
