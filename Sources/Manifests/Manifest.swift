@@ -26,7 +26,7 @@ extension Manifest.File {
     var isScript: Bool { self.bytes.starts(with: "#!".utf8) }
 }
 
-/// What `scripts/container/Containerfile` has made of the image, and where things go in it.
+/// What `scripts/release.d/Containerfile` has made of the image, and where things go in it.
 enum Container {
     static let user = 10_001
     static let volume = "/data"

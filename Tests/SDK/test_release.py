@@ -1,0 +1,142 @@
+"""What `scripts/release` makes, used as it is once installed: without the project, and without Swift."""
+import os
+import pty
+import re
+import select
+import shlex
+import signal
+import subprocess
+
+import boto3
+import pytest
+from conftest import BINARY, ROOT, port_offset, wait_until
+
+# Commands without a noun: the cluster is meant.
+DAILY = ["up", "down", "status", "top", "fault", "heal", "lag", "diff", "run", "demo"]
+
+
+class Installed:
+    def __init__(self, folder):
+        self.dist, self.usr, self.home = folder / "dist", folder / "root" / "usr", folder / "home"
+        subprocess.run([ROOT / "scripts" / "release", self.dist], check=True,
+                       env={**os.environ, "ATOLL_BINARY": str(BINARY)})
+        [package] = self.dist.glob("*.deb")
+        subprocess.run(["dpkg-deb", "--extract", package, folder / "root"], check=True)
+        self.home.mkdir()
+        self.environment = {
+            "PATH": f"{self.usr}/bin:/usr/bin:/bin", "HOME": str(self.home), "LANG": "C.UTF-8"}
+
+    def run(self, *words):
+        done = subprocess.run(
+            list(map(str, words)), cwd=self.home, env=self.environment, text=True,
+            capture_output=True, stdin=subprocess.DEVNULL)
+        assert (done.returncode, done.stderr) == (0, ""), done.stdout
+        return done.stdout
+
+    def commands(self):
+        return re.findall(r"^  ([a-z-]+(?: [a-z-]+)?)(?: |$)", self.run("atoll", "help"), re.MULTILINE)
+
+
+@pytest.fixture(scope="module")
+def installed(tmp_path_factory):
+    installed = Installed(tmp_path_factory.mktemp("release"))
+    installed.offset = port_offset()
+    installed.run("atoll", "up", "two-small", "--detach", "--port-offset", installed.offset)
+    yield installed
+    installed.run("atoll", "down")
+
+
+def test_the_binary_runs_where_nothing_else_is(installed, tmp_path):
+    (tmp_path / "proc").mkdir()
+    os.link(installed.usr / "bin" / "atoll", tmp_path / "atoll")
+    alone = ["unshare", "--pid", "--fork", "--mount-proc", f"--root={tmp_path}"]
+    assert installed.run(*alone, "/atoll", "version").startswith("atoll ")
+
+
+def test_the_archive_holds_what_the_package_does(installed):
+    [archive] = installed.dist.glob("*.tar.gz")
+    installed.run("tar", "-xf", archive)
+    installed.run("diff", "-r", "atoll", installed.usr)
+    subprocess.run(["sha256sum", "--check", "SHA256SUMS"], cwd=installed.dist, check=True)
+
+
+def test_a_cluster_serves_and_is_broken_saved_and_healed(installed):
+    client = boto3.client(
+        "dynamodb", region_name="us-east-1", endpoint_url=f"http://127.0.0.1:{8000 + installed.offset}",
+        aws_access_key_id="local", aws_secret_access_key="local")
+    client.create_table(
+        TableName="notes", BillingMode="PAY_PER_REQUEST", KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+        AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}])
+    client.get_waiter("table_exists").wait(TableName="notes", WaiterConfig={"Delay": 1})
+    client.put_item(TableName="notes", Item={"id": {"S": "kept"}})
+    installed.run("atoll", "fault", "kill", "us-east-1")
+    installed.run("atoll", "heal", "--all")
+    assert "kept" in installed.run("atoll", "sql", "SELECT * FROM notes")
+    installed.run("atoll", "snapshot", "save", "once")
+
+
+def test_help_fits_a_screen_and_its_examples_are_understood(installed):
+    commands = installed.commands()
+    assert len(commands) > 60
+    overview = installed.run("atoll", "--help")
+    assert re.findall(r"^  (\w+)  ", overview, re.MULTILINE) == DAILY
+    assert {command.split()[0] for command in commands} <= set(overview.split())
+    for command in ["", *commands]:
+        lines = installed.run("atoll", *command.split(), "--help").splitlines()
+        assert len(lines) <= 24 and max(map(len, lines)) <= (100 if command else 80), command
+    for command in commands:
+        whole = installed.run("atoll", "help", *command.split())
+        examples = re.findall(r"^  atoll (.*?)(?: -- .*)?(?:  +#.*)?$", whole, re.MULTILINE)
+        assert examples, command
+        for example in examples:
+            assert installed.run("atoll", *shlex.split(example), "--help").startswith(f"atoll {command}: ")
+
+
+def test_a_noun_with_a_verb_is_singular(installed):
+    assert {command for command in installed.commands() if re.match(r"\w+s ", command)} == set()
+
+
+def test_the_manual_has_every_command(installed):
+    page = installed.run("env", "MANWIDTH=200", "man", "--warnings", "atoll")
+    assert [command for command in installed.commands() if f"   atoll {command}" not in page] == []
+
+
+# How each shell is started, with the folder in which it looks for completions.
+SHELLS = {
+    "bash": ("bash --norc", "source {share}/bash-completion/completions/atoll"),
+    "zsh": ("zsh -f", "fpath+={share}/zsh/vendor-completions; autoload compinit; compinit -u"),
+    "fish": ("fish --no-config", "set fish_complete_path {share}/fish/vendor_completions.d"),
+}
+TYPED = {
+    "atoll fault regi\teu-\t--sha\t": "atoll fault region-down eu-west-1 --shape",
+    "atoll up two-s\t": "atoll up two-small",
+    "atoll table import son\t": "atoll table import songs.csv",
+}
+
+
+@pytest.mark.parametrize("shell", SHELLS)
+def test_a_shell_completes_commands_regions_options_and_files(installed, shell):
+    (installed.home / "songs.csv").touch()
+    (start, setup), told = SHELLS[shell], installed.home / f"{shell}.txt"
+    pid, terminal = pty.fork()
+    if pid == 0:
+        os.chdir(installed.home)
+        os.execve("/usr/bin/env", ["env", *start.split()], installed.environment | {"TERM": "xterm"})
+
+    def has_told(count):
+        while select.select([terminal], [], [], 0)[0]:
+            os.read(terminal, 65536)
+        return told.exists() and told.read_text().count("\n") == count
+
+    try:
+        os.write(terminal, f"{setup.format(share=installed.usr / 'share')}; touch {told}\n".encode())
+        for count, typed in enumerate(TYPED):
+            wait_until(lambda: has_told(count), what="the prompt")
+            # Ctrl-A goes to the line's beginning: it is written down, and not done.
+            os.write(terminal, f"{typed}\x01echo >>{told} \n".encode())
+        wait_until(lambda: has_told(len(TYPED)), what="the last line")
+    finally:
+        os.kill(pid, signal.SIGKILL)
+        os.waitpid(pid, 0)
+        os.close(terminal)
+    assert told.read_text().splitlines() == list(TYPED.values())
