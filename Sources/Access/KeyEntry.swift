@@ -43,10 +43,7 @@ struct KeyEntry {
 
     /// Of a user, a role or a session, as IAM takes them.
     func name(_ name: String) throws(KeyringFault) -> String {
-        let isPlain = name.allSatisfy {
-            $0.isASCII && ($0.isLetter || $0.isNumber || "+=,.@_-".contains($0))
-        }
-        guard isPlain, 1...64 ~= name.utf8.count else {
+        guard PlainName.isPlain(name, marks: "+=,.@_-"), 1...64 ~= name.utf8.count else {
             throw self.fault("a name has 1 to 64 letters, digits and + = , . @ _ -")
         }
         return name

@@ -20,6 +20,14 @@ public enum PercentCoding {
         return String(decoding: out, as: UTF8.self)
     }
 
+    /// Each `name=value` of a query or of a form, decoded.
+    public static func parameters(in bytes: ArraySlice<UInt8>) -> [(name: String, value: String)] {
+        bytes.split(separator: UInt8(ascii: "&")).map { pair in
+            let name = pair.prefix { $0 != UInt8(ascii: "=") }
+            return (self.decoded(name), self.decoded(pair.dropFirst(name.count + 1)))
+        }
+    }
+
     public static func encoded(_ text: String) -> String {
         var out = ""
         for byte in text.utf8 {

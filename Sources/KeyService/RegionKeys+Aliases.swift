@@ -6,9 +6,7 @@ import Protocols
 extension RegionKeys {
     static func aliasName(_ input: KeyInput) throws(ServiceFailure) -> String {
         let name = try input.required("AliasName", 1...256)
-        let isPlain = name.allSatisfy {
-            $0.isASCII && ($0.isLetter || $0.isNumber || "/_-".contains($0))
-        }
+        let isPlain = PlainName.isPlain(name, marks: "/_-")
         guard isPlain, name.hasPrefix("alias/"), name != "alias/" else {
             throw .constraint(
                 name,

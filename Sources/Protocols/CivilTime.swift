@@ -31,8 +31,8 @@ public enum CivilTime {
         guard let year = digits(4, in: 1...9_999), take("-"), let month = digits(2, in: 1...12),
             take("-"), let day = digits(2, in: 1...31)
         else { return nil }
-        let days = self.days(year, month, day)
-        guard month == 12 || days < self.days(year, month + 1, 1) else { return nil }
+        let days = Timestamp.days(year, month, day)
+        guard month == 12 || days < Timestamp.days(year, month + 1, 1) else { return nil }
         var seconds = Double(days * 86_400)
         guard !rest.isEmpty else { return seconds }
         guard take("T"), let hour = digits(2, in: 0...23), take(":"),
@@ -56,13 +56,4 @@ public enum CivilTime {
     }
 
     private static func isDigit(_ byte: UInt8) -> Bool { (0x30...0x39).contains(byte) }
-
-    /// Days since 1970-01-01, with years counted from March as ``Timestamp`` does.
-    ///
-    /// Month 13 is the next year's first.
-    public static func days(_ year: Int, _ month: Int, _ day: Int) -> Int {
-        let year = month <= 2 ? year - 1 : year
-        let dayOfYear = (153 * ((month + 9) % 12) + 2) / 5 + day - 1
-        return year * 365 + year / 4 - year / 100 + year / 400 + dayOfYear - 719_468
-    }
 }

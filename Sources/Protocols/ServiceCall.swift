@@ -14,11 +14,7 @@ public struct ServiceCall: Equatable, Sendable {
 
         /// Reads a query, or the body of a form.
         public static func list(_ bytes: ArraySlice<UInt8>) -> [Parameter] {
-            bytes.split(separator: UInt8(ascii: "&")).map { pair in
-                let name = pair.prefix { $0 != UInt8(ascii: "=") }
-                let value = pair.dropFirst(name.count + 1)
-                return Parameter(PercentCoding.decoded(name), PercentCoding.decoded(value))
-            }
+            PercentCoding.parameters(in: bytes).map { Parameter($0.name, $0.value) }
         }
     }
 

@@ -29,7 +29,8 @@ public struct Claim {
         _ bytes: [UInt8],
         _ headers: HeaderLines
     ) throws(SignatureFault) {
-        let parameters = request.query.isEmpty ? [] : QueryParameter.all(in: bytes[request.query])
+        let query = request.query
+        let parameters = query.isEmpty ? [] : PercentCoding.parameters(in: bytes[query])
         guard !parameters.contains(where: { $0.name == "X-Amz-Algorithm" }) else {
             guard request.authorization.isEmpty else {
                 throw .invalid(
@@ -95,7 +96,7 @@ public struct Claim {
         return header.lowerBound..<blank
     }
 
-    private init(presignedBy parameters: [QueryParameter]) throws(SignatureFault) {
+    private init(presignedBy parameters: [(name: String, value: String)]) throws(SignatureFault) {
         var bytes: [UInt8] = []
         var faults = ""
         func value(_ name: String) -> String? { parameters.last { $0.name == name }?.value }
@@ -132,21 +133,5 @@ public struct Claim {
 
     private static func unsupported(_ algorithm: String) -> SignatureFault {
         .incomplete("Unsupported AWS 'algorithm': '\(algorithm)'")
-    }
-}
-
-/// One `name=value` of a query, decoded.
-struct QueryParameter {
-    let name: String
-    let value: String
-
-    static func all(in query: ArraySlice<UInt8>) -> [QueryParameter] {
-        query.split(separator: UInt8(ascii: "&")).map { pair in
-            let name = pair.prefix { $0 != UInt8(ascii: "=") }
-            return QueryParameter(
-                name: PercentCoding.decoded(name),
-                value: PercentCoding.decoded(pair.dropFirst(name.count + 1))
-            )
-        }
     }
 }

@@ -19,11 +19,7 @@ enum SigningDate {
             let day = number(6..<8, in: 1...31), let hour = number(9..<11, in: 0...23),
             let minute = number(11..<13, in: 0...59), let second = number(13..<15, in: 0...59)
         else { return nil }
-        // Years are counted from March, so that the leap day is the last one.
-        let years = month > 2 ? year : year - 1
-        let dayOfYear = (153 * ((month + 9) % 12) + 2) / 5 + day - 1
-        let days = years * 365 + years / 4 - years / 100 + years / 400 + dayOfYear - 719_468
-        return days * 86_400 + hour * 3_600 + minute * 60 + second
+        return Timestamp.days(year, month, day) * 86_400 + hour * 3_600 + minute * 60 + second
     }
 
     static func text(seconds: Int) -> String {

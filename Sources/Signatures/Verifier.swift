@@ -81,7 +81,7 @@ public struct Verifier: ~Copyable {
         }
         guard request.target.count > 1 || bytes[request.target.lowerBound] != UInt8(ascii: "/")
         else { return self.text.add("\n/\n\n") }
-        let query = QueryParameter.all(in: bytes[request.query])
+        let query = PercentCoding.parameters(in: bytes[request.query])
             .filter { !isPresigned || $0.name != "X-Amz-Signature" }
             .map { (PercentCoding.encoded($0.name), PercentCoding.encoded($0.value)) }
             .sorted(by: <).map { "\($0)=\($1)" }.joined(separator: "&")

@@ -111,9 +111,7 @@ extension FileReader {
         if let threshold { settings.threshold = threshold }
         let allowed = "the name of a table: 3 to 255 letters, digits, '_', '-' and '.'"
         let table = self.parsed(fields["table"], of: "table", allowed: allowed) { name in
-            let isPlain = name.allSatisfy {
-                $0.isASCII && ($0.isLetter || $0.isNumber || "_-.".contains($0))
-            }
+            let isPlain = PlainName.isPlain(name, marks: "_-.")
             return isPlain && (3...255).contains(name.count) ? name : nil
         }
         if let table { settings.table = table }

@@ -159,17 +159,7 @@ public enum ServerAnswer {
         _ bytes: [UInt8],
         while isWanted: @escaping @FleetLoop () -> Bool
     ) -> ControlRequest {
-        let query = bytes[request.query].split(separator: UInt8(ascii: "&")).map { pair in
-            let parts = pair.split(
-                separator: UInt8(ascii: "="),
-                maxSplits: 1,
-                omittingEmptySubsequences: false
-            )
-            return (
-                PercentCoding.decoded(parts[0]),
-                parts.count > 1 ? PercentCoding.decoded(parts[1]) : ""
-            )
-        }
+        let query = PercentCoding.parameters(in: bytes[request.query])
         return ControlRequest(
             method: request.method,
             path: PercentCoding.decoded(bytes[request.path]),

@@ -64,7 +64,7 @@ public struct Dashboards: Sendable {
     /// One that is there keeps its tags.
     private mutating func put(_ input: Input, at now: WallTime) throws(ServiceFailure) {
         let name = try input.neededText("DashboardName")
-        guard name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) })
+        guard PlainName.isPlain(name, marks: "-_")
         else { throw input.wrong("DashboardName", "may hold only letters, digits, - and _") }
         let body = try input.neededText("DashboardBody", 1...Input.integerMax)
         guard (try? JSONValue(parsing: Array(body.utf8)))?.members != nil else {

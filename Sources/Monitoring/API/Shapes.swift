@@ -1,4 +1,5 @@
 import HTTP
+import Primitives
 import Protocols
 
 /// The structures that several operations share, read.
@@ -87,8 +88,7 @@ extension Input {
 extension DataQuery {
     init(_ input: Input) throws(ServiceFailure) {
         let id = try input.neededText("Id")
-        let isPlain = id.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
-        guard isPlain, id.first?.isLowercase == true else {
+        guard PlainName.isPlain(id, marks: "_"), id.first?.isLowercase == true else {
             throw .validation(
                 "The value \(id) for parameter \(input.path)Id is not matching the expected "
                     + "pattern ^[a-z][a-zA-Z0-9_]*$."

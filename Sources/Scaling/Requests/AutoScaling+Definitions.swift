@@ -165,9 +165,7 @@ extension AutoScaling {
         ) { name in
             if name == "UTC" || name == "Etc/UTC" { return .utc }
             // The name becomes part of a path.
-            let isPlain = name.allSatisfy {
-                $0.isASCII && ($0.isLetter || $0.isNumber || "/_+-".contains($0))
-            }
+            let isPlain = PlainName.isPlain(name, marks: "/_+-")
             return isPlain && name.first?.isUppercase == true
                 ? zoneFile(name).flatMap(ZoneRule.init(file:)) : nil
         }

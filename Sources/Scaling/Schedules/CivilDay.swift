@@ -1,5 +1,4 @@
 import Primitives
-import Protocols
 
 /// A day of the Gregorian calendar.
 struct CivilDay: Equatable {
@@ -23,12 +22,12 @@ struct CivilDay: Equatable {
     var lastDay: Int { self.length(of: self.month) }
 
     private func length(of month: Int) -> Int {
-        CivilTime.days(self.year, month + 1, 1) - CivilTime.days(self.year, month, 1)
+        Timestamp.days(self.year, month + 1, 1) - Timestamp.days(self.year, month, 1)
     }
 
     /// The number of a weekday in a month of this year: its first to fourth, or for 5 its last.
     func number(ofWeekday weekday: Int, _ week: Int, in month: Int) -> Int {
-        let first = CivilTime.days(self.year, month, 1)
+        let first = Timestamp.days(self.year, month, 1)
         let offset = (weekday - (first + 4) % 7 + 7) % 7 + 7 * (week - 1)
         return first + (offset < self.length(of: month) ? offset : offset - 7)
     }
