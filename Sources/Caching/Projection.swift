@@ -14,10 +14,7 @@ struct Projection: Sendable {
             return
         }
         do throws(ExpressionError) {
-            var substitutions = try Substitutions(
-                names: bindings.names?.map { (key: $0.placeholder, name: $0.name) },
-                values: nil
-            )
+            var substitutions = try Substitutions(ExpressionBindings(names: bindings.names))
             self.expression = try ProjectionExpression(parsing: text, &substitutions)
             try substitutions.requireAllUsed()
             for name in key.entries.map(\.name) {

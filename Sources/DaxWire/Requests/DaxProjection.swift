@@ -48,10 +48,7 @@ struct DaxProjection: Sendable {
         var expressions = ExpressionText()
         let text = try expressions.projection(self.paths)
         do {
-            var substitutions = try Substitutions(
-                names: expressions.bindings.names?.map { (key: $0.placeholder, name: $0.name) },
-                values: nil
-            )
+            var substitutions = try Substitutions(expressions.bindings)
             _ = try ProjectionExpression(parsing: text, &substitutions)
         } catch {
             throw .validation(error.message)

@@ -175,23 +175,7 @@ extension ProjectionExpression {
     }
 }
 
-extension ExpressionBindings {
-    var isEmpty: Bool { self.names == nil && self.values == nil }
-}
-
 extension Substitutions {
-    init(_ bindings: ExpressionBindings) throws(ExpressionError) {
-        guard !bindings.isEmpty else {
-            self.init()
-            return
-        }
-        try self.init(
-            names: bindings.names?.map { (key: $0.placeholder, name: $0.name) },
-            values: bindings.values?.map { (key: $0.placeholder, value: $0.value) },
-            isOfStatement: bindings.isOfStatement
-        )
-        self.areOperatorsCounted = bindings.isOfStatement
-    }
 
     /// The condition that a text or, without one, the older parameter means.
     mutating func condition(

@@ -121,10 +121,7 @@ extension ItemParameters {
     func checkValues() throws(ServiceError) {
         guard let problem = self.valuesProblem else { return }
         do throws(ExpressionError) {
-            _ = try Substitutions(
-                names: self.names?.map { (key: $0.placeholder, name: $0.name) },
-                values: nil
-            )
+            _ = try Substitutions(ExpressionBindings(names: self.names))
         } catch {
             throw self.style.error(error.message)
         }

@@ -2,195 +2,153 @@ import DataModel
 import Expressions
 import HTTP
 
-/// One entry of `Expected`, `KeyConditions`, `QueryFilter`, `ScanFilter` or `AttributeUpdates`,
-/// typed but not yet checked.
-struct LegacyEntry {
-    var attribute: [UInt8] = []
-    var comparison: String?
-    /// Of an update.
-    var action: String?
-    /// Nil without `AttributeValueList`.
-    var list: [AttributeValue]?
-    var value: AttributeValue?
-    var exists: Bool?
-    /// The first bad value.
-    var problem: AttributeProblem?
+/// The members of one request that expressions replaced, typed but not yet checked.
+final class LegacyParameters {
+    private(set) var expected: [LegacyEntry]?
+    private(set) var conditionalOperator: String?
+    private(set) var attributeUpdates: [LegacyEntry]?
+    private(set) var keyConditions: [LegacyEntry]?
+    /// `QueryFilter` or `ScanFilter`.
+    private(set) var filter: [LegacyEntry]?
+    private(set) var attributesToGet: [[UInt8]]?
 
-    /// Reads a map of them; `shape` is `Condition`, `ExpectedAttributeValue` or
-    /// `AttributeValueUpdate`.
-    static func read(
-        _ reader: inout RequestReader,
-        _ shape: String
-    ) throws(ServiceError) -> [LegacyEntry] {
-        var found: [LegacyEntry] = []
-        try reader.beginObject(.map(of: JSONMismatch.namespace + shape))
-        while let name = try reader.nextMember() {
-            var entry = LegacyEntry()
-            entry.attribute = reader.json.bytes(of: name)
-            guard entry.attribute.count <= ItemLimits.attributeNameBytesMax else {
-                throw reader.style.error(AttributeReader.nameTooLarge)
-            }
-            try entry.readMembers(&reader, shape)
-            found.append(entry)
-        }
-        guard !Bindings.hasDuplicate(found.map(\.attribute)) else { throw reader.duplicate() }
-        return found
-    }
-
-    private mutating func readMembers(
-        _ reader: inout RequestReader,
-        _ shape: String
-    ) throws(ServiceError) {
-        let isExpected = shape == "ExpectedAttributeValue"
-        let isUpdate = shape == "AttributeValueUpdate"
-        try reader.beginObject(.valueStructure(shape))
-        while let name = try reader.nextMember() {
-            if isUpdate, reader.json.isText(name, "Action") {
-                self.action = try reader.string()
-            } else if isUpdate, reader.json.isText(name, "Value") {
-                // Of several the last one counts.
-                self.problem = nil
-                self.value = try self.readValue(&reader, isMember: true)
-            } else if isUpdate {
-                try reader.skip()
-            } else if reader.json.isText(name, "ComparisonOperator") {
-                self.comparison = try reader.string()
-            } else if reader.json.isText(name, "AttributeValueList") {
-                try self.readList(&reader)
-            } else if isExpected, reader.json.isText(name, "Value") {
-                self.value = try self.readValue(&reader, isMember: true)
-            } else if isExpected, reader.json.isText(name, "Exists") {
-                self.exists = try reader.bool()
-            } else {
-                try reader.skip()
-            }
+    func read(_ parameter: ItemParameter, _ reader: inout RequestReader) throws(ServiceError) {
+        switch parameter {
+        case .expected:
+            self.expected = try LegacyEntry.read(&reader, "ExpectedAttributeValue")
+        case .attributeUpdates:
+            self.attributeUpdates = try LegacyEntry.read(&reader, "AttributeValueUpdate")
+        case .keyConditions: self.keyConditions = try LegacyEntry.read(&reader, "Condition")
+        case .queryFilter, .scanFilter: self.filter = try LegacyEntry.read(&reader, "Condition")
+        case .conditionalOperator: self.conditionalOperator = try reader.string()
+        case .attributesToGet: self.attributesToGet = try ItemParameters.attributeNames(&reader)
+        default: preconditionFailure("not a legacy parameter")
         }
     }
 
-    private mutating func readList(_ reader: inout RequestReader) throws(ServiceError) {
-        var list: [AttributeValue] = []
-        try reader.beginArray(.list)
-        while try reader.nextElement() {
-            if let value = try self.readValue(&reader) { list.append(value) }
-        }
-        self.list = list
-    }
+    /// The set is the service's own slip: the values are AND and OR.
+    private static let badOperator =
+        "Failed to satisfy constraint: Member must satisfy enum value set: [ALL, OR]"
 
-    private mutating func readValue(
-        _ reader: inout RequestReader,
-        isMember: Bool = false
-    ) throws(ServiceError) -> AttributeValue? {
-        var attributes = AttributeReader(reader.style)
-        let value = try attributes.value(&reader, isMember: isMember)
-        self.problem = self.problem ?? attributes.problem
-        return value ?? (attributes.problem == nil ? nil : .null)
-    }
-
-    /// What the model asks of each entry: its operator.
-    static func check(
-        _ entries: [LegacyEntry]?,
-        at path: String,
-        requiresOperator: Bool,
-        _ constraints: inout Constraints
-    ) {
-        for entry in entries ?? [] {
-            let name = String(decoding: entry.attribute, as: UTF8.self)
-            let member = "\(path).\(name).member.comparisonOperator"
-            if requiresOperator { constraints.notNull(entry.comparison != nil, at: member) }
-            _ = constraints.choice(entry.comparison, of: Choices.comparison, at: member)
-        }
-    }
-
-    /// The condition of an entry of `KeyConditions`, `QueryFilter` or `ScanFilter`.
-    func condition(_ style: ValidationStyle) throws(ServiceError) -> LegacyCondition {
-        if let problem = self.problem { throw problem.error(style) }
-        return try self.condition(self.list ?? [], style)
-    }
-
-    /// The condition of an entry of `Expected`.
-    func expectation(_ style: ValidationStyle) throws(ServiceError) -> LegacyCondition {
-        let attribute = String(decoding: self.attribute, as: UTF8.self)
-        func invalid(_ message: String) -> ServiceError {
-            style.error("\(AttributeReader.invalid)\(message) for Attribute: \(attribute)")
-        }
-        if self.list != nil, self.value != nil {
-            throw invalid("Value and AttributeValueList cannot be used together")
-        }
-        if let problem = self.problem { throw problem.error(style) }
-        if let comparison = self.comparison {
-            if self.exists != nil {
-                throw invalid("Exists and ComparisonOperator cannot be used together")
-            }
-            if comparison != "NULL", comparison != "NOT_NULL", self.list == nil,
-                self.value == nil
-            {
-                throw invalid(
-                    "Value or AttributeValueList must be used with ComparisonOperator: "
-                        + comparison
-                )
-            }
-            return try self.condition(self.list ?? self.value.map { [$0] } ?? [], style)
-        }
-        if self.list != nil {
-            throw invalid("AttributeValueList can only be used with a ComparisonOperator")
-        }
-        if self.exists ?? true {
-            guard let value = self.value else {
-                let shown = self.exists.map { String($0) } ?? "null"
-                throw invalid("Value must be provided when Exists is \(shown)")
-            }
-            return LegacyCondition(attribute: self.attribute, comparison: .equal, values: [value])
-        }
-        guard self.value == nil else {
-            throw invalid("Value cannot be used when Exists is false")
-        }
-        return LegacyCondition(attribute: self.attribute, comparison: .null, values: [])
-    }
-
-    private func condition(
-        _ values: [AttributeValue],
-        _ style: ValidationStyle
-    ) throws(ServiceError) -> LegacyCondition {
-        guard
-            let comparison = LegacyOperator.allCases.first(where: { $0.name == self.comparison })
-        else { preconditionFailure("the operator was checked") }
-        let condition = LegacyCondition(
-            attribute: self.attribute,
-            comparison: comparison,
-            values: values
+    /// Checks a write's `ConditionalOperator`, before what it joins is looked at.
+    func checkOperator(_ constraints: inout Constraints) {
+        _ = constraints.told(
+            self.conditionalOperator,
+            of: Choices.conditionalOperator,
+            Self.badOperator
         )
-        do throws(ExpressionError) {
-            try condition.check()
-        } catch {
-            throw style.error(error.message)
+    }
+
+    /// Refuses a `ConditionalOperator` with nothing to join.
+    func checkJoined(_ style: ValidationStyle) throws(ServiceError) {
+        guard self.conditionalOperator != nil else { return }
+        switch self.expected?.count ?? self.filter?.count ?? 0 {
+        case 0: throw style.error("ConditionalOperator cannot be used without Filter or Expected")
+        case 1:
+            throw style.error(
+                "ConditionalOperator can only be used when Filter or Expected has two or more "
+                    + "elements"
+            )
+        default: return
         }
-        return condition
+    }
+
+    /// Checks a read's `ConditionalOperator`: what it joins first, and all of it before the
+    /// constraints of other members.
+    func checkReadOperator() throws(ServiceError) {
+        try self.checkJoined(.plain)
+        guard let text = self.conditionalOperator,
+            !Choices.conditionalOperator.choices.contains(where: { $0.0 == text })
+        else { return }
+        throw .validation(Self.badOperator)
+    }
+
+    /// Checks the members that writes have too.
+    func check(_ constraints: inout Constraints) {
+        LegacyEntry.check(self.expected, at: "expected", requiresOperator: false, &constraints)
+        LegacyEntry.check(updates: self.attributeUpdates, &constraints)
+    }
+
+    /// Checks what only reads have.
+    func checkConditions(filterAt path: String, _ constraints: inout Constraints) {
+        LegacyEntry.check(self.filter, at: path, requiresOperator: true, &constraints)
+        LegacyEntry.check(
+            self.keyConditions,
+            at: "keyConditions",
+            requiresOperator: true,
+            &constraints
+        )
     }
 }
 
-/// Updates.
-extension LegacyEntry {
-    static func check(updates entries: [LegacyEntry]?, _ constraints: inout Constraints) {
-        for entry in entries ?? [] {
-            let name = String(decoding: entry.attribute, as: UTF8.self)
-            _ = constraints.choice(
-                entry.action,
-                of: Choices.updateAction,
-                at: "attributeUpdates.\(name).member.action"
-            )
-        }
+extension ItemParameters {
+    private func joined(_ conditions: [LegacyCondition]) throws(ServiceError) -> LegacyConditions {
+        let isDisjunction = self.legacy?.conditionalOperator == "OR"
+        let legacy = LegacyConditions(conditions, isDisjunction: isDisjunction)
+        guard legacy.isWithinBounds else { throw self.tooMany }
+        return legacy
     }
 
-    /// The update; without an action, a value is put.
-    func update(_ style: ValidationStyle) throws(ServiceError) -> LegacyUpdate {
-        if let problem = self.problem { throw problem.error(style) }
-        let action = Choices.updateAction.choices.first { $0.0 == self.action }?.1 ?? .put
-        let update = LegacyUpdate(attribute: self.attribute, action: action, value: self.value)
-        do throws(ExpressionError) {
-            try update.check()
-        } catch {
-            throw style.error(error.message)
+    private var tooMany: ServiceError {
+        self.style.error(AttributeReader.invalid + "Too many conditions in the request")
+    }
+
+    /// `Expected` as conditions; nil without it.
+    func checkedExpectations() throws(ServiceError) -> LegacyConditions? {
+        guard let entries = self.legacy?.expected else { return nil }
+        var conditions: [LegacyCondition] = []
+        for entry in entries { conditions.append(try entry.expectation(self.style)) }
+        return try self.joined(conditions)
+    }
+
+    /// `QueryFilter` or `ScanFilter`; nil without it.
+    func checkedFilter() throws(ServiceError) -> LegacyConditions? {
+        guard let entries = self.legacy?.filter else { return nil }
+        var conditions: [LegacyCondition] = []
+        for entry in entries { conditions.append(try entry.condition(self.style)) }
+        return try self.joined(conditions)
+    }
+
+    func checkedKeyConditions() throws(ServiceError) -> [LegacyCondition] {
+        var conditions: [LegacyCondition] = []
+        guard let entries = self.legacy?.keyConditions else { return conditions }
+        for entry in entries { conditions.append(try entry.condition(self.style)) }
+        guard (1...2).contains(conditions.count) else {
+            throw self.style.error("Conditions can be of length 1 or 2 only")
         }
-        return update
+        return conditions
+    }
+
+    func checkedUpdates() throws(ServiceError) -> [LegacyUpdate] {
+        var updates: [LegacyUpdate] = []
+        for entry in self.legacy?.attributeUpdates ?? [] {
+            updates.append(try entry.update(self.style))
+        }
+        guard updates.count <= UpdateExpression.legacyMax else { throw self.tooMany }
+        return updates
+    }
+
+    /// Refuses a `ConditionalOperator` with nothing to join, and names asked for twice.
+    func checkLegacyTogether() throws(ServiceError) {
+        guard let legacy = self.legacy else { return }
+        try legacy.checkJoined(self.style)
+        try Self.checkDistinct(legacy.attributesToGet, self.style)
+    }
+
+    static func checkDistinct(
+        _ attributes: [[UInt8]]?,
+        _ style: ValidationStyle
+    ) throws(ServiceError) {
+        guard let attributes, attributes.count > 1 else { return }
+        guard attributes.count <= ProjectionExpression.attributesMax else {
+            throw style.error(AttributeReader.invalid + "Too many attributes in the request")
+        }
+        let sorted = attributes.sorted { ByteOrder.isLess($0, $1) }
+        for (left, right) in zip(sorted, sorted.dropFirst()) where left == right {
+            throw style.error(
+                AttributeReader.invalid + "Duplicate value in attribute name: "
+                    + String(decoding: left, as: UTF8.self)
+            )
+        }
     }
 }

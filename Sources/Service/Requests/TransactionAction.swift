@@ -156,10 +156,7 @@ extension TransactionAction {
     private func checkExpressions() throws(ServiceError) -> Int {
         guard self.hasExpressions else { return 0 }
         do throws(ExpressionError) {
-            var names = try Substitutions(
-                names: self.parameters.names?.map { (key: $0.placeholder, name: $0.name) },
-                values: self.parameters.values?.map { (key: $0.placeholder, value: $0.value) }
-            )
+            var names = try Substitutions(self.parameters.bindings)
             var bytes = 0
             var update: UpdateExpression?
             if let text = self.parameters.update {

@@ -64,10 +64,7 @@ extension RequestTree {
         }
         try filter.checkValues()
         do throws(ExpressionError) {
-            var names = try Substitutions(
-                names: filter.names?.map { (key: $0.placeholder, name: $0.name) },
-                values: filter.values?.map { (key: $0.placeholder, value: $0.value) }
-            )
+            var names = try Substitutions(filter.bindings)
             if let text = filter.filter {
                 _ = try ConditionExpression(parsing: text, kind: .filter, &names)
             }
