@@ -184,8 +184,7 @@ extension CacheNode {
 extension ConsumedCapacity {
     /// What a hit takes, for a request that asks.
     static func nothing(of table: String, _ asked: ReturnConsumedCapacity) -> ConsumedCapacity? {
-        guard asked != .none else { return nil }
-        return ConsumedCapacity(table: table, halfUnits: 0, tellsTableApart: asked == .indexes)
+        Capacity.consumed(asked, table: table, halfUnits: 0)
     }
 }
 

@@ -120,7 +120,7 @@ extension ServiceError.Kind {
     }
 
     /// Whether the body says `Message`: the errors of the service's front end do.
-    public var spellsMessageWithCapital: Bool {
+    var spellsMessageWithCapital: Bool {
         switch self {
         case .serialization, .unknownOperation, .accessDenied, .unrecognizedClient,
             .missingAuthenticationToken, .incompleteSignature, .transactionCancelled,
@@ -150,12 +150,9 @@ extension ServiceError {
     /// Of an item that is put.
     public static let itemTooLarge = validation("Item size has exceeded the maximum allowed size")
 
-    /// What the front end for single writes puts before what it refuses, see ``counted(_:)``.
-    public static let countedPrefix = "1 validation error detected: "
-
     /// A refusal of PutItem, UpdateItem or DeleteItem that rests on the request alone.
     public static func counted(_ message: String) -> ServiceError {
-        ServiceError(.validation, self.countedPrefix + message)
+        .validation("1 validation error detected: " + message)
     }
 
     /// What every operation on items of an unknown table answers.
@@ -221,8 +218,8 @@ extension ServiceError {
     public static let internalServer = ServiceError(.internalServer, "Internal server error")
 
     /// Provisioned throughput for a table that is billed by request.
-    public static let throughputOnDemand = ServiceError.validation(
-        "One or more parameter values were invalid: Neither ReadCapacityUnits nor "
+    public static let throughputOnDemand = ServiceError.invalid(
+        "Neither ReadCapacityUnits nor "
             + "WriteCapacityUnits can be specified when BillingMode is PAY_PER_REQUEST"
     )
 

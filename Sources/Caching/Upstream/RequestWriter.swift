@@ -86,14 +86,7 @@ extension JSONWriter {
 
     fileprivate mutating func add(_ batch: BatchGetItemRequest) -> String {
         self.beginObject("RequestItems")
-        for table in batch.tables {
-            self.name(table.table)
-            self.beginObject()
-            self.array("Keys", table.keys) { $0.item($1) }
-            if let isStrong = table.consistentRead { self.member("ConsistentRead", isStrong) }
-            self.add(projection: table.projection, table.attributesToGet, table.bindings)
-            self.endObject()
-        }
+        for table in batch.tables { self.write(table) }
         self.endObject()
         self.add(batch.returnConsumedCapacity)
         return "BatchGetItem"
@@ -101,24 +94,7 @@ extension JSONWriter {
 
     fileprivate mutating func add(_ batch: BatchWriteItemRequest) -> String {
         self.beginObject("RequestItems")
-        for table in batch.tables {
-            self.name(table.table)
-            self.beginArray()
-            for write in table.writes {
-                self.beginObject()
-                switch write {
-                case .put(let item):
-                    self.beginObject("PutRequest")
-                    self.add("Item", item)
-                case .delete(let key):
-                    self.beginObject("DeleteRequest")
-                    self.add("Key", key)
-                }
-                self.endObject()
-                self.endObject()
-            }
-            self.endArray()
-        }
+        for table in batch.tables { self.write(table) }
         self.endObject()
         self.add(batch.returnConsumedCapacity, collections: batch.returnsCollectionSizes)
         return "BatchWriteItem"
@@ -167,9 +143,7 @@ extension ItemWrite.Action {
 /// The members that several requests have; each is left out when it says nothing.
 extension JSONWriter {
     private mutating func add(_ name: StaticString, _ item: Item?) {
-        guard let item else { return }
-        self.name(name)
-        self.item(item)
+        if let item { self.member(name, item) }
     }
 
     private mutating func add(_ name: StaticString, _ text: [UInt8]?) {

@@ -40,7 +40,6 @@ extension ControlPlane {
         let isBeingMade = table.status == .creating
         description.warm = isBeingMade ? options.warm : capacity.warm
         description.isWarming = capacity.isWarming
-        description.policyRevision = options.policy?.revision
         description.locals = options.locals.map { IndexDescription($0) }
         description.globals = options.globals.enumerated().map { place, index in
             let capacity = self.capacity(of: table, .index(place))

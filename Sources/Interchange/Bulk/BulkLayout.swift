@@ -62,8 +62,7 @@ public struct BulkLayout: Sendable {
         for (name, image): (StaticString, Item?) in [("newImage", new), ("oldImage", old)] {
             guard let image else { continue }
             line.beginObject(name)
-            line.name("Item")
-            line.item(image)
+            line.member("Item", image)
             line.endObject()
         }
         line.endObject()

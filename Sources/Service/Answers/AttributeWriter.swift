@@ -12,6 +12,11 @@ extension JSONWriter {
         }
     }
 
+    public mutating func member(_ name: StaticString, _ item: Item) {
+        self.name(name)
+        self.item(item)
+    }
+
     /// `{"S": "text"}`.
     public mutating func value(_ value: PackedValue) {
         self.separate()
@@ -94,7 +99,8 @@ extension JSONWriter {
     /// A packed number's decimal text.
     private mutating func decimal(_ packed: UnsafeRawBufferPointer) {
         do throws(NumberError) {
-            self.decimal(try DecimalNumber(packed: packed))
+            let number = try DecimalNumber(packed: packed)
+            self.literal { number.appendText(to: &$0) }
         } catch {
             preconditionFailure("a stored number is no number: \(error)")
         }
@@ -111,12 +117,9 @@ private struct PackedWalker {
     }
 
     private let bytes: UnsafeRawBufferPointer
-    private var offset: Int
+    private var offset = 0
 
-    init(_ bytes: UnsafeRawBufferPointer, at offset: Int = 0) {
-        self.bytes = bytes
-        self.offset = offset
-    }
+    init(_ bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
 
     mutating func tag() -> Tag {
         guard let tag = Tag(rawValue: self.byte()) else { preconditionFailure("no packed value") }

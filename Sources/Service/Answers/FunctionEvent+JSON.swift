@@ -71,10 +71,7 @@ extension JSONWriter {
         self.member("shardId", StreamText.shard(batch.shard))
         self.member("startSequenceNumber", StreamText.sequence(batch.first.sequence))
         self.member("endSequenceNumber", StreamText.sequence(batch.last.sequence))
-        self.member(
-            "approximateArrivalOfFirstRecord",
-            Timestamp.label(batch.first.at) + "Z"
-        )
+        self.member("approximateArrivalOfFirstRecord", Timestamp.label(batch.first.at) + "Z")
         self.member("approximateArrivalOfLastRecord", Timestamp.label(batch.last.at) + "Z")
         self.member("batchSize", batch.count)
         self.member("streamArn", source.arn)

@@ -5,18 +5,14 @@ extension ServiceError {
     public static func itemKey(_ error: KeyError) -> ServiceError {
         switch error {
         case .missing(let attribute):
-            .validation(
-                "One or more parameter values were invalid: Missing the key "
-                    + "\(text(attribute.name)) in the item"
-            )
+            .invalid("Missing the key \(text(attribute.name)) in the item")
         case .typeMismatch(let attribute, let actual):
-            .validation(
-                "One or more parameter values were invalid: Type mismatch for key "
-                    + "\(text(attribute.name)) expected: "
+            .invalid(
+                "Type mismatch for key \(text(attribute.name)) expected: "
                     + "\(attribute.type.attributeType.code) actual: \(actual.code)"
             )
         case .empty, .tooLong, .extraAttribute:
-            self.keyValue(error)
+            self.key(error)
         }
     }
 
@@ -24,9 +20,20 @@ extension ServiceError {
     public static func key(_ error: KeyError) -> ServiceError {
         switch error {
         case .missing, .typeMismatch, .extraAttribute:
-            .validation("The provided key element does not match the schema")
-        case .empty, .tooLong:
-            self.keyValue(error)
+            return .validation("The provided key element does not match the schema")
+        case .empty(let attribute):
+            let kind = attribute.type == .binary ? "binary" : "string"
+            return .validation(
+                "One or more parameter values are not valid. The AttributeValue for a key "
+                    + "attribute cannot contain an empty \(kind) value. Key: "
+                    + text(attribute.name)
+            )
+        case .tooLong(_, isSortKey: true, let limit):
+            return .invalid(
+                "Aggregated size of all range keys has exceeded the size limit of \(limit) bytes"
+            )
+        case .tooLong(_, isSortKey: false, let limit):
+            return .invalid("Size of hashkey has exceeded the maximum size limit of\(limit) bytes")
         }
     }
 
@@ -36,13 +43,11 @@ extension ServiceError {
         let invalid = Self.invalidStartKey.message
         switch error {
         case .missing, .extraAttribute: return self.invalidStartKey
-        case .typeMismatch:
-            return .validation(invalid + ": The provided key element does not match the schema")
         case .empty:
-            guard let index else { return self.keyValue(error) }
+            guard let index else { return self.key(error) }
             let fault = IndexKeyFault(index: index, fault: error)
             return .indexKey(fault, isComputed: false, isUpdate: false)
-        case .tooLong: return .validation("\(invalid): \(self.keyValue(error).message)")
+        case .typeMismatch, .tooLong: return .validation("\(invalid): \(self.key(error).message)")
         }
     }
 
@@ -54,53 +59,26 @@ extension ServiceError {
         "The provided starting key is outside query boundaries based on provided conditions"
     )
 
-    private static func keyValue(_ error: KeyError) -> ServiceError {
-        switch error {
-        case .empty(let attribute):
-            let kind = attribute.type == .binary ? "binary" : "string"
-            return .validation(
-                "One or more parameter values are not valid. The AttributeValue for a key "
-                    + "attribute cannot contain an empty \(kind) value. Key: "
-                    + text(attribute.name)
-            )
-        case .tooLong(_, let isSortKey, let limit):
-            return isSortKey
-                ? .validation(
-                    "One or more parameter values were invalid: Aggregated size of all range keys "
-                        + "has exceeded the size limit of \(limit) bytes"
-                )
-                : .validation(
-                    "One or more parameter values were invalid: Size of hashkey has exceeded the "
-                        + "maximum size limit of\(limit) bytes"
-                )
-        case .missing, .typeMismatch, .extraAttribute:
-            return .validation("The provided key element does not match the schema")
-        }
-    }
-
     private static func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
-}
 
-extension ServiceError {
     /// What a value that no index key can have answers: one of the request, or one that an update
     /// has computed.
     public static func indexKey(_ fault: IndexKeyFault, isComputed: Bool, isUpdate: Bool)
         -> ServiceError
     {
-        let invalid = "One or more parameter values were invalid: "
         let computed = "The update expression attempted to update the secondary index key "
         switch fault.fault {
         case .typeMismatch where isComputed: return .validation(computed + "to unsupported type")
         case .typeMismatch(let attribute, let actual):
-            return .validation(
-                invalid + "Type mismatch for Index Key \(Self.text(attribute.name)) Expected: "
+            return .invalid(
+                "Type mismatch for Index Key \(Self.text(attribute.name)) Expected: "
                     + "\(attribute.type.attributeType.code) Actual: \(actual.code) "
                     + "IndexName: \(fault.index)"
             )
         case .tooLong where isComputed: return .validation(computed + "beyond allowed size limits")
         case .tooLong(let attribute, _, let limit):
-            return .validation(
-                invalid + "Size limit exceeded for Index Key \(Self.text(attribute.name)) Actual "
+            return .invalid(
+                "Size limit exceeded for Index Key \(Self.text(attribute.name)) Actual "
                     + "Size: \(fault.size) bytes Max Size: \(limit) bytes IndexName: \(fault.index)"
             )
         case .empty(let attribute):
@@ -118,7 +96,7 @@ extension ServiceError {
                     + "attribute cannot contain an empty \(kind) value.\(place)"
             )
         case .missing, .extraAttribute:
-            return .validation(invalid + "Missing the key of index \(fault.index)")
+            return .invalid("Missing the key of index \(fault.index)")
         }
     }
 }

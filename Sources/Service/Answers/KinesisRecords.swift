@@ -72,10 +72,7 @@ public enum KinesisRecords {
             "ApproximateCreationDateTime",
             change.at.nanoseconds / (isFine ? 1_000 : 1_000_000)
         )
-        writer.member(
-            "ApproximateCreationDateTimePrecision",
-            Choices.precision.name(of: precision)
-        )
+        writer.write(precision)
         writer.member("Keys", change.key)
         if let current = change.current { writer.member("NewImage", current) }
         if let former = change.former { writer.member("OldImage", former) }

@@ -73,10 +73,7 @@ extension JSONWriter {
             self.objects("Responses", slots) { $0.write($1) }
             self.write(consumed)
         case .items(let items, let consumed):
-            self.objects("Responses", items) { writer, item in
-                if let item { writer.member("Item", item) }
-            }
-            self.write(consumed)
+            self.write(TransactGetItemsResponse(items: items, consumed: consumed))
         }
     }
 

@@ -23,15 +23,14 @@ extension JSONWriter {
     private mutating func write(_ stream: StreamSummary) {
         self.member("StreamArn", stream.arn)
         self.member("TableName", stream.table)
-        self.member("StreamLabel", Timestamp.label(stream.enabledAt))
+        self.member("StreamLabel", stream.label)
     }
 
     private mutating func write(_ details: StreamDetails) {
         self.write(details.summary)
         self.member("StreamStatus", details.status.name)
-        self.member("StreamViewType", Choices.streamView.name(of: details.view))
-        self.name("CreationRequestDateTime")
-        self.number(Timestamp.seconds(details.summary.enabledAt))
+        self.member("StreamViewType", details.view.name)
+        self.member("CreationRequestDateTime", number: Timestamp.seconds(details.summary.enabledAt))
         self.writeKeySchema(details.schema.attributes, partitionKeys: 1)
         self.objects("Shards", details.shards) { writer, shard in
             writer.member("ShardId", StreamText.shard(shard.name))
@@ -65,7 +64,7 @@ extension JSONWriter {
         if let former = change.former { self.member("OldImage", former) }
         self.member("SequenceNumber", StreamText.sequence(change.sequence))
         self.member("SizeBytes", change.size)
-        self.member("StreamViewType", Choices.streamView.name(of: change.view))
+        self.member("StreamViewType", change.view.name)
         self.endObject()
         if change.isExpiry {
             self.beginObject("userIdentity")

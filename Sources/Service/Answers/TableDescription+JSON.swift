@@ -96,8 +96,7 @@ extension JSONWriter {
         as name: StaticString,
         since time: WallTime? = nil
     ) {
-        self.name(name)
-        self.beginObject()
+        self.beginObject(name)
         self.member("TableClass", Choices.tableClass.name(of: tableClass))
         if let time { self.member("LastUpdateDateTime", number: Timestamp.seconds(time)) }
         self.endObject()
@@ -123,7 +122,7 @@ extension JSONWriter {
     private mutating func write(_ stream: StreamDescription) {
         self.beginObject("StreamSpecification")
         self.member("StreamEnabled", true)
-        self.member("StreamViewType", Choices.streamView.name(of: stream.view))
+        self.member("StreamViewType", stream.view.name)
         self.endObject()
     }
 

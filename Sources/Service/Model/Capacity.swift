@@ -14,11 +14,11 @@ public enum Capacity {
         table: String,
         halfUnits: Int
     ) -> ConsumedCapacity? {
-        switch asked {
-        case .none: nil
-        case .total: ConsumedCapacity(table: table, halfUnits: halfUnits)
-        case .indexes:
-            ConsumedCapacity(table: table, halfUnits: halfUnits, tellsTableApart: true)
-        }
+        guard asked != .none else { return nil }
+        return ConsumedCapacity(
+            table: table,
+            halfUnits: halfUnits,
+            tellsTableApart: asked == .indexes
+        )
     }
 }

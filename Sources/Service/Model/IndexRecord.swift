@@ -34,11 +34,11 @@ public struct WarmThroughput: Equatable, Sendable {
 /// A global secondary index, as the catalog keeps it.
 public struct IndexRecord: Equatable, Sendable {
     /// Under which the partition map knows its partitions; of the region, never used again.
-    public var id: TableID
+    public var id = TableID(0)
     public var definition: IndexDefinition
-    public var status: IndexStatus
+    public var status = IndexStatus.creating
     /// Added to a table that was there: what the table holds is backfilled.
-    public var isAdded: Bool
+    public var isAdded = false
     public var throughput: ProvisionedThroughput
     public var onDemand: OnDemandThroughput?
     public var warm: WarmThroughput?
@@ -50,10 +50,7 @@ public struct IndexRecord: Equatable, Sendable {
         onDemand: OnDemandThroughput? = nil,
         warm: WarmThroughput? = nil
     ) {
-        self.id = TableID(0)
         self.definition = definition
-        self.status = .creating
-        self.isAdded = false
         self.throughput = throughput
         self.onDemand = onDemand
         self.warm = warm

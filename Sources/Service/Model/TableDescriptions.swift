@@ -91,7 +91,6 @@ public struct TableDescription: Equatable, Sendable {
     /// Since when it is known to be without its key.
     public var keylessSince: WallTime?
     public var archival: Archival?
-    public var policyRevision: UInt64?
     /// While it is being restored.
     public var restore: RestoreSummary?
 

@@ -14,7 +14,7 @@ public struct TimeToLive: Equatable, Sendable {
     }
 }
 
-/// A resource policy: nodes keep and show it; the gateway enforces it, by wish.
+/// A resource policy: nodes keep and show it; the gateway enforces it where a topology asks.
 public struct ResourcePolicy: Equatable, Sendable {
     public var text: String
     /// Names this version of the policy.

@@ -6,12 +6,12 @@ public enum TableLimits {
     /// Tags of one table; they are listed in one page.
     public static let tagsMax = 50
     /// Indexes of one table.
-    public static let localIndexesMax = 5
+    static let localIndexesMax = 5
     public static let globalIndexesMax = 20
     /// Attributes that all indexes of a table name in `NonKeyAttributes`.
-    public static let projectedNamesMax = 100
+    static let projectedNamesMax = 100
     /// Triggers of one table.
     public static let triggersMax = 20
     /// Bytes of a resource policy.
-    public static let policyBytesMax = 20 * 1_024
+    static let policyBytesMax = 20 * 1_024
 }

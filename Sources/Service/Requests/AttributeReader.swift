@@ -77,9 +77,7 @@ struct AttributeReader {
             } else if name.range.count > ItemLimits.attributeNameBytesMax {
                 self.fail(Self.nameTooLarge)
             }
-            if !self.isMuted {
-                reader.json.withBytes(of: name) { self.writer.name($0) }
-            }
+            if !self.isMuted { reader.json.withBytes(of: name) { self.writer.name($0) } }
             try self.attribute(&reader)
         }
     }

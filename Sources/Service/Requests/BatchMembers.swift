@@ -63,19 +63,14 @@ struct BatchMembers {
         }
         let options = self.options.check(&constraints)
         constraints.notNull(self.tables != nil, at: "requestItems")
-        if let tables = self.tables {
-            let isBad = tables.contains { name in
-                !RequestedTable.isName(name) || !(3...255).contains(name.utf8.count)
-            }
-            if isBad {
-                constraints.violate(
-                    self.shown,
-                    at: "requestItems",
-                    "Map keys must satisfy constraint: [\(Constraints.lengthAtMost)255, "
-                        + "\(Constraints.lengthAtLeast)3, Member must satisfy regular expression "
-                        + "pattern: \(Constraints.namePattern)]"
-                )
-            }
+        if self.tables?.allSatisfy(RequestedTable.isGood) == false {
+            constraints.violate(
+                self.shown,
+                at: "requestItems",
+                "Map keys must satisfy constraint: [\(Constraints.lengthAtMost)255, "
+                    + "\(Constraints.lengthAtLeast)3, Member must satisfy regular expression "
+                    + "pattern: \(Constraints.namePattern)]"
+            )
         }
         return options
     }

@@ -7,6 +7,12 @@ struct ChoiceTable<Choice: Sendable>: Sendable {
 
     init(_ choices: [(String, Choice)]) { self.choices = choices }
 
+    /// The choice of a name; nil where there is none.
+    subscript(name: String?) -> Choice? { self.choices.first { $0.0 == name }?.1 }
+
+    /// As messages list them: `A, B`.
+    var list: String { self.choices.map(\.0).joined(separator: ", ") }
+
     /// As shapes have them: `A|B`.
     var alternatives: String { self.choices.map(\.0).joined(separator: "|") }
 }

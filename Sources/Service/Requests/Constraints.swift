@@ -62,7 +62,7 @@ struct Constraints {
         _ message: String
     ) -> Choice? {
         guard let value else { return nil }
-        if let match = table.choices.first(where: { $0.0 == value }) { return match.1 }
+        if let choice = table[value] { return choice }
         self.note(message)
         return nil
     }
@@ -125,16 +125,19 @@ struct Constraints {
         at path: @autoclosure () -> String
     ) -> Choice? {
         guard let value else { return nil }
-        if let match = table.choices.first(where: { $0.0 == value }) { return match.1 }
-        let names = table.choices.map(\.0).joined(separator: ", ")
-        self.violate(value, at: path(), "Member must satisfy enum value set: [\(names)]")
+        if let choice = table[value] { return choice }
+        self.violate(value, at: path(), "Member must satisfy enum value set: [\(table.list)]")
         return nil
     }
 
     func check() throws(ServiceError) {
-        guard !self.violations.isEmpty else { return }
+        if !self.violations.isEmpty { throw self.refusal }
+    }
+
+    /// All violations in one message.
+    var refusal: ServiceError {
         let count = self.violations.count
-        throw .validation(
+        return .validation(
             "\(count) validation error\(count == 1 ? "" : "s") detected: "
                 + self.violations.joined(separator: "; ")
         )

@@ -320,12 +320,9 @@ struct IndexListParameters {
         for index in self.globals {
             request.globals.append(try Self.global(index, request.billingMode, definitions))
         }
-        var names: [String] = []
-        for index in self.locals + self.globals {
-            guard !names.contains(index.name) else {
-                throw .invalid("Duplicate index name: \(index.name)")
-            }
-            names.append(index.name)
+        var names: Set<String> = []
+        for index in self.locals + self.globals where !names.insert(index.name).inserted {
+            throw .invalid("Duplicate index name: \(index.name)")
         }
         try Self.checkProjections(request.locals + request.globals.map(\.definition))
     }
@@ -375,7 +372,7 @@ struct IndexListParameters {
         return IndexDefinition(name: index.name, keys: keys, projection: try index.projection())
     }
 
-    static func checkProjections(_ indexes: [IndexDefinition]) throws(ServiceError) {
+    private static func checkProjections(_ indexes: [IndexDefinition]) throws(ServiceError) {
         var count = 0
         for index in indexes {
             if case .include(let names) = index.projection { count += names.count }

@@ -151,9 +151,9 @@ struct LegacyEntry {
         _ values: [AttributeValue],
         _ style: ValidationStyle
     ) throws(ServiceError) -> LegacyCondition {
-        guard
-            let comparison = LegacyOperator.allCases.first(where: { $0.name == self.comparison })
-        else { preconditionFailure("the operator was checked") }
+        guard let comparison = Choices.comparison[self.comparison] else {
+            preconditionFailure("the operator was checked")
+        }
         let condition = LegacyCondition(
             attribute: self.attribute,
             comparison: comparison,
@@ -184,7 +184,7 @@ extension LegacyEntry {
     /// The update; without an action, a value is put.
     func update(_ style: ValidationStyle) throws(ServiceError) -> LegacyUpdate {
         if let problem = self.problem { throw problem.error(style) }
-        let action = Choices.updateAction.choices.first { $0.0 == self.action }?.1 ?? .put
+        let action = Choices.updateAction[self.action] ?? .put
         let update = LegacyUpdate(attribute: self.attribute, action: action, value: self.value)
         do throws(ExpressionError) {
             try update.check()

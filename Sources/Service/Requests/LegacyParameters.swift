@@ -57,9 +57,9 @@ final class LegacyParameters {
     /// constraints of other members.
     func checkReadOperator() throws(ServiceError) {
         try self.checkJoined(.plain)
-        guard let text = self.conditionalOperator,
-            !Choices.conditionalOperator.choices.contains(where: { $0.0 == text })
-        else { return }
+        guard let text = self.conditionalOperator, Choices.conditionalOperator[text] == nil else {
+            return
+        }
         throw .validation(Self.badOperator)
     }
 

@@ -43,8 +43,7 @@ struct RequestTree {
 
     /// The name that translates to a choice; the model has it among the choices.
     func choice<Choice: Sendable>(_ name: String, of table: ChoiceTable<Choice>) -> Choice? {
-        guard let text = self.string(name) else { return nil }
-        return table.choices.first { $0.0 == text }?.1
+        table[self.string(name)]
     }
 
     /// For a reader that takes no tree.

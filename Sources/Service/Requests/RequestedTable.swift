@@ -52,9 +52,7 @@ public enum RequestedTable {
         guard parts.count == 6, path.count >= 2 else { throw self.malformed(text) }
         guard parts[1] == "aws" else { throw self.invalid("AWS partition", text) }
         guard path[0] == "table" else { throw self.invalid("resource type", text) }
-        guard path.count == 2, Self.isName(String(path[1])),
-            (3...255).contains(path[1].count)
-        else { throw self.malformed(text) }
+        guard path.count == 2, self.isGood(String(path[1])) else { throw self.malformed(text) }
     }
 
     /// The same of a request on items, which is told of in other words.

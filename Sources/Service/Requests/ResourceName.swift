@@ -67,9 +67,7 @@ extension ResourceName {
             rest: path.count > 2 ? path[2...].joined(separator: "/") : nil
         )
     }
-}
 
-extension ResourceName {
     /// Of a stream: `2015-05-11T21:21:33.291`.
     public var streamLabel: String? {
         guard let rest = self.rest, rest.hasPrefix("stream/") else { return nil }

@@ -8,16 +8,12 @@ enum ResourcePolicyText {
         guard text.utf8.count <= TableLimits.policyBytesMax else {
             throw .invalid("Maximum policy size of \(TableLimits.policyBytesMax) bytes exceeded")
         }
-        guard let policy = try? JSONValue(parsing: Array(text.utf8)) else {
+        let policy = try? JSONValue(parsing: Array(text.utf8))
+        guard policy != .null else { throw self.invalid("This text appears not to be a policy") }
+        guard let policy, let members = policy.members else {
             throw self.invalid("This policy contains invalid Json")
         }
-        switch policy {
-        case .null: throw self.invalid("This text appears not to be a policy")
-        case .object: break
-        case .bool, .number, .string, .array:
-            throw self.invalid("This policy contains invalid Json")
-        }
-        guard policy.members?.isEmpty == false else {
+        guard !members.isEmpty else {
             throw self.invalid("Syntax error at position (1,3)")
         }
         let statements: [JSONValue]

@@ -86,19 +86,16 @@ extension Shape {
     }
 
     private static func mismatch(_ expected: JSONExpectation, _ value: JSONValue) -> ServiceError {
-        switch value {
-        case .null: JSONMismatch.error(expected, .null)
-        case .bool(let value): JSONMismatch.error(expected, value ? .isTrue : .isFalse)
-        case .string: JSONMismatch.error(expected, .string)
-        case .array: JSONMismatch.error(expected, .array)
-        case .object: JSONMismatch.error(expected, .object)
-        case .number(let text):
-            JSONMismatch.error(
-                expected,
-                text.utf8.contains { $0 | 0x20 == UInt8(ascii: "e") || $0 == UInt8(ascii: ".") }
-                    ? .decimal : .integer
-            )
-        }
+        let found: JSONFound =
+            switch value {
+            case .null: .null
+            case .bool(let value): value ? .isTrue : .isFalse
+            case .string: .string
+            case .array: .array
+            case .object: .object
+            case .number(let text): text.contains { ".eE".contains($0) } ? .decimal : .integer
+            }
+        return JSONMismatch.error(expected, found)
     }
 }
 

@@ -93,8 +93,6 @@ extension ResourceName {
     /// Reads the ARN of a stream.
     init(stream arn: String) throws(ServiceError) {
         try self.init(arn: arn)
-        guard self.rest?.hasPrefix("stream/") == true else {
-            throw .invalid("Invalid StreamArn: \(arn)")
-        }
+        guard self.streamLabel != nil else { throw .invalid("Invalid StreamArn: \(arn)") }
     }
 }

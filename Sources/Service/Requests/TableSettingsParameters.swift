@@ -40,11 +40,10 @@ struct TableSettingsParameters {
 
     func tableClass() throws(ServiceError) -> TableClass? {
         guard let name = self.tableClassName else { return nil }
-        let choices = Choices.tableClass.choices
-        if let match = choices.first(where: { $0.0 == name }) { return match.1 }
+        if let choice = Choices.tableClass[name] { return choice }
         throw .validation(
             "Invalid table-class parameter provided. Please try again with a valid table-class "
-                + "value: [\(choices.map(\.0).joined(separator: ", "))]."
+                + "value: [\(Choices.tableClass.list)]."
         )
     }
 

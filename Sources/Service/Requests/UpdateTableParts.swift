@@ -3,16 +3,16 @@
 /// Source: findings 174, 224, 382, 433 and 456 of ack-api-quirks, run against the service in
 /// October 2026.
 struct UpdateTableParts {
-    private var throughput = false
-    private var billing: BillingMode?
-    private var stream = false
-    private var encryption = false
-    private var tableClass = false
-    private var protection = false
-    private var onDemand = false
-    private var warm = false
-    private var replicas = false
-    private var indexes: IndexUpdateParameters
+    private let throughput: Bool
+    private let billing: BillingMode?
+    private let stream: Bool
+    private let encryption: Bool
+    private let tableClass: Bool
+    private let protection: Bool
+    private let onDemand: Bool
+    private let warm: Bool
+    private let replicas: Bool
+    private let indexes: IndexUpdateParameters
 
     init(
         _ tree: RequestTree,

@@ -14,14 +14,9 @@ enum ValidationStyle: Sendable {
     /// All others.
     case plain
 
-    func text(_ message: String) -> String {
-        switch self {
-        case .counted: ServiceError.countedPrefix + message
-        case .uncounted, .plain: message
-        }
+    func error(_ message: String) -> ServiceError {
+        self == .counted ? .counted(message) : .validation(message)
     }
-
-    func error(_ message: String) -> ServiceError { .validation(self.text(message)) }
 }
 
 extension ServiceError {
@@ -49,7 +44,7 @@ struct AttributeProblem: Equatable, Sendable {
 
     /// The refusal when the value is an attribute of an item or key.
     func error(_ style: ValidationStyle) -> ServiceError {
-        .validation(self.layer == .shape ? self.text : style.text(self.text))
+        self.layer == .shape ? .validation(self.text) : style.error(self.text)
     }
 
     /// The refusal when the value is that of a placeholder.

@@ -1,10 +1,9 @@
 /// Global tables of version 2017.11.29, which the service has withdrawn: it makes none, so there
 /// are none. Its words are those recorded by aws-emulator-evaluation-suite and ack-api-quirks.
 extension ServiceError {
-    static let withdrawn = ServiceError.validation(
-        "One or more parameter values were invalid: DynamoDB global tables version 2017.11.29 is "
-            + "not supported. We recommend using DynamoDB global tables version 2019.11.21, "
-            + "instead of version 2017.11.29 (Legacy)."
+    static let withdrawn = ServiceError.invalid(
+        "DynamoDB global tables version 2017.11.29 is not supported. We recommend using DynamoDB "
+            + "global tables version 2019.11.21, instead of version 2017.11.29 (Legacy)."
     )
 
     static func noGlobalTable(_ tree: RequestTree, _ prefix: String = "") -> ServiceError {

@@ -1,5 +1,5 @@
 public import DataModel
-import HTTP
+public import HTTP
 
 /// `BatchGetItem`: 1…100 keys, each table once, tables in the order of the request.
 public struct BatchGetItemRequest: Equatable, Sendable {
@@ -194,15 +194,14 @@ extension JSONWriter {
         }
         self.endObject()
         self.beginObject("UnprocessedKeys")
-        for table in answer.unprocessed {
-            self.name(table.table)
-            self.write(table)
-        }
+        for table in answer.unprocessed { self.write(table) }
         self.endObject()
         self.write(answer.consumed)
     }
 
-    private mutating func write(_ table: BatchGetTable) {
+    /// A member of `RequestItems` or `UnprocessedKeys`.
+    public mutating func write(_ table: BatchGetTable) {
+        self.name(table.table)
         self.beginObject()
         self.array("Keys", table.keys) { $0.item($1) }
         if let isConsistent = table.consistentRead { self.member("ConsistentRead", isConsistent) }

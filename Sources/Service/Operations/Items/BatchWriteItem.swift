@@ -1,5 +1,5 @@
 public import DataModel
-import HTTP
+public import HTTP
 
 /// `BatchWriteItem`: 1…25 writes, each table once, tables in the order of the request.
 public struct BatchWriteItemRequest: Equatable, Sendable {
@@ -174,18 +174,17 @@ private struct WriteEntry {
 extension JSONWriter {
     mutating func write(_ answer: BatchWriteItemResponse) {
         self.beginObject("UnprocessedItems")
-        for table in answer.unprocessed {
-            self.array(table.table, table.writes)
-        }
+        for table in answer.unprocessed { self.write(table) }
         self.endObject()
         self.write(answer.consumed)
         self.write(answer.collections)
     }
 
-    private mutating func array(_ table: String, _ writes: [BatchWrite]) {
-        self.name(table)
+    /// A member of `RequestItems` or `UnprocessedItems`.
+    public mutating func write(_ table: BatchWriteTable) {
+        self.name(table.table)
         self.beginArray()
-        for write in writes {
+        for write in table.writes {
             self.beginObject()
             switch write {
             case .put(let item):

@@ -218,12 +218,7 @@ extension ItemParameters {
         }
         _ = constraints.choice(self.returnValues, of: Choices.returnValues, at: "returnValues")
         constraints.notNull(false, at: Constraints.path("\(required.name)"))
-        do throws(ServiceError) {
-            try constraints.check()
-        } catch {
-            return error
-        }
-        preconditionFailure("a member is missing")
+        return constraints.refusal
     }
 }
 

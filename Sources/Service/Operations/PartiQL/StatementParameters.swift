@@ -67,20 +67,15 @@ struct StatementParameters {
         if self.parameterCount == 0 {
             constraints.violate("[]", at: path + "parameters", Constraints.lengthAtLeast + "1")
         }
-        _ = self.returnsItem(at: path, &constraints)
-    }
-
-    private func returnsItem(at path: String, _ constraints: inout Constraints) -> Bool {
-        constraints.choice(
+        _ = constraints.choice(
             self.onConditionFailure,
             of: Choices.onConditionFailure,
             at: path + "returnValuesOnConditionCheckFailure"
-        ) ?? false
+        )
     }
 
     var returnsItemOnConditionFailure: Bool {
-        var constraints = Constraints()
-        return self.returnsItem(at: "", &constraints)
+        Choices.onConditionFailure[self.onConditionFailure] ?? false
     }
 
     /// What is wrong with the parameters, whether a `?` stands for them or not.

@@ -105,11 +105,8 @@ extension CreateTableRequest {
             }
             return
         }
-        var used: [String] = []
         var seen: Set<String> = []
-        for key in keys + indexes.keys where seen.insert(key.name).inserted {
-            used.append(key.name)
-        }
+        let used = (keys + indexes.keys).map(\.name).filter { seen.insert($0).inserted }
         guard definitions.contains(where: { !seen.contains($0.name) }) else { return }
         throw .invalid(
             "Some AttributeDefinitions are not used. AttributeDefinitions: ["

@@ -100,10 +100,11 @@ extension UpdateTableRequest {
         self.stream = try settings.streamUpdate()
         self.tableClass = try settings.tableClass()
         self.isDeletionProtected = settings.isDeletionProtected
-        self.replicas = try ReplicaUpdate.all(tree.structures("ReplicaUpdates") ?? [])
+        let replicas = tree.structures("ReplicaUpdates") ?? []
+        self.replicas = try ReplicaUpdate.all(replicas)
         try self.readRegions(tree)
-        self.replicaReads = try ReplicaReads.all(tree.structures("ReplicaUpdates") ?? [])
-        self.replicaKeys = ReplicaKey.all(tree.structures("ReplicaUpdates") ?? [])
+        self.replicaReads = try ReplicaReads.all(replicas)
+        self.replicaKeys = ReplicaKey.all(replicas)
         try settings.capacity.checkBounds(of: "table", canClear: true)
         self.onDemand = settings.capacity.onDemand
         self.warm = settings.capacity.warm

@@ -21,8 +21,7 @@ extension ServiceOperation {
 
 extension ResourceName {
     fileprivate init(source arn: String) throws(ServiceError) {
-        let source = try? ResourceName(arn: arn)
-        guard let source, source.rest?.hasPrefix("stream/") == true else {
+        guard let source = try? ResourceName(stream: arn) else {
             throw .invalidTrigger(
                 "Unrecognized event source: \(arn) is no stream of a table (LatestStreamArn of "
                     + "DescribeTable names it)"
