@@ -109,15 +109,7 @@ final class SchemaShelf {
             let error = AnswerReader.error(status: status, body: body)
             return .failure(error.kind == .resourceNotFound ? .requestedResourceNotFound : error)
         }
-        let table = (try? JSONValue(parsing: body))?["Table"]
-        let keys = (table?["KeySchema"]?.array ?? []).compactMap { key -> KeyAttribute? in
-            let name = { (json: JSONValue) in Array((json["AttributeName"]?.string ?? "").utf8) }
-            let definition = table?["AttributeDefinitions"]?.array?.first { name($0) == name(key) }
-            return AttributeType(code: Array((definition?["AttributeType"]?.string ?? "").utf8))
-                .flatMap { ScalarKeyType($0) }.map { KeyAttribute(name: name(key), type: $0) }
-        }
-        // A table that is being deleted is described without its key.
-        guard let first = keys.first else { return .failure(.requestedResourceNotFound) }
-        return .success(KeySchema(partitionKey: first, sortKey: keys.dropFirst().first))
+        let keys = TableKeys((try? JSONValue(parsing: body))?["Table"])
+        return keys.map { .success($0.schema) } ?? .failure(.requestedResourceNotFound)
     }
 }

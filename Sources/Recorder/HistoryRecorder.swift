@@ -148,7 +148,7 @@ public final class HistoryRecorder: TrafficRecorder {
             if absent.contains(table) { return false }
             guard let keys = self.schemas.keys(table, region) else { return true }
             // It may have been made since.
-            return !isFresh && index.map { keys.indexes[$0] == nil } ?? false
+            return !isFresh && index.map { keys.keys(ofIndex: $0) == nil } ?? false
         }
         guard let unknown else {
             return request.proceed(as: self.begin(operation, request))

@@ -31,7 +31,7 @@ struct RecordedPage {
     /// Nil for what is no such request, and for one that a node will refuse.
     init?(_ operation: Operation, _ keys: TableKeys) {
         guard let target = Self.target(of: operation),
-            let own = target.index.map({ keys.indexes[$0] }) ?? IndexKeys(keys.schema)
+            let own = target.index.map(keys.keys(ofIndex:)) ?? IndexKeys(keys.schema)
         else { return nil }
         self.table = target.table
         self.index = target.index

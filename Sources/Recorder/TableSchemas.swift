@@ -1,13 +1,6 @@
-import DataModel
 import EventLoop
 import HTTP
 import Service
-
-/// How a table and its indexes are keyed.
-struct TableKeys {
-    var schema: KeySchema
-    var indexes: [String: IndexKeys]
-}
 
 /// The keys of the tables whose items requests name: a put does not say which of its attributes are
 /// the key, so a node is asked once per table and region.
@@ -103,46 +96,5 @@ final class TableSchemas {
         if response.status == 200, let keys = TableKeys(json["Table"]) { return .known(keys) }
         let isAbsent = json["__type"]?.string?.hasSuffix("#ResourceNotFoundException") == true
         return isAbsent ? .absent : nil
-    }
-}
-
-extension TableKeys {
-    /// Reads a table's description.
-    fileprivate init?(_ table: JSONValue?) {
-        guard let table else { return nil }
-        var types: [String: ScalarKeyType] = [:]
-        for definition in table["AttributeDefinitions"]?.array ?? [] {
-            guard let name = definition["AttributeName"]?.string else { continue }
-            switch definition["AttributeType"]?.string {
-            case "S": types[name] = .string
-            case "N": types[name] = .number
-            case "B": types[name] = .binary
-            default: return nil
-            }
-        }
-        func keys(_ described: JSONValue) -> IndexKeys? {
-            var keys = IndexKeys(partition: [], sort: [])
-            for element in described["KeySchema"]?.array ?? [] {
-                guard let name = element["AttributeName"]?.string, let type = types[name] else {
-                    return nil
-                }
-                let attribute = KeyAttribute(name: Array(name.utf8), type: type)
-                if element["KeyType"]?.string == "HASH" {
-                    keys.partition.append(attribute)
-                } else {
-                    keys.sort.append(attribute)
-                }
-            }
-            return keys.partition.isEmpty ? nil : keys
-        }
-        guard let own = keys(table) else { return nil }
-        self.schema = KeySchema(partitionKey: own.partition[0], sortKey: own.sort.first)
-        self.indexes = [:]
-        for kind in ["LocalSecondaryIndexes", "GlobalSecondaryIndexes"] {
-            for index in table[kind]?.array ?? [] {
-                guard let name = index["IndexName"]?.string else { continue }
-                self.indexes[name] = keys(index)
-            }
-        }
     }
 }

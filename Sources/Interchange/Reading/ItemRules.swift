@@ -9,35 +9,11 @@ public struct ItemRules: Sendable {
 
     /// Takes the `Table` of DescribeTable; nil for what is none.
     public init?(_ table: JSONValue) {
-        var types: [[UInt8]: ScalarKeyType] = [:]
-        for definition in table["AttributeDefinitions"]?.array ?? [] {
-            let code = Array((definition["AttributeType"]?.string ?? "").utf8)
-            types[Self.name(definition)] = AttributeType(code: code).flatMap { ScalarKeyType($0) }
+        guard let keys = TableKeys(table) else { return nil }
+        self.schema = keys.schema
+        self.indexes = keys.indexes.map {
+            IndexDefinition(name: $0.name, keys: $0.keys, projection: .keysOnly)
         }
-        func keys(of owner: JSONValue, _ role: String) -> [KeyAttribute] {
-            (owner["KeySchema"]?.array ?? []).filter { $0["KeyType"]?.string == role }
-                .compactMap { key in
-                    types[Self.name(key)].map { KeyAttribute(name: Self.name(key), type: $0) }
-                }
-        }
-        guard let partitionKey = keys(of: table, "HASH").first else { return nil }
-        self.schema = KeySchema(partitionKey: partitionKey, sortKey: keys(of: table, "RANGE").first)
-        self.indexes = ["GlobalSecondaryIndexes", "LocalSecondaryIndexes"]
-            .flatMap { table[$0]?.array ?? [] }
-            .map { index in
-                IndexDefinition(
-                    name: index["IndexName"]?.string ?? "",
-                    keys: IndexKeys(
-                        partition: keys(of: index, "HASH"),
-                        sort: keys(of: index, "RANGE")
-                    ),
-                    projection: .keysOnly
-                )
-            }
-    }
-
-    private static func name(_ attribute: JSONValue) -> [UInt8] {
-        Array((attribute["AttributeName"]?.string ?? "").utf8)
     }
 
     /// Of the table and its indexes.
