@@ -28,22 +28,15 @@ enum CacheHeaders {
             read.notes = VersionFields.entries(in: bytes[response.versions])?.map(self.note) ?? []
             outcome = .success(.transactGetItems(read))
         }
-        let text = { (range: Range<Int>) in Array(bytes[range]) }
-        let told = VersionEntry(
-            stamp: text(response.stamp),
-            write: text(response.write),
-            previousStamp: text(response.previousStamp),
-            previousWrite: text(response.previousWrite)
-        )
         var reply = CacheReply(
             outcome,
-            note: self.note(told),
+            note: self.note(VersionEntry(response, bytes)),
             source: self.source(bytes[response.headers])
         )
         let lines =
             response.versions.isEmpty
             ? VersionFields.lines(of: reply.note)
-            : "\r\nx-atoll-versions: ".utf8 + text(response.versions)
+            : "\r\nx-atoll-versions: ".utf8 + Array(bytes[response.versions])
         reply.verbatim = CacheReply.Verbatim(
             status: response.status,
             versionLines: lines,

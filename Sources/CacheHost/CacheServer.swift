@@ -63,7 +63,6 @@ final class CacheServer {
     }
 
     var now: Instant { Instant(nanoseconds: self.loop.now) }
-    var term: UInt64 { self.node.term }
 
     /// This node and those that it hears.
     var living: [(node: CacheConfiguration.Node, isPrimary: Bool)] {

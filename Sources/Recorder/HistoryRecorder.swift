@@ -4,7 +4,6 @@ public import Gateway
 import Glibc
 public import HTTP
 import History
-import NodeCore
 import Service
 
 /// Where a gateway records, and what the history's first line says.
@@ -303,42 +302,37 @@ public final class HistoryRecorder: TrafficRecorder {
 
     /// No node was asked.
     func refused(_ request: RecordedRequest, _ error: String) {
-        if request.page != nil { return self.fail(request.firstID, error) }
-        for (offset, operation) in request.operations.enumerated() {
-            self.record(
-                RecordedOutcome(verdict: .refused, error: error),
-                of: operation,
-                request.firstID + UInt64(offset)
-            )
-        }
+        self.end(request, writesAs: .refused, error)
     }
 
     /// The client is given no answer, whatever a node says.
     func silenced(_ request: RecordedRequest) {
-        guard !request.operations.isEmpty || request.page != nil else { return }
+        guard request.isNumbered else { return }
         self.append(.unheard(Departure(id: request.firstID, time: self.loop.now)))
     }
 
     /// The client has gone, and a node has its request.
     func left(_ request: RecordedRequest) {
-        // Others have no number of their own.
-        guard !request.operations.isEmpty || request.page != nil else { return }
+        guard request.isNumbered else { return }
         self.append(.left(Departure(id: request.firstID, time: self.loop.now)))
     }
 
     /// A node was asked, and its answer is lost.
     func lost(_ request: RecordedRequest, _ error: String) {
-        if request.page != nil { return self.fail(request.firstID, error) }
         self.recordReplicas(request.births)
-        for (offset, operation) in request.operations.enumerated() {
-            self.record(
-                RecordedOutcome(
-                    verdict: operation.kind.isWrite ? .unknown : .refused,
-                    error: error
-                ),
-                of: operation,
-                request.firstID + UInt64(offset)
-            )
+        self.end(request, writesAs: .unknown, error)
+    }
+
+    /// Without an answer a read has failed, whatever has become of writes.
+    private func end(
+        _ request: RecordedRequest,
+        writesAs verdict: RecordedOutcome.Verdict,
+        _ error: String
+    ) {
+        if request.page != nil { return self.fail(request.firstID, error) }
+        for (id, operation) in zip(request.firstID..., request.operations) {
+            let verdict = operation.kind.isWrite ? verdict : .refused
+            self.record(RecordedOutcome(verdict: verdict, error: error), of: operation, id)
         }
     }
 

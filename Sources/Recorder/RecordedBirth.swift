@@ -1,6 +1,5 @@
 import HTTP
 import History
-import NodeCore
 import Service
 
 /// A table that a region gets when an operation is carried out.

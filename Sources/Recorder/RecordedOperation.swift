@@ -1,6 +1,6 @@
 public import DataModel
+import HTTP
 import History
-import NodeCore
 public import Service
 
 /// What a write demanded of the item, as far as a checker can judge it.
@@ -36,6 +36,11 @@ struct RecordedOperation: Equatable {
             return nil
         }
         return String(decoding: bytes, as: UTF8.self)
+    }
+
+    /// The same of an item in JSON.
+    static func name(ofItem item: JSONValue) -> String? {
+        item["w"]?["S"]?.string.flatMap { self.name(Array($0.utf8)) }
     }
 }
 

@@ -1,7 +1,7 @@
 import DataModel
 import HTTP
 import History
-import NodeCore
+import Service
 
 /// What became of one operation, as far as a response tells it.
 struct RecordedOutcome: Equatable {
@@ -95,20 +95,19 @@ struct AnswerReader {
         _ response: HTTPResponse,
         _ bytes: [UInt8]
     ) -> RecordedOutcome {
+        let told = VersionEntry(response, bytes)
         var outcome = RecordedOutcome(verdict: .done)
-        outcome.stamp = Self.stamp(bytes[response.stamp])
+        outcome.stamp = Self.stamp(told.stamp)
         switch operation.kind {
         case .put, .update:
-            outcome.previous = Self.previous(response, bytes)
-            outcome.keepsOldName = operation.write == nil && !response.write.isEmpty
-        case .delete:
-            outcome.previous = Self.previous(response, bytes)
+            outcome.previous = told.former
+            outcome.keepsOldName = operation.write == nil && !told.write.isEmpty
+        case .delete: outcome.previous = told.former
         case .get:
-            let write = Self.text(bytes, response.write)
             // A tombstone has a stamp too, so that only the body tells that nothing is there.
-            let body = write == nil ? try? JSONValue(parsing: bytes, in: response.body) : nil
+            let body = told.write.isEmpty ? try? JSONValue(parsing: bytes, in: response.body) : nil
             let isAbsent = body.map { $0["Item"] == nil } ?? false
-            outcome.version = isAbsent ? .absent : .item(write: write, outcome.stamp)
+            outcome.version = told.current(isShown: !isAbsent, isPartial: false)
         }
         return outcome
     }
@@ -122,39 +121,20 @@ struct AnswerReader {
         var outcome = RecordedOutcome(verdict: isCertain ? .refused : .unknown, error: name)
         // Only a condition looks at the item.
         if name == Refusal.conditionFailed {
-            outcome.previous = Self.previous(response, bytes)
+            outcome.previous = VersionEntry(response, bytes).former
         }
         return outcome
     }
 
     // MARK: Versions
 
-    /// What was there before; without a stamp there was nothing.
-    private static func previous(
-        _ response: HTTPResponse,
-        _ bytes: [UInt8]
-    ) -> RecordedOutcome.Version {
-        guard !response.previousStamp.isEmpty else { return .absent }
-        return .item(
-            write: self.text(bytes, response.previousWrite),
-            self.stamp(bytes[response.previousStamp])
-        )
-    }
-
     /// Batches come without headers: an item must name its write itself.
     static func version(ofItem item: JSONValue) -> RecordedOutcome.Version {
-        .item(
-            write: item["w"]?["S"]?.string.flatMap { RecordedOperation.name(Array($0.utf8)) },
-            nil
-        )
-    }
-
-    private static func text(_ bytes: [UInt8], _ range: Range<Int>) -> String? {
-        range.isEmpty ? nil : String(decoding: bytes[range], as: UTF8.self)
+        .item(write: RecordedOperation.name(ofItem: item), nil)
     }
 
     /// Reads `time.rank`.
-    static func stamp(_ text: ArraySlice<UInt8>) -> HistoryStamp? {
+    static func stamp(_ text: [UInt8]) -> HistoryStamp? {
         guard let dot = text.firstIndex(of: UInt8(ascii: ".")),
             let time = UInt64(String(decoding: text[..<dot], as: UTF8.self)),
             let rank = RegionRank(String(decoding: text[(dot + 1)...], as: UTF8.self))
@@ -177,8 +157,10 @@ private struct BatchAnswer {
 
     init(_ body: JSONValue, _ schema: (_ table: String) -> KeySchema?) {
         func place(_ table: String, _ item: JSONValue?) -> Place? {
-            guard let item, let schema = schema(table) else { return nil }
-            return Self.key(item, schema).map { Place(table: table, key: $0) }
+            guard let item, let schema = schema(table),
+                let key = try? ItemKey(schema, from: ItemJSON.read(item.serialized()))
+            else { return nil }
+            return Place(table: table, key: key.text(schema))
         }
         for table in body["Responses"]?.members ?? [] {
             for item in table.value.array ?? [] {
@@ -202,12 +184,6 @@ private struct BatchAnswer {
         }
     }
 
-    /// The key's text of an item or key in JSON, read as a node would read it.
-    private static func key(_ item: JSONValue, _ schema: KeySchema) -> String? {
-        guard let item = Item(json: item) else { return nil }
-        return (try? ItemKey(schema, from: item))?.text(schema)
-    }
-
     func outcome(of operation: RecordedOperation) -> RecordedOutcome {
         let place = Place(table: operation.table, key: operation.key)
         if self.undone.contains(place) {
@@ -219,5 +195,24 @@ private struct BatchAnswer {
             outcome.version = self.read[place] ?? (isHidden ? .untold : .absent)
         }
         return outcome
+    }
+}
+
+extension VersionEntry {
+    /// The item that a write replaced or a condition saw; without a stamp there was none.
+    var former: RecordedOutcome.Version {
+        guard !self.previousStamp.isEmpty else { return .absent }
+        return .item(write: Self.text(self.previousWrite), AnswerReader.stamp(self.previousStamp))
+    }
+
+    /// The item that was read; a tombstone has a stamp, too.
+    func current(isShown: Bool, isPartial: Bool) -> RecordedOutcome.Version {
+        let isThere = isShown || !self.write.isEmpty
+        guard isThere else { return isPartial && !self.stamp.isEmpty ? .untold : .absent }
+        return .item(write: Self.text(self.write), AnswerReader.stamp(self.stamp))
+    }
+
+    private static func text(_ write: [UInt8]) -> String? {
+        write.isEmpty ? nil : String(decoding: write, as: UTF8.self)
     }
 }

@@ -124,7 +124,7 @@ struct RecordedPage {
             guard let item = Self.item(json, names),
                 let key = try? ItemKey(self.schema, from: item).text(self.schema)
             else { return nil }
-            let write = json["w"]?["S"]?.string.flatMap { RecordedOperation.name(Array($0.utf8)) }
+            let write = RecordedOperation.name(ofItem: json)
             let place = self.index == nil ? nil : Self.text(item, self.keys)
             guard self.index == nil || place != nil else { return nil }
             rows.append(Row(key: key, write: write, place: place))
@@ -152,7 +152,7 @@ struct RecordedPage {
             guard let value = json[name] else { return nil }
             members.append(.init(name, value))
         }
-        return Item(json: .object(members))
+        return try? ItemJSON.read(JSONValue.object(members).serialized())
     }
 
     private static func text(_ item: Item, _ attributes: [KeyAttribute]) -> String? {
@@ -169,21 +169,5 @@ struct RecordedPage {
     /// Where a page begins or ends.
     private func place(of key: Item) -> String? {
         Self.text(key, self.schema.attributes + (self.index == nil ? [] : self.keys))
-    }
-}
-
-extension Item {
-    /// An item in JSON, read as a node would read it.
-    init?(json: JSONValue) {
-        let body: JSONValue = ["TableName": "table", "Item": json]
-        let bytes = body.serialized()
-        guard
-            case .write(let write)? = try? OperationDecoder.decode(
-                .putItem,
-                body: 0..<bytes.count,
-                in: bytes
-            )
-        else { return nil }
-        self = write.key
     }
 }

@@ -30,6 +30,9 @@ final class RecordedRequest: RequestRecord {
         self.form = form
     }
 
+    /// Requests on tables have no number of their own.
+    var isNumbered: Bool { !self.operations.isEmpty || self.page != nil }
+
     func answered(_ response: HTTPResponse, _ bytes: [UInt8]) {
         self.recorder.answered(self, response, bytes)
     }

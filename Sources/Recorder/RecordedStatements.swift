@@ -74,6 +74,7 @@ extension Operation {
 /// What the answer to statements tells of each.
 struct StatementAnswer {
     private let slots: [JSONValue]
+    private let items: [JSONValue]
     private let isBatch: Bool
 
     init(_ body: JSONValue) {
@@ -81,8 +82,6 @@ struct StatementAnswer {
         self.slots = body["Responses"]?.array ?? []
         self.items = body["Items"]?.array ?? []
     }
-
-    private let items: [JSONValue]
 
     func outcome(of operation: RecordedOperation) -> RecordedOutcome {
         var outcome = RecordedOutcome(verdict: .done)

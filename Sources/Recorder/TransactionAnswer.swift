@@ -26,15 +26,15 @@ struct TransactionAnswer {
             }
             var outcome = RecordedOutcome(verdict: .done)
             if part.kind.isWrite {
-                outcome.stamp = AnswerReader.stamp(version.stamp[...])
+                outcome.stamp = AnswerReader.stamp(version.stamp)
                 outcome.previous = version.former
                 outcome.keepsOldName = part.write == nil && !version.write.isEmpty
             } else if let reads {
-                outcome.stamp = AnswerReader.stamp(version.stamp[...])
+                outcome.stamp = AnswerReader.stamp(version.stamp)
                 let isShown = index < reads.count && reads[index]["Item"] != nil
                 outcome.version = version.current(isShown: isShown, isPartial: part.isPartial)
             } else {
-                outcome.stamp = AnswerReader.stamp(version.previousStamp[...])
+                outcome.stamp = AnswerReader.stamp(version.previousStamp)
                 outcome.version = version.former
             }
             return outcome
@@ -66,27 +66,5 @@ struct TransactionAnswer {
 
     private func version(_ index: Int) -> VersionEntry {
         index < self.versions.count ? self.versions[index] : VersionEntry()
-    }
-}
-
-extension VersionEntry {
-    /// The item that a write replaced or a condition saw; without a stamp there was none.
-    fileprivate var former: RecordedOutcome.Version {
-        guard !self.previousStamp.isEmpty else { return .absent }
-        return .item(
-            write: Self.text(self.previousWrite),
-            AnswerReader.stamp(self.previousStamp[...])
-        )
-    }
-
-    /// The item that was read; a tombstone has a stamp, too.
-    fileprivate func current(isShown: Bool, isPartial: Bool) -> RecordedOutcome.Version {
-        let isThere = isShown || !self.write.isEmpty
-        guard isThere else { return isPartial && !self.stamp.isEmpty ? .untold : .absent }
-        return .item(write: Self.text(self.write), AnswerReader.stamp(self.stamp[...]))
-    }
-
-    private static func text(_ write: [UInt8]) -> String? {
-        write.isEmpty ? nil : String(decoding: write, as: UTF8.self)
     }
 }

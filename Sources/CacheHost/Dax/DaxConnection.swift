@@ -153,7 +153,7 @@ final class DaxConnection: Conversation {
                     isPrimary: isPrimary
                 )
             }
-            self.answer(DaxAnswer.endpoints(nodes, term: Int(clamping: self.server.term)))
+            self.answer(DaxAnswer.endpoints(nodes, term: Int(clamping: self.server.node.term)))
         }
     }
 

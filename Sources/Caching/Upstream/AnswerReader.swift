@@ -37,8 +37,6 @@ public struct AnswerReader {
     /// The members that hold no items, or only keys.
     private var small = JSONValue.object([])
 
-    private init(json: JSONReader) { self.json = json }
-
     private mutating func response(to operation: Operation) throws -> OperationResponse {
         var (item, items, slots): (Item?, [Item]?, [Item?]) = (nil, nil, [])
         var batch = BatchGetItemResponse(results: [])

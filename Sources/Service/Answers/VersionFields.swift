@@ -1,4 +1,4 @@
-import HTTP
+public import HTTP
 import Primitives
 import Replication
 
@@ -167,5 +167,15 @@ public struct VersionEntry: Equatable, Sendable {
         self.write = write
         self.previousStamp = previousStamp
         self.previousWrite = previousWrite
+    }
+
+    /// What the lines of an answer on a single item tell.
+    public init(_ response: HTTPResponse, _ bytes: [UInt8]) {
+        self.init(
+            stamp: Array(bytes[response.stamp]),
+            write: Array(bytes[response.write]),
+            previousStamp: Array(bytes[response.previousStamp]),
+            previousWrite: Array(bytes[response.previousWrite])
+        )
     }
 }
