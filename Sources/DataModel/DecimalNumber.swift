@@ -44,7 +44,7 @@ public struct DecimalNumber: Hashable, Comparable, Sendable {
     private var word1: UInt64
     private var word2: UInt64
 
-    public static let packedBytesMax = 22
+    static let packedBytesMax = 22
 
     public static let zero = DecimalNumber(0)
 
@@ -127,7 +127,7 @@ public struct DecimalNumber: Hashable, Comparable, Sendable {
         return bytes
     }
 
-    public func appendPacked(to bytes: inout [UInt8]) {
+    func appendPacked(to bytes: inout [UInt8]) {
         for index in 0..<self.packedCount { bytes.append(self.packedByte(at: index)) }
     }
 

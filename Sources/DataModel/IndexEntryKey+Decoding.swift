@@ -5,9 +5,9 @@ extension IndexDefinition {
         let prefix = key.partitionPrefix
         var map = AttributeMap()
         if self.keys.partition.count == 1 {
-            Self.set(prefix[10...], self.keys.partition[0], in: &map)
+            Self.set(prefix[ItemKey.bytesMin...], self.keys.partition[0], in: &map)
         } else {
-            var rest = prefix[10...]
+            var rest = prefix[ItemKey.bytesMin...]
             for attribute in self.keys.partition {
                 Self.set(Self.closed(&rest)[...], attribute, in: &map)
             }

@@ -142,7 +142,7 @@ extension IndexDefinition {
             Self.close(try ItemKey.keyBytes(value, attribute, isSortKey: true), into: &start)
         }
         let position = range.equal.count
-        let end = Self.end(of: start)
+        let end = KeyBounds.end(of: start)
         guard position < self.keys.sort.count else { return KeyBounds(from: start, to: end) }
         let attribute = self.keys.sort[position]
         let closed = { (value: AttributeValue) throws(KeyError) -> [UInt8] in
@@ -155,27 +155,21 @@ extension IndexDefinition {
         case .all: return KeyBounds(from: start, to: end)
         case .equal(let value):
             let key = try closed(value)
-            return KeyBounds(from: key, to: Self.end(of: key))
+            return KeyBounds(from: key, to: KeyBounds.end(of: key))
         case .less(let value): return KeyBounds(from: start, to: try closed(value))
         case .lessOrEqual(let value):
-            return KeyBounds(from: start, to: Self.end(of: try closed(value)))
+            return KeyBounds(from: start, to: KeyBounds.end(of: try closed(value)))
         case .greater(let value):
-            return KeyBounds(from: Self.end(of: try closed(value)), to: end)
+            return KeyBounds(from: KeyBounds.end(of: try closed(value)), to: end)
         case .greaterOrEqual(let value): return KeyBounds(from: try closed(value), to: end)
         case .between(let low, let high):
-            return KeyBounds(from: try closed(low), to: Self.end(of: try closed(high)))
+            return KeyBounds(from: try closed(low), to: KeyBounds.end(of: try closed(high)))
         case .beginsWith(let value):
             let value = PackedValue(value)
             var first = start
             Self.open(try ItemKey.keyBytes(value, attribute, isSortKey: true), into: &first)
-            return KeyBounds(from: first, to: Self.end(of: first))
+            return KeyBounds(from: first, to: KeyBounds.end(of: first))
         }
     }
 
-    private static func end(of prefix: [UInt8]) -> [UInt8] {
-        guard let end = ByteOrder.successor(ofPrefix: prefix) else {
-            preconditionFailure("a key's length is below 0xFFFF")
-        }
-        return end
-    }
 }

@@ -42,8 +42,7 @@ extension IndexDefinition {
 
     private func projects(_ name: UnsafeRawBufferPointer, _ table: KeySchema) -> Bool {
         let isIt = { (other: [UInt8]) in
-            other.count == name.count
-                && other.withUnsafeBytes { ByteOrder.compare($0, name) == .equal }
+            other.withUnsafeBytes { ByteOrder.areEqual($0, name) }
         }
         if case .include(let names) = self.projection, names.contains(where: isIt) { return true }
         return isIt(table.partitionKey.name) || table.sortKey.map { isIt($0.name) } == true

@@ -12,19 +12,18 @@ public import Primitives
 public struct ItemKey: Hashable, Comparable, Sendable {
     public let bytes: [UInt8]
 
-    private static let partitionStart = 10
-    /// Token and length: no key has fewer bytes.
-    public static let bytesMin = Self.partitionStart
+    /// Token and length, behind which the partition key begins: no key has fewer bytes.
+    public static let bytesMin = 10
 
     /// Takes bytes that an ``ItemKey`` of this process or of a checksummed store once had.
     public init(trusted bytes: [UInt8]) {
-        precondition(bytes.count >= Self.partitionStart)
+        precondition(bytes.count >= Self.bytesMin)
         self.bytes = bytes
     }
 
     /// Checks bytes that came from elsewhere: lengths, types and token.
     public init(validating bytes: [UInt8], _ schema: KeySchema) throws(DecodingError) {
-        guard bytes.count > Self.partitionStart else { throw DecodingError(offset: bytes.count) }
+        guard bytes.count > Self.bytesMin else { throw DecodingError(offset: bytes.count) }
         self.bytes = bytes
         let partition = self.partitionRange
         guard partition.upperBound <= bytes.count,
@@ -33,7 +32,7 @@ public struct ItemKey: Hashable, Comparable, Sendable {
             self.sortRange.isEmpty == (schema.sortKey == nil),
             Self.token(of: bytes[partition]) == self.token,
             Self.isValid(bytes[partition], schema.partitionKey.type)
-        else { throw DecodingError(offset: Self.partitionStart) }
+        else { throw DecodingError(offset: Self.bytesMin) }
         if let sortKey = schema.sortKey {
             guard Self.isValid(bytes[self.sortRange], sortKey.type) else {
                 throw DecodingError(offset: partition.upperBound)
@@ -73,7 +72,7 @@ public struct ItemKey: Hashable, Comparable, Sendable {
 
     private var partitionRange: Range<Int> {
         let count = Int(self.bytes[8]) << 8 | Int(self.bytes[9])
-        return Self.partitionStart..<Self.partitionStart + count
+        return Self.bytesMin..<Self.bytesMin + count
     }
 
     private var sortRange: Range<Int> { self.partitionRange.upperBound..<self.bytes.count }
@@ -129,7 +128,7 @@ public struct ItemKey: Hashable, Comparable, Sendable {
         let key = try self.keyBytes(partition, schema.partitionKey, isSortKey: false)
         let token = self.token(of: key)
         // With room for a sort key.
-        var writer = ByteWriter(reserving: Self.partitionStart + key.count + 32)
+        var writer = ByteWriter(reserving: Self.bytesMin + key.count + 32)
         writer.u64(token.byteSwapped)
         writer.u16(UInt16(key.count).byteSwapped)
         writer.bytes.append(contentsOf: key)

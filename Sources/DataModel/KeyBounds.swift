@@ -8,6 +8,17 @@ public enum SortKeyBounds: Equatable, Sendable {
     case greaterOrEqual(AttributeValue)
     case between(AttributeValue, AttributeValue)
     case beginsWith(AttributeValue)
+
+    /// The values that the bounds mention.
+    public var values: [AttributeValue] {
+        switch self {
+        case .all: []
+        case .equal(let value), .less(let value), .lessOrEqual(let value), .greater(let value),
+            .greaterOrEqual(let value), .beginsWith(let value):
+            [value]
+        case .between(let low, let high): [low, high]
+        }
+    }
 }
 
 /// A half-open range of storage keys: `from` inside, `to` outside.
@@ -41,9 +52,7 @@ public struct KeyBounds: Equatable, Sendable {
         sort: SortKeyBounds
     ) throws(KeyError) {
         let prefix = try ItemKey.partitionPrefix(schema, partition)
-        guard let end = ByteOrder.successor(ofPrefix: prefix) else {
-            preconditionFailure("a key's length is below 0xFFFF")
-        }
+        let end = Self.end(of: prefix)
         switch sort {
         case .all: self.init(from: prefix, to: schema.sortKey == nil ? prefix + [0] : end)
         case .equal(let value):
@@ -66,6 +75,14 @@ public struct KeyBounds: Equatable, Sendable {
             let start = prefix + (try Self.sortBytes(schema, value))
             self.init(from: start, to: ByteOrder.successor(ofPrefix: start) ?? end)
         }
+    }
+
+    /// The first key behind all that begin with `prefix`, which holds a key's length.
+    static func end(of prefix: [UInt8]) -> [UInt8] {
+        guard let end = ByteOrder.successor(ofPrefix: prefix) else {
+            preconditionFailure("a key's length is below 0xFFFF")
+        }
+        return end
     }
 
     private static func sortBytes(

@@ -54,8 +54,7 @@ public struct KeyNotation: Sendable {
 
     /// The partition key alone.
     public func partitionText(of key: ItemKey) -> String {
-        let count = ItemKey.bytesMin + (Int(key.bytes[8]) << 8 | Int(key.bytes[9]))
-        return self.text(of: Array(key.bytes.prefix(count)))
+        self.text(of: key.partitionPrefix)
     }
 
     private static func value(_ text: Substring, _ type: ScalarKeyType) -> AttributeValue? {

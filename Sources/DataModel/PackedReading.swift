@@ -6,7 +6,6 @@ enum PackedTag {
     static let isFalse: UInt8 = 1
     static let isTrue: UInt8 = 2
     static let number: UInt8 = 3
-    static let string: UInt8 = 4
     static let list: UInt8 = 6
     static let map: UInt8 = 7
     static let last: UInt8 = 10

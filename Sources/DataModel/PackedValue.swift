@@ -83,11 +83,6 @@ public struct PackedValue: Equatable, Sendable {
         self.type == .string ? Array(self.bytes[self.payload]) : nil
     }
 
-    /// A copy of a binary's bytes.
-    public var binary: [UInt8]? {
-        self.type == .binary ? Array(self.bytes[self.payload]) : nil
-    }
-
     /// Members of a list, map or set; 0 for the other types.
     public var count: Int {
         guard self.tag >= PackedTag.list else { return 0 }

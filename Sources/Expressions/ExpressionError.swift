@@ -35,11 +35,11 @@ public enum ExpressionLimits {
     /// Operators and functions in one expression.
     public static let operatorsMax = 300
     /// Operands on the right of `IN`.
-    public static let inOperandsMax = 100
+    static let inOperandsMax = 100
     /// Bytes of a `#name` or `:value` token, with its first character.
-    public static let substitutionBytesMax = 255
+    static let substitutionBytesMax = 255
     /// Elements of one document path; items cannot nest deeper.
-    public static let pathElementsMax = 32
+    static let pathElementsMax = 32
     /// The first list index that is refused.
     static let listIndexEnd: UInt64 = 4_294_967_295
     /// Parentheses, calls and negations open at once.

@@ -70,19 +70,6 @@ private struct KeyPart {
     let bounds: SortKeyBounds
 }
 
-extension SortKeyBounds {
-    /// The values that the bounds mention.
-    fileprivate var values: [AttributeValue] {
-        switch self {
-        case .all: []
-        case .equal(let value), .less(let value), .lessOrEqual(let value), .greater(let value),
-            .greaterOrEqual(let value), .beginsWith(let value):
-            [value]
-        case .between(let low, let high): [low, high]
-        }
-    }
-}
-
 extension KeyConditionExpression {
     private static var unsupported: ExpressionError {
         ExpressionError("Query key condition not supported")
@@ -111,11 +98,9 @@ extension KeyConditionExpression {
             default: continue
             }
             throw ExpressionError(
-                """
-                One or more parameter values are not valid. The AttributeValue for a key \
-                attribute 
-                """
-                    + "cannot contain an empty \(kind) value. Key: \(text(attribute.name))"
+                "One or more parameter values are not valid. The AttributeValue for a key "
+                    + "attribute cannot contain an empty \(kind) value. Key: "
+                    + text(attribute.name)
             )
         }
     }
@@ -127,11 +112,9 @@ extension KeyConditionExpression {
             try KeyConditionTree(condition: condition).collect(condition.root, into: &parts)
             return parts
         case .legacy(let conditions):
-            var parts: [KeyPart] = []
-            for condition in conditions {
-                parts.append(KeyPart(name: condition.attribute, bounds: try Self.bounds(condition)))
+            return try conditions.map { (condition) throws(ExpressionError) in
+                KeyPart(name: condition.attribute, bounds: try Self.bounds(condition))
             }
-            return parts
         }
     }
 

@@ -20,7 +20,7 @@ public enum LegacyOperator: String, CaseIterable, Sendable {
     public var name: String { self.rawValue }
 
     /// How many values it takes.
-    public var valueCounts: ClosedRange<Int> {
+    var valueCounts: ClosedRange<Int> {
         switch self {
         case .null, .notNull: 0...0
         case .between: 2...2
@@ -33,7 +33,7 @@ public enum LegacyOperator: String, CaseIterable, Sendable {
 
     /// Whether it takes values of a type; source: ScyllaDB's tests of these parameters, which are
     /// run against the service.
-    public func takes(_ type: AttributeType) -> Bool {
+    func takes(_ type: AttributeType) -> Bool {
         switch self {
         case .equal, .notEqual, .null, .notNull: true
         case .beginsWith: type == .string || type == .binary
@@ -82,8 +82,7 @@ public struct LegacyCondition: Equatable, Sendable {
         if bounds[0].order(against: bounds[1]) == .greater {
             throw ExpressionError(
                 invalid + "The BETWEEN condition was provided a range where the lower bound is "
-                    + "greater than "
-                    + "the upper bound"
+                    + "greater than the upper bound"
             )
         }
     }

@@ -47,6 +47,17 @@ extension Parser {
     }
 }
 
+extension PackedEntry {
+    /// Where a name lies beside the entry's own.
+    func order(of name: [UInt8]) -> ScalarOrder {
+        name.withUnsafeBytes { name in
+            self.value.bytes.withUnsafeBytes { bytes in
+                ByteOrder.compare(name, UnsafeRawBufferPointer(rebasing: bytes[self.nameRange]))
+            }
+        }
+    }
+}
+
 extension ValueWriter {
     /// Appends a copy of an item's attribute to the open item.
     mutating func write(_ entry: PackedEntry) {
@@ -116,12 +127,7 @@ extension ProjectionExpression {
     }
 
     private func isLess(_ path: PathReference, than entry: PackedEntry) -> Bool {
-        self.paths.attribute(of: path).withUnsafeBytes { name in
-            entry.value.bytes.withUnsafeBytes { bytes in
-                let other = UnsafeRawBufferPointer(rebasing: bytes[entry.nameRange])
-                return ByteOrder.compare(name, other) == .less
-            }
-        }
+        entry.order(of: self.paths.attribute(of: path)) == .less
     }
 
     private enum Part {

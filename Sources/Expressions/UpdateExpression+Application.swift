@@ -211,14 +211,7 @@ private struct AttributeChange {
     let name: [UInt8]
     let value: PackedValue?
 
-    /// How its name and an entry's compare.
-    func order(against entry: PackedEntry) -> ScalarOrder {
-        self.name.withUnsafeBytes { name in
-            entry.value.bytes.withUnsafeBytes { bytes in
-                ByteOrder.compare(name, UnsafeRawBufferPointer(rebasing: bytes[entry.nameRange]))
-            }
-        }
-    }
+    func order(against entry: PackedEntry) -> ScalarOrder { entry.order(of: self.name) }
 }
 
 extension Item {

@@ -130,30 +130,28 @@ struct UpdateParser: ~Copyable {
             first = try self.operand()
         }
         let kind = self.core.token.kind
-        guard kind == .plus || kind == .minus else { return first }
-        self.core.countOperator()
-        self.core.advance()
-        let second = try self.operand()
-        for operand in [first, second] { self.check(operand, .number, kind == .plus ? "+" : "-") }
-        let left = self.add(first)
-        let right = self.add(second)
-        return kind == .plus ? .plus(left, right) : .minus(left, right)
+        return kind == .plus || kind == .minus ? try self.sum(with: first) : first
     }
 
     /// A sum of any length, of any operands: statements may have them anywhere.
     private mutating func sum() throws(ExpressionError) -> UpdateOperand {
         var sum = try self.operand()
         while self.core.token.kind == .plus || self.core.token.kind == .minus {
-            let isPlus = self.core.token.kind == .plus
-            self.core.countOperator()
-            self.core.advance()
-            let next = try self.operand()
-            for operand in [sum, next] { self.check(operand, .number, isPlus ? "+" : "-") }
-            let left = self.add(sum)
-            let right = self.add(next)
-            sum = isPlus ? .plus(left, right) : .minus(left, right)
+            sum = try self.sum(with: sum)
         }
         return sum
+    }
+
+    /// Takes the sign that is the current token, and the operand behind it.
+    private mutating func sum(with first: UpdateOperand) throws(ExpressionError) -> UpdateOperand {
+        let isPlus = self.core.token.kind == .plus
+        self.core.countOperator()
+        self.core.advance()
+        let second = try self.operand()
+        for operand in [first, second] { self.check(operand, .number, isPlus ? "+" : "-") }
+        let left = self.add(first)
+        let right = self.add(second)
+        return isPlus ? .plus(left, right) : .minus(left, right)
     }
 
     private mutating func operand() throws(ExpressionError) -> UpdateOperand {

@@ -212,9 +212,7 @@ struct HTTPMessageBuffer: Sendable {
                 guard let line = try self.line(budget: 3, or: .badChunk) else { return false }
                 guard line.isEmpty else { throw .badChunk }
                 self.chunkState = .size
-            case .trailers:
-                guard try self.readTrailers() else { return false }
-                return true
+            case .trailers: return try self.readTrailers()
             }
         }
     }

@@ -25,7 +25,7 @@ public struct HTTPResponse: Equatable, Sendable {
     public var previousStamp = 0..<0
     /// `x-atoll-previous-write`.
     public var previousWrite = 0..<0
-    /// `x-atoll-versions`, for ``VersionFields/entries(in:)``.
+    /// `x-atoll-versions`: the same four, for each action of a transaction.
     public var versions = 0..<0
 }
 

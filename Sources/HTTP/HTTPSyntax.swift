@@ -14,7 +14,7 @@ public enum HTTPSyntax {
     }
 
     /// A byte of a header's value: tab, space, visible ASCII or anything above ASCII.
-    public static func isFieldContent(_ byte: UInt8) -> Bool {
+    static func isFieldContent(_ byte: UInt8) -> Bool {
         byte >= 0x20 && byte != 0x7F || byte == 0x09
     }
 
@@ -125,7 +125,7 @@ public enum HTTPSyntax {
     }
 
     /// Visits the elements of a comma-separated list, trimmed, empty ones left out.
-    public static func forEachElement(
+    static func forEachElement(
         _ bytes: [UInt8],
         _ range: Range<Int>,
         _ visit: (Range<Int>) -> Void

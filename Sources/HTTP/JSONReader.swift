@@ -401,7 +401,7 @@ public struct JSONReader {
         guard index + count <= self.input.count, second.contains(self.input[index + 1]) else {
             throw JSONError(.badUTF8, at: index)
         }
-        for next in index + 2..<index + max(count, 2) where self.input[next] & 0xC0 != 0x80 {
+        for next in index + 2..<index + count where self.input[next] & 0xC0 != 0x80 {
             throw JSONError(.badUTF8, at: index)
         }
         return index + count

@@ -38,7 +38,6 @@ public struct Selection: Equatable, Sendable {
     /// first.
     public var refusal: StatementError?
 
-    init(source: Source) { self.source = source }
 }
 
 /// One attribute of an `ORDER BY`.
@@ -62,7 +61,6 @@ public struct Change: Equatable, Sendable {
     public var condition: Condition?
     public var returning: Returning?
 
-    init(table: String) { self.table = table }
 }
 
 /// A `WHERE`.

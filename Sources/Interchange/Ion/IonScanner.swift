@@ -1,3 +1,5 @@
+import HTTP
+
 /// The tokens of Ion's text (https://amazon-ion.github.io/ion-docs/docs/spec.html).
 struct IonScanner {
     private let bytes: UnsafeBufferPointer<UInt8>
@@ -129,11 +131,10 @@ struct IonScanner {
     private mutating func hexadecimal(_ count: Int) throws(FormatError) -> UInt32 {
         var code: UInt32 = 0
         for _ in 0..<count {
-            let byte = try self.peek()
-            guard byte.isDigit || (byte | 0x20) &- 0x61 < 6 else {
+            guard let digit = HTTPSyntax.hexDigit(try self.peek()) else {
                 throw FormatError("Unknown escape in a string")
             }
-            code = code << 4 | UInt32(byte.isDigit ? byte - 0x30 : (byte | 0x20) - 0x57)
+            code = code << 4 | UInt32(digit)
             self.offset += 1
         }
         return code

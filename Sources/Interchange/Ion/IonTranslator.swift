@@ -81,24 +81,22 @@ struct IonTranslator: ~Copyable {
         if let text = try self.scanner.string() {
             self.json.member("S", text)
         } else if first.isDigit || first == UInt8(ascii: "-") {
-            self.type("N")
+            self.json.name("N")
             try self.decimal()
         } else if try self.scanner.take("[") {
-            self.type("L")
+            self.json.name("L")
             try self.elements { (ion) throws(FormatError) in try ion.value(depth: depth + 1) }
         } else if first == UInt8(ascii: "{"), try self.scanner.peek(1) == first {
-            self.type("B")
+            self.json.name("B")
             try self.blob()
         } else if try self.scanner.take("{") {
-            self.type("M")
+            self.json.name("M")
             try self.fields { (ion, _) throws(FormatError) in try ion.value(depth: depth + 1) }
         } else {
             try self.word(isQuoted: first == .apostrophe)
         }
         self.json.endObject()
     }
-
-    private mutating func type(_ code: StaticString) { self.json.name(code) }
 
     /// A keyword, or an annotation with its set.
     private mutating func word(isQuoted: Bool) throws(FormatError) {
@@ -122,7 +120,7 @@ struct IonTranslator: ~Copyable {
     ) throws(FormatError) {
         try self.scanner.expect("::")
         try self.scanner.expect("[")
-        self.type(code)
+        self.json.name(code)
         try self.elements(member)
     }
 

@@ -24,13 +24,11 @@ struct AssignmentReader {
         case call(String, [Assigned])
     }
 
-    private init(_ values: ValueReader) { self.values = values }
-
     static func read(
         _ changes: [ChangeClauses.Change],
         _ values: inout ValueReader
     ) throws(StatementError) -> (clause: Clause, targets: [[UInt8]]) {
-        var reader = AssignmentReader(values)
+        var reader = AssignmentReader(values: values)
         for change in changes { try reader.take(change) }
         values = reader.values
         return (reader.clause, reader.targets)

@@ -9,13 +9,11 @@ struct ConditionReader {
     var values: ValueReader
     private(set) var clause = Clause("w")
 
-    init(_ values: ValueReader) { self.values = values }
-
     static func read(
         _ term: Term,
         _ values: inout ValueReader
     ) throws(StatementError) -> Condition {
-        var reader = ConditionReader(values)
+        var reader = ConditionReader(values: values)
         guard reader.isCondition(term), !reader.isSize(term) else {
             throw StatementError(
                 "WHERE clause must contain an expression that resolves to a boolean",
@@ -63,8 +61,7 @@ struct ConditionReader {
         default:
             let before = self.clause.names.count
             let paths = try self.operand(term)
-            return Self.keyed(term, paths, self.clause, before)
-                ?? .other(names: paths.map(\.attribute), nested: Self.nested(paths))
+            return Self.keyed(term, paths, self.clause, before) ?? Self.other(paths)
         }
     }
 
@@ -99,7 +96,7 @@ struct ConditionReader {
             self.clause.append("(")
             let logic = try self.condition(inner)
             self.clause.append(")")
-            return .filter(names: logic.names, nested: logic.nested)
+            return .filter(names: logic.names)
         default:
             let logic = try self.condition(inner)
             return .other(names: logic.names, nested: logic.nested)
@@ -125,26 +122,19 @@ struct ConditionReader {
         let paths = first + second
         let value = self.clause.values.count == valuesBefore + 1 ? self.clause.values.last : nil
         if let value, paths.count == 1, paths[0].steps.isEmpty,
-            Self.isPath(left) && Self.isValue(right) || Self.isValue(left) && Self.isPath(right),
-            let bounds = Self.bounds(symbol, value, isMirrored: !Self.isPath(left))
+            left.isPath && right.isValue || left.isValue && right.isPath,
+            let bounds = Self.bounds(symbol, value, isMirrored: !left.isPath)
         {
             return .bounds(name: paths[0].attribute, bounds)
         }
-        let names = paths.map(\.attribute)
-        return Self.isPath(left) && Self.isPath(right)
-            ? .filter(names: names, nested: Self.nested(paths))
-            : .other(names: names, nested: Self.nested(paths))
+        return left.isPath && right.isPath
+            ? .filter(names: paths.map(\.attribute)) : Self.other(paths)
     }
 
-    private static func isPath(_ term: Term) -> Bool {
-        switch term.shape {
-        case .name, .path: true
-        default: false
-        }
-    }
-
-    private static func nested(_ paths: [AttributePath]) -> [[UInt8]] {
-        paths.filter { !$0.steps.isEmpty }.map(\.attribute)
+    /// What is said of these paths is nothing that a key condition could say.
+    private static func other(_ paths: [AttributePath]) -> KeyLogic {
+        let nested = paths.filter { !$0.steps.isEmpty }
+        return .other(names: paths.map(\.attribute), nested: nested.map(\.attribute))
     }
 
     private static func bounds(
@@ -181,10 +171,10 @@ struct ConditionReader {
         }
         self.clause.append(")")
         let found = Array(self.clause.values.dropFirst(valuesBefore))
-        if Self.isPath(value), paths[0].steps.isEmpty, terms.allSatisfy(Self.isValue) {
+        if value.isPath, paths[0].steps.isEmpty, terms.allSatisfy(\.isValue) {
             return .isIn(name: paths[0].attribute, found)
         }
-        return .other(names: paths.map(\.attribute), nested: Self.nested(paths))
+        return Self.other(paths)
     }
 
     private mutating func between(
@@ -199,10 +189,10 @@ struct ConditionReader {
         self.clause.append(" AND ")
         paths += try self.operand(high)
         let found = Array(self.clause.values.dropFirst(valuesBefore))
-        if Self.isPath(value), paths[0].steps.isEmpty, Self.isValue(low), Self.isValue(high) {
+        if value.isPath, paths[0].steps.isEmpty, low.isValue, high.isValue {
             return .bounds(name: paths[0].attribute, .between(found[0], found[1]))
         }
-        return .other(names: paths.map(\.attribute), nested: Self.nested(paths))
+        return Self.other(paths)
     }
 
     // MARK: Types
@@ -212,7 +202,7 @@ struct ConditionReader {
         _ value: Term,
         _ type: TypeName
     ) throws(StatementError) -> KeyLogic {
-        guard Self.isPath(value) || self.isLiteral(value) else {
+        guard value.isPath || self.isLiteral(value) else {
             throw StatementError(
                 "The left hand side argument to IS must be a Variable Reference, Literal, or Path",
                 at: value.place
@@ -232,7 +222,7 @@ struct ConditionReader {
             self.clause.append(value: .string(Array(code.utf8)))
         }
         self.clause.append(")")
-        return .other(names: paths.map(\.attribute), nested: Self.nested(paths))
+        return Self.other(paths)
     }
 
     private func isLiteral(_ term: Term) -> Bool {
@@ -320,24 +310,13 @@ struct ConditionReader {
         _ namesBefore: Int
     ) -> KeyLogic? {
         guard case .call(let name, let arguments) = term.shape,
-            name.elementsEqual("begins_with".utf8), arguments.count == 2, Self.isPath(arguments[0]),
+            name.elementsEqual("begins_with".utf8), arguments.count == 2, arguments[0].isPath,
             paths.count == 1, paths[0].steps.isEmpty, clause.names.count == namesBefore + 1,
-            Self.isValue(arguments[1]), let value = clause.values.last
+            arguments[1].isValue, let value = clause.values.last
         else { return nil }
         return .bounds(name: paths[0].attribute, .beginsWith(value))
     }
 
-    /// Whether a term is a value itself.
-    ///
-    /// A call may hold one that is not what it gives: `id = size('abc')`.
-    private static func isValue(_ term: Term) -> Bool {
-        switch term.shape {
-        case .text, .number, .bool, .null, .list, .bag, .structure, .ion, .parameter: true
-        case .missing, .name, .path, .prefix, .infix, .between, .isType, .call, .foreign,
-            .statement:
-            false
-        }
-    }
 }
 
 extension TypeName {

@@ -7,15 +7,8 @@ struct ValueReader {
     /// Parameters that were used so far, to be compared with those that were sent.
     private(set) var used = 0
 
-    init(text: [UInt8], parameters: [AttributeValue]) {
-        self.text = text
-        self.parameters = parameters
-    }
-
-    func suffix(_ place: Range<Int>) -> String { TextPlace(place, in: self.text).suffix }
-
     func failure(_ message: String, at place: Range<Int>) -> StatementError {
-        StatementError(message + self.suffix(place), at: place)
+        StatementError(message + TextPlace(place, in: self.text).suffix, at: place)
     }
 
     mutating func parameter(_ index: Int) throws(StatementError) -> AttributeValue {
@@ -26,14 +19,8 @@ struct ValueReader {
 
     /// The value that a term is; nil for what is none.
     mutating func value(_ term: Term) throws(StatementError) -> AttributeValue? {
-        switch term.shape {
-        case .parameter(let index): return try self.parameter(index)
-        case .text, .number, .bool, .null, .list, .bag, .structure, .ion:
-            return try self.literal(term, "root", depth: 0)
-        case .missing, .name, .path, .prefix, .infix, .between, .isType, .call, .foreign,
-            .statement:
-            return nil
-        }
+        if case .parameter(let index) = term.shape { return try self.parameter(index) }
+        return term.isValue ? try self.literal(term, "root", depth: 0) : nil
     }
 
     /// A literal; `path` is how messages call its place in the outermost one.

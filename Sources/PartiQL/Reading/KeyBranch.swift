@@ -94,7 +94,7 @@ struct KeyBranches {
             return values.map { self.conjunction(name, .equal($0), keys) }
         case .other(let names, _):
             return [Conjunction(isUnkeyed: names.contains(where: keys.isKey))]
-        case .filter(let names, _):
+        case .filter(let names):
             return [Conjunction(filteredKeys: names.filter(keys.isKey))]
         }
     }

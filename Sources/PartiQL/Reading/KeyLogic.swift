@@ -11,7 +11,7 @@ public indirect enum KeyLogic: Equatable, Sendable {
     case other(names: [[UInt8]], nested: [[UInt8]])
     /// What never helps to find items: attributes compared with each other, and a negated `AND` or
     /// `OR`.
-    case filter(names: [[UInt8]], nested: [[UInt8]])
+    case filter(names: [[UInt8]])
 
     /// The attributes of which a path is taken, in the order of the text.
     public var nested: [[UInt8]] {
@@ -26,7 +26,7 @@ public indirect enum KeyLogic: Equatable, Sendable {
         switch self {
         case .and(let left, let right), .or(let left, let right): left.names + right.names
         case .bounds(let name, _), .isIn(let name, _): [name]
-        case .other(let names, _), .filter(let names, _): names
+        case .other(let names, _), .filter(let names): names
         }
     }
 

@@ -155,18 +155,6 @@ public struct ReadPlan: Equatable, Sendable {
     }
 }
 
-extension SortKeyBounds {
-    fileprivate var values: [AttributeValue] {
-        switch self {
-        case .all: []
-        case .equal(let value), .less(let value), .lessOrEqual(let value), .greater(let value),
-            .greaterOrEqual(let value), .beginsWith(let value):
-            [value]
-        case .between(let low, let high): [low, high]
-        }
-    }
-}
-
 extension StatementError {
     static func keyType(_ key: KeyAttribute) -> StatementError {
         let name = String(decoding: key.name, as: UTF8.self)

@@ -15,8 +15,6 @@ struct Lexer {
         return lexer.tokens
     }
 
-    private init(text: [UInt8]) { self.text = text }
-
     private func byte(_ distance: Int = 0) -> UInt8? {
         self.offset + distance < self.text.count ? self.text[self.offset + distance] : nil
     }

@@ -34,11 +34,6 @@ struct SyntaxParser {
         return term
     }
 
-    private init(text: [UInt8], tokens: [Token]) {
-        self.text = text
-        self.tokens = tokens
-    }
-
     // MARK: Tokens
 
     var token: Token { self.tokens[self.next] }
@@ -123,12 +118,17 @@ struct SyntaxParser {
         return Infix(kind: token.kind, precedence: precedence, isNegated: isNegated)
     }
 
-    /// An expression of operators that bind tighter than a precedence.
-    mutating func expression(above precedence: Int = -1) throws(StatementError) -> Term {
+    /// Goes one level deeper; the stack is bounded whatever the text.
+    private mutating func enter() throws(StatementError) {
         self.depth += 1
         guard self.depth <= Self.depthMax else {
             throw self.failure("The statement's terms are nested too deeply")
         }
+    }
+
+    /// An expression of operators that bind tighter than a precedence.
+    mutating func expression(above precedence: Int = -1) throws(StatementError) -> Term {
+        try self.enter()
         var left = try self.signed()
         while let infix = self.infix, infix.precedence > precedence {
             left = try self.applied(infix, to: left)
@@ -153,8 +153,7 @@ struct SyntaxParser {
             shape = .infix(.isIn, left, Term(shape: .list(list), place: place))
         case .between:
             let low = try self.rightSide(infix)
-            guard self.token.kind == .and else { throw self.failure("Expected AND keyword") }
-            self.advance()
+            try self.expect(.and, "AND keyword")
             guard self.token.kind != .end else {
                 throw self.failure("Expected expression after AND")
             }
@@ -224,10 +223,7 @@ struct SyntaxParser {
         case .plus, .minus:
             let isMinus = self.token.kind == .minus
             self.advance()
-            self.depth += 1
-            guard self.depth <= Self.depthMax else {
-                throw self.failure("The statement's terms are nested too deeply")
-            }
+            try self.enter()
             let inner = try self.signed()
             self.depth -= 1
             guard case .number(let digits) = inner.shape else {
@@ -370,8 +366,7 @@ struct SyntaxParser {
                 throw self.failure("Aggregate functions are always unary")
             }
             if self.token.kind == .distinct || self.token.kind == .all { self.advance() }
-            if self.token.kind == .star {
-                self.advance()
+            if self.accept(.star) {
                 try self.expect(.rightParenthesis, "RIGHT_PAREN")
             } else {
                 _ = try self.terms(until: .rightParenthesis, "RIGHT_PAREN")

@@ -41,6 +41,23 @@ struct Term: Sendable {
     var shape: Shape
     /// The token that stands for it in messages: its first one.
     var place: Range<Int>
+
+    var isPath: Bool {
+        switch self.shape {
+        case .name, .path: true
+        default: false
+        }
+    }
+
+    /// Whether it is a value itself; a call may hold one that it does not give: `size('abc')`.
+    var isValue: Bool {
+        switch self.shape {
+        case .text, .number, .bool, .null, .list, .bag, .structure, .ion, .parameter: true
+        case .missing, .name, .path, .prefix, .infix, .between, .isType, .call, .foreign,
+            .statement:
+            false
+        }
+    }
 }
 
 /// Operators, as messages spell them.
