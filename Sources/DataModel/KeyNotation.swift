@@ -54,7 +54,8 @@ public struct KeyNotation: Sendable {
 
     /// The partition key alone.
     public func partitionText(of key: ItemKey) -> String {
-        self.text(of: key.partitionPrefix)
+        let count = ItemKey.bytesMin + (Int(key.bytes[8]) << 8 | Int(key.bytes[9]))
+        return self.text(of: Array(key.bytes.prefix(count)))
     }
 
     private static func value(_ text: Substring, _ type: ScalarKeyType) -> AttributeValue? {

@@ -6,11 +6,7 @@ extension ConditionExpression {
     /// Reads packed bytes and unpacks nothing. A comparison with a missing attribute, or between
     /// different types, does not hold, except `<>`, which is the opposite of `=` always (so the
     /// service's filters keep items without the attribute).
-    ///
-    /// - Throws: nothing today; conditions have no errors that depend on the item.
-    public func evaluate(on item: Item?) throws(ExpressionError) -> Bool {
-        self.holds(self.root, item)
-    }
+    public func evaluate(on item: Item?) -> Bool { self.holds(self.root, item) }
 
     /// Recursion is as deep as the parser let the text nest, and one level for each `AND` or `OR`
     /// of a chain: at most a few hundred.

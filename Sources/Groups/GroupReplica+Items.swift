@@ -21,7 +21,7 @@ extension GroupReplica {
 
     /// Reads a page; one that finds only tombstones ends after so many records all the same, and
     /// its key leads on.
-    public func page(_ read: RangeRead, _ turn: inout Turn) throws(ReadError) -> Page {
+    public func page(_ read: RangeRead, _ turn: inout Turn) throws(StoreError) -> Page {
         var read = read
         read.recordsMax = turn.settings.pageRecords
         var page = try self.partition!.page(read, turn.store)

@@ -279,7 +279,7 @@ extension Partition {
         let liveStamp = record.flatMap { $0.isTombstone ? nil : $0.stamp }
         if let condition = write.condition {
             let seen = self.bug == .conditionOnStaleCopy ? self.staleCopy(write.key, store) : old
-            guard try Self.holds(condition, on: seen) else {
+            guard condition.evaluate(on: seen) else {
                 return .conditionFailed(item: old, stamp: liveStamp, dependsOn: dependsOn)
             }
         }
@@ -321,17 +321,6 @@ extension Partition {
     /// ``Bug/conditionOnStaleCopy``: the item without what was proposed since.
     private func staleCopy(_ key: ItemKey, _ store: any Store) -> Item? {
         (try? self.storedRecord(key, store))??.item
-    }
-
-    private static func holds(
-        _ condition: ConditionExpression,
-        on item: Item?
-    ) throws(WriteError) -> Bool {
-        do throws(ExpressionError) {
-            return try condition.evaluate(on: item)
-        } catch {
-            throw .expression(error)
-        }
     }
 
     /// The item that a write leaves, and its size; nil for a deletion.

@@ -65,12 +65,6 @@ public struct Page: Equatable, Sendable {
     public var end = End.exhausted
 }
 
-/// Why a page cannot be read.
-public enum ReadError: Error, Equatable, Sendable {
-    case expression(ExpressionError)
-    case store(StoreError)
-}
-
 extension Partition {
     /// The item as of what is applied and committed, or nil.
     ///
@@ -90,18 +84,12 @@ extension Partition {
     }
 
     /// Reads a page, in bounded work.
-    ///
-    /// - Throws: what the store or the filter answered.
-    public func page(_ read: RangeRead, _ store: any Store) throws(ReadError) -> Page {
+    public func page(_ read: RangeRead, _ store: any Store) throws(StoreError) -> Page {
         var reader = PageReader(read, self.id, self.descriptor.schema, store)
         let (from, to) = reader.storedBounds(self.id)
         guard ByteOrder.isLess(from, to), read.itemsMax > 0 else { return Page() }
-        do throws(StoreError) {
-            try store.scan(read.space, from: from, to: to, reverse: read.reverse) { key, value in
-                reader.visit(key, value)
-            }
-        } catch {
-            throw .store(error)
+        try store.scan(read.space, from: from, to: to, reverse: read.reverse) { key, value in
+            reader.visit(key, value)
         }
         if let failure = reader.failure { throw failure }
         return reader.page
@@ -112,7 +100,7 @@ extension Partition {
 private struct PageReader {
     let read: RangeRead
     var page = Page()
-    var failure: ReadError?
+    var failure: StoreError?
     private var records = 0
     private let id: PartitionID
     private let schema: KeySchema
@@ -140,7 +128,7 @@ private struct PageReader {
     }
 
     mutating func visit(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool {
-        do throws(ReadError) {
+        do throws(StoreError) {
             try self.take(value)
         } catch {
             self.failure = error
@@ -157,25 +145,12 @@ private struct PageReader {
         return false
     }
 
-    private mutating func take(_ value: UnsafeRawBufferPointer) throws(ReadError) {
-        var item: Item
-        let size: Int
-        do throws(StoreError) {
-            guard let found = try ItemRecord.item(of: value) else { return }
-            (item, size) = found
-        } catch {
-            throw .store(error)
-        }
+    private mutating func take(_ value: UnsafeRawBufferPointer) throws(StoreError) {
+        guard case (var item, let size)? = try ItemRecord.item(of: value) else { return }
         if self.read.fetchesItems { item = try self.fetched(item) }
         self.page.scannedCount += 1
         self.page.scannedBytes += size
-        if let filter = self.read.filter {
-            do throws(ExpressionError) {
-                guard try filter.evaluate(on: item) else { return }
-            } catch {
-                throw .expression(error)
-            }
-        }
+        if let filter = self.read.filter, !filter.evaluate(on: item) { return }
         self.page.count += 1
         if let origin = ItemRecord.origin(of: value) { self.page.origins.append(origin) }
         guard !self.read.countsOnly else { return }
@@ -183,19 +158,15 @@ private struct PageReader {
     }
 
     /// The item that an entry of a local index belongs to.
-    private mutating func fetched(_ entry: Item) throws(ReadError) -> Item {
+    private mutating func fetched(_ entry: Item) throws(StoreError) -> Item {
         guard let key = try? ItemKey(self.schema, from: entry) else {
-            throw .store(.corrupt("an entry of a local index without the item's key"))
+            throw .corrupt("an entry of a local index without the item's key")
         }
-        do throws(StoreError) {
-            guard let value = try self.store.get(.item, PartitionKeys.item(self.id, key)) else {
-                throw StoreError.corrupt("an entry of a local index without an item")
-            }
-            let record = try ItemRecord(value)
-            self.page.fetchedBlocks += max(1, (record.size + 4_095) / 4_096)
-            return record.item ?? entry
-        } catch {
-            throw .store(error)
+        guard let value = try self.store.get(.item, PartitionKeys.item(self.id, key)) else {
+            throw StoreError.corrupt("an entry of a local index without an item")
         }
+        let record = try ItemRecord(value)
+        self.page.fetchedBlocks += max(1, (record.size + 4_095) / 4_096)
+        return record.item ?? entry
     }
 }

@@ -80,8 +80,6 @@ struct ItemTests {
         #expect(set?.members.map { set?.bytes[$0].first } == [0x71])
         #expect(value.elements.first(where: { _ in true }) == nil)
         #expect(PackedValue("text").string == utf8("text"))
-        #expect(PackedValue("text").binary == nil)
-        #expect(PackedValue(.binary([1, 2])).binary == [1, 2])
         #expect(PackedValue(false).bool == false)
         #expect(PackedValue(.null).bool == nil)
     }

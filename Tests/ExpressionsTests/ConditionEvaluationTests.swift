@@ -15,7 +15,7 @@ struct ConditionEvaluationTests {
     private func holds(_ text: String, on item: Item? = Self.item) throws -> Bool {
         var substitutions = try samples()
         let condition = try ConditionExpression(parsing: bytes(text), &substitutions)
-        return try condition.evaluate(on: item)
+        return condition.evaluate(on: item)
     }
 
     @Test(

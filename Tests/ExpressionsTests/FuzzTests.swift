@@ -70,8 +70,8 @@ struct FuzzTests {
         var bindings = substitutions
         if let condition = try? ConditionExpression(parsing: text, &bindings) {
             accepted += 1
-            _ = try condition.evaluate(on: self.item)
-            _ = try condition.evaluate(on: nil)
+            _ = condition.evaluate(on: self.item)
+            _ = condition.evaluate(on: nil)
         }
         if let condition = try? KeyConditionExpression(parsing: text, &bindings) {
             if let range = try? condition.resolved(schema: self.schema) {

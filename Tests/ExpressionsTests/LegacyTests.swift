@@ -88,7 +88,7 @@ struct LegacyConditionTests {
     func operators(example: LegacyExample) throws {
         try example.condition.check()
         let tree = try #require(ConditionExpression(LegacyConditions([example.condition])))
-        #expect(try tree.evaluate(on: Self.item) == example.holds)
+        #expect(tree.evaluate(on: Self.item) == example.holds)
     }
 
     @Test("AND needs all, OR needs one, however many there are", arguments: [1, 2, 3, 7, 500])
@@ -98,12 +98,12 @@ struct LegacyConditionTests {
         for mixed in 0..<2 {
             let some = (0..<count).map { $0 == count / 2 ? (mixed == 0 ? no : yes) : yes }
             let all = try #require(ConditionExpression(LegacyConditions(some)))
-            #expect(try all.evaluate(on: Self.item) == (mixed == 1))
+            #expect(all.evaluate(on: Self.item) == (mixed == 1))
             let none = (0..<count).map { $0 == count / 2 ? (mixed == 0 ? no : yes) : no }
             let any = try #require(
                 ConditionExpression(LegacyConditions(none, isDisjunction: true))
             )
-            #expect(try any.evaluate(on: Self.item) == (mixed == 1))
+            #expect(any.evaluate(on: Self.item) == (mixed == 1))
         }
     }
 
@@ -115,12 +115,12 @@ struct LegacyConditionTests {
         let long = try #require(
             ConditionExpression(LegacyConditions([condition("n", .isIn, values)]))
         )
-        #expect(try long.evaluate(on: Self.item))
+        #expect(long.evaluate(on: Self.item))
         let many = (0..<LegacyConditions.conditionsMax).map {
             condition("a\($0)", .notContains, [1])
         }
         let wide = try #require(ConditionExpression(LegacyConditions(many, isDisjunction: true)))
-        #expect(try !wide.evaluate(on: Self.item))
+        #expect(!wide.evaluate(on: Self.item))
         #expect(ConditionExpression(LegacyConditions([])) == nil)
     }
 
@@ -140,7 +140,7 @@ struct LegacyConditionTests {
                 ])
                 let tree = try #require(ConditionExpression(both))
                 for subject in subjects {
-                    let holds = try tree.evaluate(on: Item(["a": "y", "x": subject]))
+                    let holds = tree.evaluate(on: Item(["a": "y", "x": subject]))
                     #expect(holds == values.contains(subject), "\(subject) among \(values)")
                 }
             }

@@ -79,7 +79,7 @@ struct ModelTests {
         let text = tree.text(&random)
         var substitutions = try samples()
         let condition = try ConditionExpression(parsing: bytes(text), &substitutions)
-        let holds = try condition.evaluate(on: Item(["one": 1]))
+        let holds = condition.evaluate(on: Item(["one": 1]))
         #expect(holds == tree.holds, "seed \(seed): \(text)")
     }
 

@@ -90,7 +90,7 @@ struct SubstitutionsTests {
                 &substitutions
             )
             let item = Item().setting(bytes(key), .string(bytes(key)))
-            #expect(try condition.evaluate(on: item))
+            #expect(condition.evaluate(on: item))
         }
         try substitutions.requireAllUsed()
         #expect(

@@ -41,7 +41,7 @@ extension Harness {
                 _ = try? KeyBounds(Things.schema, partition: range.partition, sort: range.sort)
             }
             if let condition = try? ConditionExpression(parsing: input, &names) {
-                for item in [Things.item, nil] { _ = try condition.evaluate(on: item) }
+                for item in [Things.item, nil] { _ = condition.evaluate(on: item) }
             } else if let projection = try? ProjectionExpression(parsing: input, &names) {
                 Self.holdIsSound(projection.apply(to: Things.item))
             } else {

@@ -71,9 +71,7 @@ import Testing
             else { continue }
             keyed += 1
             let expression = try Self.expression(condition.clause)
-            let wanted = try Self.items.indices.filter {
-                try expression.evaluate(on: Self.items[$0])
-            }
+            let wanted = Self.items.indices.filter { expression.evaluate(on: Self.items[$0]) }
             var found: [Int] = []
             for branch in branches {
                 let bounds = try KeyBounds(
@@ -83,7 +81,7 @@ import Testing
                 )
                 for (index, item) in Self.items.enumerated()
                 where bounds.contains(try ItemKey(Self.schema, from: item).bytes) {
-                    if try !plan.isFiltered || expression.evaluate(on: item) { found.append(index) }
+                    if !plan.isFiltered || expression.evaluate(on: item) { found.append(index) }
                 }
             }
             #expect(found.sorted() == wanted, "seed \(seed): \(text)")

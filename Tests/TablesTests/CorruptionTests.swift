@@ -92,7 +92,7 @@ struct CorruptionTests {
             for end in 0..<record.bytes.count - (image?.count ?? 0) {
                 rig.store.put(.item, place, Array(record.bytes[..<end]))
                 try rig.store.commit()
-                #expect(throws: ReadError.self) {
+                #expect(throws: StoreError.self) {
                     try rig.partition.page(RangeRead(tokens: 0...Token.max), rig.store)
                 }
             }

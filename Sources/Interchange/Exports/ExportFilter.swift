@@ -56,10 +56,7 @@ public struct ExportFilter: Sendable {
     /// Whether the key condition holds: only such items are billed.
     public func reads(_ key: ItemKey) -> Bool { self.bounds?.contains(key.bytes) ?? true }
 
-    public func keeps(_ item: Item) -> Bool {
-        guard let filter else { return true }
-        return (try? filter.evaluate(on: item)) == true
-    }
+    public func keeps(_ item: Item) -> Bool { self.filter?.evaluate(on: item) ?? true }
 
     public func projected(_ item: Item) -> Item { self.projection?.apply(to: item) ?? item }
 }

@@ -10,7 +10,7 @@ extension GroupReplica {
     /// One page of a scan over a range of keys, unfiltered.
     func scan(_ range: ScanRange, _ turn: inout Turn) -> WorkResult {
         guard self.partition?.range.covers(range.keys) == true else { return .failed }
-        do throws(ReadError) {
+        do throws(StoreError) {
             let page = try self.page(RangeRead(range), &turn)
             return .page(
                 items: page.items.map(\.bytes),
@@ -18,7 +18,7 @@ extension GroupReplica {
                 bytes: page.scannedBytes
             )
         } catch {
-            if case .store(let error) = error { turn.failure = error }
+            turn.failure = error
             return .failed
         }
     }

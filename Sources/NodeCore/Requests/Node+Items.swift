@@ -104,13 +104,10 @@ extension Node {
     }
 
     mutating func readPage(_ read: RangeRead, _ group: GroupReplica) throws(ServiceError) -> Page {
-        do throws(ReadError) {
+        do throws(StoreError) {
             return try group.page(read, &self.turn)
         } catch {
-            switch error {
-            case .expression(let error): throw .validation(error.message)
-            case .store(let error): throw self.unreadable(error)
-            }
+            throw self.unreadable(error)
         }
     }
 

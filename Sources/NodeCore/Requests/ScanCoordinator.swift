@@ -178,7 +178,7 @@ struct ScanCoordinator {
         for image in images {
             let item = Item(trusted: image)
             self.scannedCount += 1
-            guard (try? self.plan.filter?.evaluate(on: item)) ?? true else { continue }
+            guard self.plan.filter?.evaluate(on: item) ?? true else { continue }
             self.count += 1
             if !self.plan.countsOnly {
                 self.items.append(self.plan.projection?.apply(to: item) ?? item)
