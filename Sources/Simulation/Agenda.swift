@@ -5,37 +5,31 @@ import Primitives
 /// Entries are plain words and name things by number: there are millions of them. The sequence
 /// number makes the order total, and so the same in every run.
 struct Agenda {
-    /// What an entry stands for; `a` and `b` of the entry say of what.
+    /// What an entry stands for, and what its number is of.
     enum Kind: UInt8 {
-        /// Machine `a`, start of its process `b`.
-        case tick, turn, synced, retryCommit
-        /// The first waiting frame of path `a`.
-        case frame
-        /// Bytes of path `a` reach the receiver's socket.
-        case chunk
-        /// Path `a`, start of the dialling process `b`.
-        case dial
-        /// The receiver of path `a` has heard that connection `b` of it is gone.
-        case request
-        case arrival
-        case deadline
-        case retry
-        case health
-        case faultBegins, faultEnds
-        case flushDisk
-        case milestone
-        /// Call `a` of a function ends.
+        /// A machine.
+        case tick, turn, synced, retryCommit, flushDisk
+        /// A path: its first frame is due, bytes reach its receiver's socket, its sender dials.
+        case frame, chunk, dial
+        /// A call of a function.
         case functionEnds
-        /// Append `a` to the vault ends.
+        /// An append to the vault.
         case appended
+        /// What was given to ``World/at(_:_:)``.
+        case errand
+        /// Nothing: the gateway checks its nodes.
+        case health
+        // The world's observer has numbered the rest.
+        case request, arrival, deadline, retry, faultBegins, faultEnds, script
     }
 
     struct Entry: Comparable {
         var at: UInt64
         /// Sequence × 256 + kind.
         var order: UInt64
-        var a: UInt32
-        var b: UInt32
+        var number: UInt32
+        /// The ``Machine/life`` for which it was planned, where it is of a process.
+        var life: UInt32
 
         var kind: Kind { Kind(rawValue: UInt8(truncatingIfNeeded: self.order))! }
 
@@ -48,24 +42,21 @@ struct Agenda {
     private var heap = Heap<Entry>()
     private var sequence: UInt64 = 0
 
-    var nextAt: UInt64? { self.heap.first?.at }
-    var count: Int { self.heap.count }
-
-    mutating func plan(_ kind: Kind, _ a: Int, _ b: UInt32 = 0, at instant: Instant) {
+    mutating func plan(_ kind: Kind, _ number: Int, _ life: UInt32 = 0, at instant: Instant) {
         self.sequence += 1
         self.heap.insert(
             Entry(
                 at: instant.nanoseconds,
                 order: self.sequence << 8 | UInt64(kind.rawValue),
-                a: UInt32(a),
-                b: b
+                number: UInt32(number),
+                life: life
             )
         )
     }
 
     /// Takes out the first entry if it is due by `limit`.
     mutating func pop(by limit: UInt64) -> Entry? {
-        guard let at = self.nextAt, at <= limit else { return nil }
+        guard let at = self.heap.first?.at, at <= limit else { return nil }
         return self.heap.removeFirst()
     }
 }

@@ -13,11 +13,9 @@ import Service
 ///   says that it is not in the other.
 final class Bank {
     static let tables = ["checking", "savings"]
-    /// The `b` of its milestones; `a` is the teller's number.
-    static let milestone: UInt32 = 4
-    /// Of those that ask again for a transfer.
-    static let retryMilestone: UInt32 = 5
     private static let opening = 100
+    /// Attempts beyond this repeat what is known to have happened.
+    private static let repeated = 100
 
     private enum Names {
         static let place = Array("a".utf8)
@@ -119,12 +117,11 @@ final class Bank {
     func rest() { self.isResting = true }
 
     private func goOn(_ number: Int) {
-        let at = self.world.now + self.tellers[number].pause()
-        self.world.agenda.plan(.milestone, number, Self.milestone, at: at)
+        self.world.after(self.tellers[number].pause()) { [unowned self] in self.serve(number) }
     }
 
     /// A teller does one thing, and goes on once it is answered.
-    func serve(_ number: Int) {
+    private func serve(_ number: Int) {
         guard !self.isResting else { return }
         switch self.tellers[number].step() {
         case .transfer(let some, let other, let amount):
@@ -209,26 +206,11 @@ final class Bank {
         }
     }
 
-    /// Attempts beyond this repeat what is known to have happened.
-    private static let repeated = 100
-
-    private func repeatLater(
-        _ request: TransactWriteItemsRequest,
-        _ number: Int,
-        attempt: Int
-    ) {
-        self.retries[number] = (request, attempt)
+    private func repeatLater(_ request: TransactWriteItemsRequest, _ number: Int, attempt: Int) {
         let pause = Nanoseconds(min(10, 1 + attempt % Self.repeated)) * .milliseconds(50)
-        let at = self.world.now + pause
-        self.world.agenda.plan(.milestone, number, Self.retryMilestone, at: at)
-    }
-
-    /// By teller.
-    private var retries: [Int: (request: TransactWriteItemsRequest, attempt: Int)] = [:]
-
-    func retry(_ number: Int) {
-        guard let retry = self.retries.removeValue(forKey: number) else { return }
-        self.transfer(retry.request, number, attempt: retry.attempt)
+        self.world.after(pause) { [unowned self] in
+            self.transfer(request, number, attempt: attempt)
+        }
     }
 
     private func greet(_ place: Int, _ number: Int) {

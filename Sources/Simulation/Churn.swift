@@ -19,8 +19,6 @@ import Tables
 ///   regions that share it agree on everything, and none that was gone everywhere is back.
 final class Churn {
     static let table = "u"
-    /// The `b` of its milestones; `a` is the operator's number.
-    static let milestone: UInt32 = 3
 
     private struct Operator {
         var region: Int
@@ -91,11 +89,11 @@ final class Churn {
 
     private func plan(_ number: Int) {
         let at = self.operators[number].source.next(after: self.world.now)
-        self.world.agenda.plan(.milestone, number, Self.milestone, at: at)
+        self.world.at(at) { [unowned self] in self.operate(number) }
     }
 
     /// An operator does one thing, and goes on once it is answered.
-    func operate(_ number: Int) {
+    private func operate(_ number: Int) {
         guard !self.isResting else { return }
         let region = self.operators[number].region
         let machines = self.world.machines(in: region)

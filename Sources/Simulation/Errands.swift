@@ -8,15 +8,11 @@ final class Errands {
 
     let world: World
     var random: SplitMix64
-    private let clients: Clients
-    /// The `b` of its milestones; `a` is the errand's number.
-    private let milestone: UInt32
-    private var planned: [Int: () -> Void] = [:]
-    private var count = 0
+    /// The run owns them, and they may own whoever runs errands.
+    private unowned let clients: Clients
 
-    init(_ world: World, _ clients: Clients, seed: UInt64, milestone: UInt32) {
-        self.milestone = milestone
-        self.world = world
+    init(_ clients: Clients, seed: UInt64) {
+        self.world = clients.world
         self.clients = clients
         self.random = SplitMix64(seed: seed)
     }
@@ -27,12 +23,8 @@ final class Errands {
     func number(below bound: Int) -> Int { Int(self.random.below(UInt64(bound))) }
 
     func after(_ span: Nanoseconds, _ errand: @escaping () -> Void) {
-        self.count += 1
-        self.planned[self.count] = errand
-        self.world.agenda.plan(.milestone, self.count, self.milestone, at: self.world.now + span)
+        self.world.after(span, errand)
     }
-
-    func due(_ number: Int) { self.planned.removeValue(forKey: number)?() }
 
     /// Asks once; `done` hears nil when nobody knows what came of it, or still will.
     func ask(

@@ -217,7 +217,7 @@ final class Injector {
 
     /// A process stopped because its store could not be read: an operator comes after a while.
     func storeFailed(_ machine: Machine) {
-        self.world.agenda.plan(.milestone, machine.index, at: self.world.now + .seconds(3))
+        self.world.after(.seconds(3)) { [unowned self] in self.replaceDisk(machine) }
     }
 
     func replaceDisk(_ machine: Machine) {

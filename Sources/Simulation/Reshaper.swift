@@ -44,9 +44,6 @@ extension Swarm {
 ///
 /// Many orders are refused, or lost with the catalog's leader.
 final class Reshaper {
-    /// The `b` of its milestones; `a` is the region.
-    static let milestone: UInt32 = 16
-
     private let world: World
     private let plan: ReshapePlan
     private var random: SplitMix64
@@ -67,11 +64,11 @@ final class Reshaper {
     func unseed() -> UInt64 { self.random.next() }
 
     private func planOrder(in region: Int) {
-        let at = self.world.now + 1 + self.random.below(2 * self.plan.pause)
-        self.world.agenda.plan(.milestone, region, Self.milestone, at: at)
+        let pause = 1 + self.random.below(2 * self.plan.pause)
+        self.world.after(pause) { [unowned self] in self.operate(in: region) }
     }
 
-    func operate(in region: Int) {
+    private func operate(in region: Int) {
         guard !self.isResting else { return }
         self.planOrder(in: region)
         for machine in self.world.machines(in: region) where machine.isAlive && !machine.isPaused {

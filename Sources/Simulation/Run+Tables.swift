@@ -58,18 +58,15 @@ extension Run {
     func planIndexChanges() {
         let times = self.table.indexes.flatMap { [$0.madeAt, $0.droppedAt] }.compactMap { $0 }
         for time in Set(times).sorted() {
-            self.world.agenda.plan(.milestone, 0, Self.indexMilestone, at: self.clientsBegan + time)
+            self.world.at(self.clientsBegan + time) { [unowned self] in self.changeIndexes() }
         }
     }
-
-    /// The `b` of a milestone that looks at the indexes.
-    static let indexMilestone: UInt32 = 2
 
     // MARK: Indexes
 
     /// One step towards the indexes that the plan wants now: in a global table each region follows
     /// the others, and whoever asks again and again finds out when all of them have.
-    func changeIndexes() {
+    private func changeIndexes() {
         guard !self.isChangingIndexes else { return }
         let wanted = self.table.globals(at: self.elapsed)
         var orders: [(machine: Machine, update: IndexUpdate)] = []
@@ -105,12 +102,7 @@ extension Run {
     }
 
     private func changeIndexesLater() {
-        self.world.agenda.plan(
-            .milestone,
-            0,
-            Self.indexMilestone,
-            at: self.world.now + .milliseconds(300)
-        )
+        self.world.after(.milliseconds(300)) { [unowned self] in self.changeIndexes() }
     }
 
     // MARK: Checks

@@ -232,7 +232,10 @@ final class Run: WorldObserver {
     }
 
     private func changeLater(_ region: Int) {
-        self.world.agenda.plan(.milestone, region, 1, at: self.world.now + .milliseconds(300))
+        self.world.after(.milliseconds(300)) { [unowned self] in
+            self.isChanging[region] = false
+            self.changeMembership(region)
+        }
     }
 
     private func planFlushes() {
@@ -415,32 +418,17 @@ final class Run: WorldObserver {
 
     // MARK: WorldObserver
 
-    func happened(_ kind: Agenda.Kind, _ a: Int, _ b: UInt32) {
+    func happened(_ kind: Agenda.Kind, _ number: Int) {
         switch kind {
-        case .request: self.clients.dispatch(UInt64(a))
+        case .request: self.clients.dispatch(UInt64(number))
         case .arrival: self.clients.arrival()
         case .deadline: self.clients.deadlineDue()
-        case .retry: self.clients.retryDue(UInt64(a))
-        case .health: self.world.checkHealth()
-        case .faultBegins: self.injector.begin(a)
-        case .faultEnds: self.injector.end(a)
-        case .milestone:
-            if b == 0 { return self.injector.replaceDisk(self.world.machines[a]) }
-            if b == Reshaper.milestone { return self.reshaper!.operate(in: a) }
-            if b == Archivist.milestone { return self.archivist!.errands.due(a) }
-            if b == CacheStage.milestone { return self.caches!.errands.due(a) }
-            if b == Watcher.milestone { return self.watcher!.errands.due(a) }
-            if b == RouteStage.milestone { return self.clients.routes!.errands.due(a) }
-            if b == StrongOperator.milestone { return self.strong!.errands.due(a) }
-            if b == Self.indexMilestone { return self.changeIndexes() }
-            if b == Churn.milestone { return self.churn!.operate(a) }
-            if b == Bank.milestone { return self.bank!.serve(a) }
-            if b == Bank.retryMilestone { return self.bank!.retry(a) }
-            self.isChanging[a] = false
-            self.changeMembership(a)
+        case .retry: self.clients.retryDue(UInt64(number))
+        case .faultBegins: self.injector.begin(number)
+        case .faultEnds: self.injector.end(number)
         case .tick, .turn, .synced, .retryCommit, .frame, .chunk, .dial, .flushDisk,
-            .functionEnds, .appended:
-            preconditionFailure("the world's own")
+            .functionEnds, .appended, .errand, .health, .script:
+            preconditionFailure("not planned by a run")
         }
     }
 

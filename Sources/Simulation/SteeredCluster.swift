@@ -105,7 +105,7 @@ public final class SteeredCluster: WorldObserver {
     /// Does something when a span has passed: between two turns, so that it may ask and break.
     public func after(_ span: Nanoseconds, _ script: @escaping () -> Void) {
         self.scripts[self.nextNumber] = script
-        self.world.agenda.plan(.milestone, Int(self.nextNumber), at: self.world.now + span)
+        self.world.agenda.plan(.script, Int(self.nextNumber), at: self.world.now + span)
         self.nextNumber += 1
     }
 
@@ -246,11 +246,10 @@ public final class SteeredCluster: WorldObserver {
 
     // MARK: WorldObserver
 
-    func happened(_ kind: Agenda.Kind, _ a: Int, _ b: UInt32) {
+    func happened(_ kind: Agenda.Kind, _ number: Int) {
         switch kind {
-        case .request: self.dispatch(UInt64(a))
-        case .milestone: self.scripts.removeValue(forKey: UInt64(a))?()
-        case .health: self.world.checkHealth()
+        case .request: self.dispatch(UInt64(number))
+        case .script: self.scripts.removeValue(forKey: UInt64(number))?()
         default: break
         }
     }

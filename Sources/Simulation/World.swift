@@ -23,7 +23,7 @@ final class World {
     @exclusivity(unchecked) var machines: [Machine] = []
     /// By sender × nodes + receiver.
     @exclusivity(unchecked) var paths: [Path] = []
-    @exclusivity(unchecked) var trace: Trace
+    @exclusivity(unchecked) var trace = Trace()
     @exclusivity(unchecked) var counts = Counts()
     /// Changes the settings of every node that is started.
     var adjust: (inout NodeSettings) -> Void
@@ -66,6 +66,9 @@ final class World {
     @exclusivity(unchecked) var greatestSkew: Nanoseconds = 0
     /// What the machine's monotonic clock is ahead of virtual time; it wraps around.
     @exclusivity(unchecked) var uptimeLead: UInt64
+    /// What is to be done later, by number; none of it may hold the world.
+    private var errands: [Int: () -> Void] = [:]
+    private var errandCount = 0
     /// Set to leave the loop after the current entry.
     @exclusivity(unchecked) var isStopped = false
 
@@ -93,7 +96,6 @@ final class World {
         self.uptimeLead = plan.uptime
         self.layout = plan.layout
         self.regionOfNode = plan.regionOfNode
-        self.trace = Trace()
         self.turnOfRegion = plan.regions.map { _ in 0 }
         var root = SplitMix64(seed: seed)
         self.nodeRandom = SplitMix64(seed: root.next())
@@ -171,24 +173,37 @@ final class World {
         if !self.isStopped { self.now = end }
     }
 
+    /// Does something at an instant, between two turns.
+    func at(_ instant: Instant, _ errand: @escaping () -> Void) {
+        self.errandCount += 1
+        self.errands[self.errandCount] = errand
+        self.agenda.plan(.errand, self.errandCount, at: instant)
+    }
+
+    func after(_ span: Nanoseconds, _ errand: @escaping () -> Void) {
+        self.at(self.now + span, errand)
+    }
+
     private func happen(_ entry: Agenda.Entry) {
-        let a = Int(entry.a)
+        let (number, life) = (Int(entry.number), entry.life)
         switch entry.kind {
-        case .frame: self.framesDue(a)
-        case .tick: self.ticked(self.machines[a], life: entry.b)
-        case .turn: self.turnDue(self.machines[a], life: entry.b)
-        case .synced: self.syncDone(self.machines[a], life: entry.b)
-        case .retryCommit: self.retryCommit(self.machines[a], life: entry.b)
-        case .chunk: self.chunksDue(a)
-        case .dial: self.dial(a, life: entry.b)
-        case .flushDisk: self.diskFlushed(self.machines[a])
-        case .functionEnds: self.functionEnded(a)
+        case .frame: self.framesDue(number)
+        case .tick: self.ticked(self.machines[number], life: life)
+        case .turn: self.turnDue(self.machines[number], life: life)
+        case .synced: self.syncDone(self.machines[number], life: life)
+        case .retryCommit: self.retryCommit(self.machines[number], life: life)
+        case .chunk: self.chunksDue(number)
+        case .dial: self.dial(number, life: life)
+        case .flushDisk: self.machines[number].disk.files.writeBack()
+        case .functionEnds: self.functionEnded(number)
         case .appended:
-            if let (event, machine) = self.vault.end(a, self.machines) {
+            if let (event, machine) = self.vault.end(number, self.machines) {
                 self.put(event, to: machine)
             }
-        case .request, .arrival, .deadline, .retry, .health, .faultBegins, .faultEnds, .milestone:
-            self.observer?.happened(entry.kind, a, entry.b)
+        case .errand: self.errands.removeValue(forKey: number)?()
+        case .health: self.checkHealth()
+        case .request, .arrival, .deadline, .retry, .faultBegins, .faultEnds, .script:
+            self.observer?.happened(entry.kind, number)
         }
     }
 
@@ -356,8 +371,6 @@ final class World {
         }
     }
 
-    private func diskFlushed(_ machine: Machine) { machine.disk.files.writeBack() }
-
     // MARK: Effects
 
     private func perform(_ effect: consuming Effect, of machine: Machine) {
@@ -409,7 +422,7 @@ final class World {
 /// Who hears of what happens in a ``World``.
 protocol WorldObserver: AnyObject {
     /// An entry of the agenda that is not the world's own.
-    func happened(_ kind: Agenda.Kind, _ a: Int, _ b: UInt32)
+    func happened(_ kind: Agenda.Kind, _ number: Int)
     func answered(_ id: RequestID, by machine: Machine, _ answer: Answer)
     /// A machine ends a turn, of which nothing is on its disk or has left yet.
     func decided(_ machine: Machine)

@@ -10,8 +10,6 @@ import Service
 /// What is read goes to a ``VaultJudge``. Once everything is healed every restore has to end, and
 /// every archive to reach from its oldest copy to now.
 final class Archivist {
-    static let milestone: UInt32 = 17
-
     /// A table's name in a region.
     private struct Place: Equatable {
         var table: String
@@ -49,7 +47,7 @@ final class Archivist {
             places += Bank.tables.map { Place(table: $0, region: region) }
         }
         if scenario.churn != nil { places += regions.map { Place(table: Churn.table, region: $0) } }
-        self.errands = Errands(clients.world, clients, seed: plan.seed, milestone: Self.milestone)
+        self.errands = Errands(clients, seed: plan.seed)
         self.judge = VaultJudge(bank, seed: ~plan.seed)
         self.plan = plan
         self.forms = clients.forms

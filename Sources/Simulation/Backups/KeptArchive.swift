@@ -152,7 +152,7 @@ final class KeptArchive {
         self.copyWanted = nil
         for machine in chosen.map({ nodes[$0].0 }) {
             self.errands.after(self.errands.random.below(.milliseconds(50))) {
-                stores[world.name(machine.index)] =
+                stores[self.errands.world.name(machine.index)] =
                     machine.isAlive ? machine.disk.items.checkpoint() : nil
                 left -= 1
                 if left == 0 { self.found(wanted, in: stores) }

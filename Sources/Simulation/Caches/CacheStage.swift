@@ -6,8 +6,6 @@ import Service
 
 /// The caches of a run, and how clients ask through them.
 final class CacheStage {
-    static let milestone: UInt32 = 18
-
     let plan: CachePlan
     let errands: Errands
     private let clients: Clients
@@ -25,7 +23,7 @@ final class CacheStage {
         fail: @escaping (String) -> Void
     ) {
         let seed = seed ^ 0xCAC4_E5ED
-        let errands = Errands(clients.world, clients, seed: seed, milestone: Self.milestone)
+        let errands = Errands(clients, seed: seed)
         self.plan = plan
         self.errands = errands
         self.clients = clients

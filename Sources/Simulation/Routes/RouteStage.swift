@@ -19,9 +19,7 @@ public struct RouteReport: Sendable {
 
 /// The global endpoint of a run: the same ``Router`` as a gateway's, with virtual health checks.
 final class RouteStage {
-    static let milestone: UInt32 = 27
-
-    let errands: Errands
+    private let errands: Errands
     private let plan: RoutePlan
     private unowned let clients: Clients
     private let names: [String]
@@ -42,7 +40,7 @@ final class RouteStage {
             let named = Dictionary(uniqueKeysWithValues: zip(names, trips))
             return RoutedRegion(name: names[rank], rank: rank, roundTrips: named)
         }
-        self.errands = Errands(world, clients, seed: seed, milestone: Self.milestone)
+        self.errands = Errands(clients, seed: seed)
         self.plan = plan
         self.clients = clients
         self.names = names

@@ -5,9 +5,7 @@ import Service
 
 /// Who makes the table strong, and dissolves it while clients ask.
 final class StrongOperator {
-    static let milestone: UInt32 = 32
-
-    let errands: Errands
+    private let errands: Errands
     var quorum = QuorumWatch()
     private let plan: StrongPlan
     private let clients: Clients
@@ -20,7 +18,7 @@ final class StrongOperator {
     init(_ plan: StrongPlan, _ clients: Clients, seed: UInt64) {
         self.plan = plan
         self.clients = clients
-        self.errands = Errands(clients.world, clients, seed: seed, milestone: Self.milestone)
+        self.errands = Errands(clients, seed: seed)
         clients.isStrong = true
     }
 

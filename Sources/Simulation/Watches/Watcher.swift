@@ -38,9 +38,7 @@ public struct PlannedWatch: Equatable, Sendable {
 
 /// The host of a ``RuleWatch`` in virtual time.
 final class Watcher {
-    static let milestone: UInt32 = 24
-
-    let errands: Errands
+    private let errands: Errands
     /// Nil while it goes on.
     private(set) var result: (outcome: RuleWatch.Outcome, at: Instant)?
     private let at: Nanoseconds
@@ -48,7 +46,7 @@ final class Watcher {
     private var watch: RuleWatch
 
     init(_ plan: PlannedWatch, _ world: World, _ clients: Clients, seed: UInt64) {
-        self.errands = Errands(world, clients, seed: seed, milestone: Self.milestone)
+        self.errands = Errands(clients, seed: seed)
         self.at = plan.at
         self.regions = world.plan.regions.map(\.name)
         self.watch = RuleWatch(
