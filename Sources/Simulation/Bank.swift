@@ -57,8 +57,8 @@ final class Bank {
     /// Transfers that are known to have happened.
     var transferCount: Int { self.transfers.done }
 
-    init(_ world: World, _ clients: Clients, _ plan: BankPlan) {
-        self.world = world
+    init(_ plan: BankPlan, _ clients: Clients) {
+        self.world = clients.world
         self.clients = clients
         self.plan = plan
         self.tellers = (0..<plan.tellers).map { TellerSource(plan, number: $0) }

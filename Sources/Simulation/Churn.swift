@@ -64,7 +64,8 @@ final class Churn {
     /// Operations that succeeded.
     private(set) var succeeded = 0
 
-    init(_ world: World, _ clients: Clients, _ plan: ChurnPlan) {
+    init(_ plan: ChurnPlan, _ clients: Clients) {
+        let world = clients.world
         self.world = world
         self.clients = clients
         self.seen = world.machines.map { _ in 0 }

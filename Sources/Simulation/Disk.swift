@@ -38,12 +38,6 @@ final class Disk {
         try NodeStorage(self.files, self.items, owner: owner, Self.journalSettings, bug: bug)
     }
 
-    /// When set, commits fail with it and keep the batch.
-    var refusal: StoreError? {
-        get { self.files.refusal }
-        set { self.files.refusal = newValue }
-    }
-
     /// The process died; with `storage` while it committed a turn, which is then in the journal,
     /// whole or in part.
     func processDied(during storage: NodeStorage?, isWhole: Bool, _ bug: Bug?) {

@@ -99,15 +99,16 @@ final class Injector {
         if [.cache, .region, .reboot].contains(fault.kind) { self.operate?(.caches(self.inForce)) }
     }
 
-    /// Ends every fault that touches a region of the core, or all.
+    /// Ends every fault that touches a region of the core, or all, and replaces disks that failed.
     func heal(core: [Int]?) {
         for index in self.plan.indices where self.isActive[index] {
             let touched = self.plan[index].fault.regions(self.world)
             if let core, !touched.contains(where: core.contains) { continue }
             self.end(index)
         }
-        guard core == nil else { return }
-        for machine in self.world.machines where machine.hasFailed { self.replaceDisk(machine) }
+        for machine in self.world.machines where core?.contains(Int(machine.region.rank)) ?? true {
+            self.replaceDisk(machine)
+        }
     }
 
     /// What is broken now, in the order of the plan.
@@ -220,7 +221,7 @@ final class Injector {
         self.world.after(.seconds(3)) { [unowned self] in self.replaceDisk(machine) }
     }
 
-    func replaceDisk(_ machine: Machine) {
+    private func replaceDisk(_ machine: Machine) {
         guard let failure = machine.failure, !machine.isAlive else { return }
         let text = "\(self.world.name(machine.index)): disk replaced, \(failure.message)"
         self.remark?(true, text, nil)
@@ -273,15 +274,15 @@ final class Injector {
     private func refuse(_ machine: Machine, _ fault: Fault) {
         self.brokenDisks[machine.index] += 1
         if case .fullDisk = fault {
-            machine.disk.refusal = .noSpace("No space left on device")
+            machine.disk.files.refusal = .noSpace("No space left on device")
         } else {
-            machine.disk.refusal = .io("Input/output error")
+            machine.disk.files.refusal = .io("Input/output error")
         }
     }
 
     private func accept(_ machine: Machine) {
         self.brokenDisks[machine.index] -= 1
-        if self.brokenDisks[machine.index] == 0 { machine.disk.refusal = nil }
+        if self.brokenDisks[machine.index] == 0 { machine.disk.files.refusal = nil }
     }
 
     private func reslow(_ machine: Machine) {

@@ -35,6 +35,10 @@ struct Frame {
     /// Which connection of the path it came on.
     var epoch: UInt32
     var content: FrameContent
+
+    static func hello(at: Instant, epoch: UInt32) -> Frame {
+        Frame(at: at, sentAt: at, size: 0, epoch: epoch, content: .hello)
+    }
 }
 
 /// The way from one node to another: the stream that the former dials, and the link that delays
@@ -75,6 +79,24 @@ struct Path {
     var isHeld: Bool { self.holds > 0 }
     var waiting: Int { self.frames.count - self.head }
 
+    /// Whether a cut takes a frame that comes now, which the stream will not get over.
+    mutating func swallows() -> Bool {
+        if self.isCut { self.hasDropped = true }
+        return self.isCut
+    }
+
+    /// The first frame, moved out and not copied, if it is due and lies before `end`.
+    mutating func takeFrame(dueBy now: Instant, before end: Int) -> Frame? {
+        guard self.head < end, self.frames[self.head].at <= now else { return nil }
+        var frame = Frame.hello(at: now, epoch: 0)
+        swap(&frame, &self.frames[self.head])
+        self.head += 1
+        return frame
+    }
+
+    /// Nothing of the connections so far is delivered any more.
+    mutating func voidFrames() { self.floor = self.epoch + 1 }
+
     /// Drops frames that were delivered once all are.
     mutating func tidy() {
         if self.head == self.frames.count {
@@ -104,4 +126,9 @@ final class ByteStream {
     var reader: FrameReader
 
     init(ownHello: [UInt8]) { self.reader = FrameReader(ownHello: ownHello) }
+
+    func dropChunks() {
+        self.chunks = []
+        self.head = 0
+    }
 }

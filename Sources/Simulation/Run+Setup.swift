@@ -15,12 +15,11 @@ extension Run {
             var request = UpdateTableRequest(table: table)
             request.replicas = [.create(region: self.world.plan.regions[region].name)]
             if self.strong == nil { self.insist(.table(.update(request)), 0) }
-            let isThere = self.wait(.seconds(60)) {
+            let complaint = "region \(region) does not join the table"
+            let isThere = self.demand(within: .seconds(60), or: complaint) {
                 self.world.isActive(table, 0) && self.world.isActive(table, region)
             }
-            guard isThere else {
-                return self.fail(.liveness, "region \(region) does not join the table")
-            }
+            guard isThere else { return }
         }
         for region in holders where self.scenario.workload.table.calls(from: region) {
             self.makeTrigger(region)
@@ -29,19 +28,20 @@ extension Run {
         if self.scenario.churn?.keepsReceipts == true {
             for region in regions { self.insist(Receipts.setup, region) }
         }
-        let serves = self.wait(.seconds(30)) { holders.allSatisfy { self.world.serves(table, $0) } }
-        if !serves { self.fail(.liveness, "not every partition has a leader after the setup") }
+        self.demand(within: .seconds(30), or: "not every partition has a leader after the setup") {
+            holders.allSatisfy { self.world.serves(table, $0) }
+        }
     }
 
     private func openBank() {
         guard let bank = self.bank, let region = self.scenario.bank?.region else { return }
         for operation in bank.setup { self.insist(operation, region) }
-        let isMade = self.wait(.seconds(30)) {
+        let isMade = self.demand(within: .seconds(30), or: "the bank's tables are not made") {
             Bank.tables.allSatisfy {
                 self.world.isActive($0, region) && self.world.serves($0, region)
             }
         }
-        guard isMade else { return self.fail(.liveness, "the bank's tables are not made") }
+        guard isMade else { return }
         for operation in bank.deposits { self.insist(operation, region) }
     }
 

@@ -24,9 +24,10 @@ extension Run {
         request.globals = self.table.globals(at: 0).map { IndexRecord(definition: $0.definition) }
         request.stream = self.table.stream.map { $0.showsFormer ? .newAndOldImages : .newImage }
         self.insist(.table(.create(request)), 0)
-        let isMade = self.wait(.seconds(30)) { self.world.isActive(RequestForms.table, 0) }
-        guard isMade else { return self.fail(.liveness, "the table is not made") }
-        guard self.table.timeToLive != nil else { return }
+        let isMade = self.demand(within: .seconds(30), or: "the table is not made") {
+            self.world.isActive(RequestForms.table, 0)
+        }
+        guard isMade, self.table.timeToLive != nil else { return }
         let expiry = TableOptionOperation.updateTimeToLive(
             table: RequestForms.table,
             attribute: TablePlan.Names.expiry,

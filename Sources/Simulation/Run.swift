@@ -19,7 +19,7 @@ final class Run: WorldObserver {
     let world: World
     let clients: Clients
     let injector: Injector
-    private(set) var checks: CrossChecks
+    private var checks: CrossChecks
     var random: SplitMix64
     /// What went wrong, in the order in which it was seen; the first decides.
     private(set) var failures: [Failure] = []
@@ -51,12 +51,9 @@ final class Run: WorldObserver {
         self.options = options
         let seeds = scenario.seeds
         self.random = SplitMix64(seed: seeds.run)
-        self.world = World(
-            scenario.plan,
-            seed: seeds.world,
-            losesPower: scenario.losesPower,
-            adjust: { scenario.adjust(&$0, options) }
-        )
+        let world = World(scenario.plan, seed: seeds.world, losesPower: scenario.losesPower) {
+            scenario.adjust(&$0, options)
+        }
         var history: History?
         if options.keepsHistory {
             history = History(
@@ -71,22 +68,15 @@ final class Run: WorldObserver {
         self.nodeNames = scenario.plan.layout.members.map { member in
             history?.names.node(member.name) ?? NodeName(UInt32(member.id.index))
         }
-        self.clients = Clients(
-            self.world,
-            scenario.workload,
-            seed: seeds.workload,
-            history: history
-        )
-        self.injector = Injector(self.world, scenario.faults)
-        self.checks = CrossChecks(machines: self.world.machines.count)
-        self.clocks = ClockWatch(machines: self.world.machines.count)
-        self.churn = scenario.churn.map { [world = self.world, clients = self.clients] plan in
-            Churn(world, clients, plan)
-        }
-        self.bank = scenario.bank.map { [world = self.world, clients = self.clients] plan in
-            Bank(world, clients, plan)
-        }
-        self.reshaper = scenario.reshaping.map { [world = self.world] in Reshaper(world, $0) }
+        let clients = Clients(world, scenario.workload, seed: seeds.workload, history: history)
+        self.world = world
+        self.clients = clients
+        self.injector = Injector(world, scenario.faults)
+        self.checks = CrossChecks(machines: world.machines.count)
+        self.clocks = ClockWatch(machines: world.machines.count)
+        self.churn = scenario.churn.map { Churn($0, clients) }
+        self.bank = scenario.bank.map { Bank($0, clients) }
+        self.reshaper = scenario.reshaping.map { Reshaper(world, $0) }
         self.leaves = scenario.plan.regions.map { _ in 0 }
         self.isChanging = scenario.plan.regions.map { _ in false }
         self.world.observer = self
@@ -110,7 +100,7 @@ final class Run: WorldObserver {
                 if options.keepsHistory { self.fail(.cache, $0) }
             }
         }
-        self.watcher = scenario.watch.map { Watcher($0, self.world, self.clients, seed: seeds.run) }
+        self.watcher = scenario.watch.map { Watcher($0, clients, seed: seeds.run) }
         self.strong = scenario.strong.map { StrongOperator($0, self.clients, seed: seeds.run) }
         self.injector.operate = { [unowned self] order in self.operate(order) }
     }
@@ -130,6 +120,17 @@ final class Run: WorldObserver {
         self.setUp()
         self.openArchives()
         guard !self.isBroken else { return }
+        self.endure()
+        guard !self.isBroken, !self.options.endsWithFaults else { return }
+        guard !self.scenario.denies || !self.world.hasLostReplica else { return }
+        self.live()
+        guard !self.isBroken else { return }
+        self.agree()
+        if !self.isBroken { self.phase = .done }
+    }
+
+    /// Clients ask while things break.
+    private func endure() {
         self.phase = .safety
         self.clientsBegan = self.world.now
         self.world.planHealthCheck()
@@ -151,12 +152,6 @@ final class Run: WorldObserver {
         while let watcher, watcher.result == nil, !self.isBroken {
             self.advance(by: RuleWatch.pause)
         }
-        guard !self.isBroken, !self.options.endsWithFaults else { return }
-        guard !self.scenario.denies || !self.world.hasLostReplica else { return }
-        self.live()
-        guard !self.isBroken else { return }
-        self.agree()
-        if !self.isBroken { self.phase = .done }
     }
 
     /// Lets time pass until the end of the span, or until something is wrong.
@@ -177,6 +172,19 @@ final class Run: WorldObserver {
             self.advance(by: step)
         }
         return true
+    }
+
+    /// Waits for what has to come about; else the run fails, with the complaint.
+    @discardableResult
+    func demand(
+        within limit: Nanoseconds,
+        every step: Nanoseconds = .milliseconds(20),
+        or complaint: String,
+        _ holds: () -> Bool
+    ) -> Bool {
+        if self.wait(limit, every: step, until: holds) { return true }
+        self.fail(.liveness, complaint)
+        return false
     }
 
     // MARK: Operators
@@ -259,7 +267,6 @@ final class Run: WorldObserver {
         self.archivist?.rest()
         let core = self.drawCore()
         self.injector.heal(core: core)
-        self.repairDisks(core)
         let names = core.map { self.world.plan.regions[$0].name }.joined(separator: ", ")
         self.remark(true, "faults are frozen; healed: \(names)")
         guard self.awaitSurvivor() else { return }
@@ -269,44 +276,31 @@ final class Run: WorldObserver {
         let active = holders.filter(
             workload.regions.map { workload.asked(by: $0, after: .max) }.contains
         )
-        let serves = self.wait(self.scenario.patience, every: .milliseconds(100)) {
+        let (patience, step) = (self.scenario.patience, Nanoseconds.milliseconds(100))
+        let inTime = "within \(patience.seconds) after the faults were healed there"
+        var complaint = "\(names): requests do not succeed \(inTime)"
+        let serves = self.demand(within: patience, every: step, or: complaint) {
             let unserved = active.filter { self.clients.servedAt[$0] <= began }
             // At a low rate the clients of a region may not have a turn for all that time.
             if self.world.now.since(began) > .seconds(10) { unserved.forEach(self.clients.read) }
             return unserved.isEmpty
                 && holders.allSatisfy { self.world.serves(RequestForms.table, $0) }
         }
-        guard serves else {
-            return self.fail(
-                .liveness,
-                "\(names): requests do not succeed within \(self.scenario.patience.seconds) "
-                    + "after the faults were healed there"
-            )
-        }
+        guard serves else { return }
         // While clients go on: whoever waits for a quiet moment to catch up never gets one.
-        let isFilled = self.wait(self.scenario.patience, every: .milliseconds(100)) {
+        complaint = "\(names): copies are not filled within \(patience.seconds) while clients write"
+        let isFilled = self.demand(within: patience, every: step, or: complaint) {
             core.allSatisfy(self.world.isFilled)
         }
-        guard isFilled else {
-            return self.fail(
-                .liveness,
-                "\(names): copies are not filled within \(self.scenario.patience.seconds) "
-                    + "while clients write"
-            )
-        }
+        guard isFilled else { return }
         self.clients.stop()
-        _ = self.wait(.seconds(20), every: .milliseconds(100)) { self.clients.waitingCount == 0 }
+        _ = self.wait(.seconds(20), every: step) { self.clients.waitingCount == 0 }
         self.clients.abandonAll()
-        let isPassedOn = self.wait(self.scenario.patience, every: .milliseconds(100)) {
+        complaint = "\(names): acknowledged writes are not in all of these regions \(inTime)"
+        let isPassedOn = self.demand(within: patience, every: step, or: complaint) {
             self.world.backlog(among: core) == 0
         }
-        guard isPassedOn else {
-            return self.fail(
-                .liveness,
-                "\(names): acknowledged writes are not in all of these regions within "
-                    + "\(self.scenario.patience.seconds) after the faults were healed there"
-            )
-        }
+        guard isPassedOn else { return }
         self.checkIndexes(in: holders)
     }
 
@@ -324,13 +318,6 @@ final class Run: WorldObserver {
             return all
         }
         return core.sorted()
-    }
-
-    private func repairDisks(_ regions: [Int]) {
-        for machine in self.world.machines
-        where regions.contains(Int(machine.region.rank)) && machine.hasFailed {
-            self.injector.replaceDisk(machine)
-        }
     }
 
     // MARK: Agreement
@@ -511,7 +498,7 @@ final class Run: WorldObserver {
 
     func started(_ machine: Machine) {
         self.world.camera?.note(.starts, node: machine.index, at: self.world.now)
-        if self.world.camera != nil { self.showStored(machine) }
+        self.showStored(machine)
         self.checkStored(machine)
         self.injector.tellPermission(to: machine)
         let paused = self.injector.pausedDestinations(of: Int(machine.region.rank))

@@ -41,15 +41,9 @@ extension World {
             return
         }
         self.trace.note(self.now, machine.index, .started, UInt64(machine.incarnation))
-        self.agenda.plan(
-            .tick,
-            machine.index,
-            machine.life,
-            at: self.now + self.turnRandom.below(NodeTiming.tick)
-        )
-        for to in self.machines.indices where to != machine.index {
-            self.dialSoon(self.place(machine.index, to), .zero)
-        }
+        let firstTick = self.now + self.turnRandom.below(NodeTiming.tick)
+        self.agenda.plan(.tick, machine.index, machine.life, at: firstTick)
+        self.dialAll(from: machine)
         self.observer?.started(machine)
     }
 
@@ -85,11 +79,7 @@ extension World {
         machine.isSyncing = false
         machine.busyUntil = .zero
         let isWhole = wasSyncing && self.diskRandom.chance(1, outOf: 2)
-        machine.disk.processDied(
-            during: wasSyncing ? process.storage : nil,
-            isWhole: isWhole,
-            bug
-        )
+        machine.disk.processDied(during: wasSyncing ? process.storage : nil, isWhole: isWhole, bug)
         if death == .power { machine.disk.powerLost() }
         for other in self.machines.indices where other != machine.index {
             // What left before may still arrive; what was on its way here is gone.
@@ -102,9 +92,8 @@ extension World {
     /// The sender of a stream died, so nobody dials again.
     private func closeStream(_ place: Int) {
         self.paths[place].isOpen = false
-        guard let wire = self.paths[place].wire else { return }
         // Bytes that were written are read still; only the turn's own are lost.
-        wire.outbound = []
+        self.paths[place].wire?.outbound = []
     }
 
     /// Replaces the disk of a dead machine by an empty one.
@@ -154,9 +143,8 @@ extension World {
         self.uptimeLead = uptime &- self.now.nanoseconds
         self.sleep(away)
         for place in self.paths.indices {
-            self.paths[place].floor = self.paths[place].epoch + 1
-            self.paths[place].wire?.chunks = []
-            self.paths[place].wire?.head = 0
+            self.paths[place].voidFrames()
+            self.paths[place].wire?.dropChunks()
         }
     }
 

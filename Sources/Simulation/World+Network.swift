@@ -16,10 +16,7 @@ extension World {
         let place = self.place(from, to)
         guard self.paths[place].isOpen else { return }
         self.camera?.messages.sent(content, place, from: from, to: to, at: self.now)
-        guard !self.paths[place].isCut else {
-            self.paths[place].hasDropped = true
-            return
-        }
+        if self.paths[place].swallows() { return }
         if self.filter != nil || self.ambush != nil, let message = content.message {
             guard self.filter?(message, from, to) ?? true,
                 self.ambush?.passes(message, from: from) ?? true
@@ -48,13 +45,12 @@ extension World {
         self.enqueue(frame, place)
     }
 
-    func enqueue(_ frame: consuming Frame, _ place: Int) {
+    private func enqueue(_ frame: consuming Frame, _ place: Int) {
         let at = frame.at
         self.paths[place].frames.append(frame)
         self.counts.frames += 1
         guard !self.paths[place].isPlanned else { return }
-        self.paths[place].isPlanned = true
-        self.agenda.plan(.frame, place, at: max(at, self.paths[place].stalledUntil))
+        self.planFrames(place, at: at)
     }
 
     /// The first frames of a path are due: those that are go into one turn, as one read of a
@@ -62,8 +58,7 @@ extension World {
     func framesDue(_ place: Int) {
         self.paths[place].isPlanned = false
         let machine = self.machines[self.receiver(of: place)]
-        let stalled = self.paths[place].stalledUntil
-        if stalled > self.now { return self.planFrames(place) }
+        if self.paths[place].stalledUntil > self.now { return self.planFrames(place) }
         // Goes on when the path is let go.
         guard !self.paths[place].isHeld else { return }
         var end = self.paths[place].frames.count
@@ -71,15 +66,8 @@ extension World {
             let piece = 1 + Int(self.networkRandom.below(UInt64(Self.pieceMax)))
             end = min(end, self.paths[place].head + piece)
         }
-        while self.paths[place].head < end {
-            let head = self.paths[place].head
-            let at = self.paths[place].frames[head].at
-            guard at <= self.now else { break }
-            // Moved out, not copied.
-            var frame = Frame(at: at, sentAt: at, size: 0, epoch: 0, content: .hello)
-            swap(&frame, &self.paths[place].frames[head])
-            self.paths[place].head += 1
-            self.deliver(consume frame, place, machine)
+        while let frame = self.paths[place].takeFrame(dueBy: self.now, before: end) {
+            self.deliver(frame, place, machine)
         }
         self.paths[place].tidy()
         if self.paths[place].waiting == 0 { self.paths[place].isCatchingUp = false }
@@ -88,14 +76,16 @@ extension World {
     }
 
     private func planFrames(_ place: Int) {
-        guard !self.paths[place].isPlanned,
-            self.paths[place].head < self.paths[place].frames.count
-        else { return }
-        self.paths[place].isPlanned = true
+        guard !self.paths[place].isPlanned, self.paths[place].waiting > 0 else { return }
         // What is held back may be long due.
         var next = max(self.paths[place].frames[self.paths[place].head].at, self.now)
         if self.paths[place].isCatchingUp { next = max(next, self.now + Self.loopback) }
-        self.agenda.plan(.frame, place, at: max(next, self.paths[place].stalledUntil))
+        self.planFrames(place, at: next)
+    }
+
+    private func planFrames(_ place: Int, at: Instant) {
+        self.paths[place].isPlanned = true
+        self.agenda.plan(.frame, place, at: max(at, self.paths[place].stalledUntil))
     }
 
     private func deliver(_ frame: consuming Frame, _ place: Int, _ machine: Machine) {
@@ -107,10 +97,7 @@ extension World {
             machine.inbox.append(.heard(sender))
             return
         }
-        guard !self.paths[place].isCut else {
-            self.paths[place].hasDropped = true
-            return
-        }
+        if self.paths[place].swallows() { return }
         self.camera?.messages.arrived(place, sentAt: frame.sentAt, at: self.now)
         switch frame.content {
         case .hello: break
@@ -137,6 +124,12 @@ extension World {
         let life = self.machines[self.sender(of: place)].life
         let at = self.now + wait + self.networkRandom.below(.milliseconds(1))
         self.agenda.plan(.dial, place, life, at: at)
+    }
+
+    func dialAll(from machine: Machine) {
+        for to in self.machines.indices where to != machine.index {
+            self.dialSoon(self.place(machine.index, to), .zero)
+        }
     }
 
     func dial(_ place: Int, life: UInt32) {
@@ -174,17 +167,10 @@ extension World {
 
     /// The hello passes at once, whatever the link does to frames: it goes in front of them.
     func hello(_ place: Int, _ at: Instant) {
-        let frame = Frame(
-            at: at,
-            sentAt: at,
-            size: 0,
-            epoch: self.paths[place].epoch,
-            content: .hello
-        )
+        let frame = Frame.hello(at: at, epoch: self.paths[place].epoch)
         guard self.paths[place].waiting > 0 else { return self.enqueue(frame, place) }
         self.paths[place].frames.insert(frame, at: self.paths[place].head)
-        self.paths[place].isPlanned = true
-        self.agenda.plan(.frame, place, at: max(at, self.paths[place].stalledUntil))
+        self.planFrames(place, at: at)
     }
 
     func hello(of node: Int) -> [UInt8] {
@@ -199,12 +185,9 @@ extension World {
     func breakStream(_ place: Int, voidsFrames: Bool) {
         guard self.paths[place].isOpen else { return }
         self.paths[place].isOpen = false
-        if voidsFrames { self.paths[place].floor = self.paths[place].epoch + 1 }
-        if let wire = self.paths[place].wire {
-            wire.outbound = []
-            wire.chunks = []
-            wire.head = 0
-        }
+        if voidsFrames { self.paths[place].voidFrames() }
+        self.paths[place].wire?.outbound = []
+        self.paths[place].wire?.dropChunks()
         let sender = self.machines[self.sender(of: place)]
         guard sender.isAlive else { return }
         let receiver = NodeID(UInt16(self.receiver(of: place)))
@@ -227,6 +210,7 @@ extension World {
 
     /// Healing a cut that swallowed something starts the stream anew.
     func heal(_ place: Int) {
+        precondition(self.paths[place].isCut, "only what is cut is healed")
         self.paths[place].cuts -= 1
         guard !self.paths[place].isCut, self.paths[place].hasDropped else { return }
         self.paths[place].hasDropped = false
@@ -252,6 +236,7 @@ extension World {
 
     /// What was held back arrives, piece by piece.
     func letGo(_ place: Int) {
+        precondition(self.paths[place].isHeld, "only what is held is let go")
         self.paths[place].holds -= 1
         guard !self.paths[place].isHeld else { return }
         self.paths[place].isCatchingUp = self.paths[place].waiting > 0

@@ -4,9 +4,6 @@ import Primitives
 /// Frames as bytes: written at the end of a turn, read in pieces of any size, cut by the reader
 /// that the real host uses.
 extension World {
-    /// Bytes that may wait in one connection; beyond that it breaks.
-    static let bytesMax = 64 << 20
-
     func write(_ content: FrameContent, _ place: Int) {
         guard let wire = self.paths[place].wire else { return }
         guard let message = self.message(of: content) else { return }

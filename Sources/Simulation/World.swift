@@ -141,7 +141,11 @@ final class World {
         Disk(losesPower: self.losesPower, seed: self.now.nanoseconds &+ UInt64(index))
     }
 
-    func place(_ from: Int, _ to: Int) -> Int { from * self.machines.count + to }
+    /// Of the path from one node to another.
+    func place(_ from: Int, _ to: Int) -> Int {
+        precondition(to < self.machines.count, "it would be a path of the next sender")
+        return from * self.machines.count + to
+    }
 
     func sender(of place: Int) -> Int { place / self.machines.count }
     func receiver(of place: Int) -> Int { place % self.machines.count }
@@ -276,7 +280,7 @@ final class World {
             return self.finishTurn(machine, process)
         }
         guard process.storage.pendingBytes > 0 else { return self.finishTurn(machine, process) }
-        if machine.disk.refusal == nil, let delay = self.syncDelay(machine) {
+        if machine.disk.files.refusal == nil, let delay = self.syncDelay(machine) {
             machine.isSyncing = true
             self.agenda.plan(.synced, machine.index, machine.life, at: self.now + delay)
             return
@@ -366,9 +370,7 @@ final class World {
         self.finishTurn(machine, process)
         guard machine.isSuspended, machine.life == life else { return }
         machine.isSuspended = false
-        for to in self.machines.indices where to != machine.index {
-            self.dialSoon(self.place(machine.index, to), .zero)
-        }
+        self.dialAll(from: machine)
     }
 
     // MARK: Effects

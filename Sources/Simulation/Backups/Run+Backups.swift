@@ -8,8 +8,9 @@ extension Run {
     func openArchives() {
         guard let archivist = self.archivist, !self.isBroken else { return }
         archivist.open()
-        guard !self.wait(.seconds(30), until: { archivist.isOpen }) else { return }
-        self.fail(.liveness, "the table is not copied after the setup")
+        self.demand(within: .seconds(30), or: "the table is not copied after the setup") {
+            archivist.isOpen
+        }
     }
 
     /// Everything is healed.

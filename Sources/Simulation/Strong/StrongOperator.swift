@@ -110,9 +110,8 @@ extension Run {
     /// Waits until a strong table that is dissolved is left to one region; false if it never is.
     func awaitSurvivor() -> Bool {
         guard let strong else { return true }
-        if !self.wait(self.scenario.patience, until: { strong.lastHolders != nil }) {
-            self.fail(.liveness, "the table is not dissolved after the faults were healed")
-        }
+        let complaint = "the table is not dissolved after the faults were healed"
+        self.demand(within: self.scenario.patience, or: complaint) { strong.lastHolders != nil }
         return !self.isBroken
     }
 }

@@ -45,7 +45,8 @@ final class Watcher {
     private let regions: [String]
     private var watch: RuleWatch
 
-    init(_ plan: PlannedWatch, _ world: World, _ clients: Clients, seed: UInt64) {
+    init(_ plan: PlannedWatch, _ clients: Clients, seed: UInt64) {
+        let world = clients.world
         self.errands = Errands(clients, seed: seed)
         self.at = plan.at
         self.regions = world.plan.regions.map(\.name)
