@@ -12,14 +12,6 @@ public struct BankPlan: Equatable, Sendable {
     public var tellers: Int
     /// Between two things that one teller does, on average.
     public var pause: Nanoseconds
-
-    public init(seed: UInt64, region: Int, places: Int, tellers: Int, pause: Nanoseconds) {
-        self.seed = seed
-        self.region = region
-        self.places = places
-        self.tellers = tellers
-        self.pause = pause
-    }
 }
 
 extension Swarm {
@@ -28,7 +20,7 @@ extension Swarm {
         let isDrawn = self.random.chance(1, outOf: 3)
         let bank = BankPlan(
             seed: self.random.next(),
-            region: Int(self.random.below(UInt64(plan.regions.count))),
+            region: self.region(plan),
             places: Int(self.spread(4, 40)),
             tellers: Int(self.spread(1, 16)),
             pause: self.spread(5_000_000, 500_000_000)
@@ -40,9 +32,7 @@ extension Swarm {
         case .transactions: return bank
         }
     }
-}
 
-extension Swarm {
     /// Of the clients of the first table, in one seed of three.
     mutating func transactPercent(_ requests: Requests) -> UInt64 {
         let isDrawn = self.random.chance(1, outOf: 3)
@@ -82,7 +72,7 @@ struct TellerSource {
 
     mutating func pause() -> Nanoseconds { 1 + self.random.below(2 * self.plan.pause) }
 
-    mutating func number(below bound: Int) -> Int { Int(self.random.below(UInt64(bound))) }
+    mutating func number(below bound: Int) -> Int { self.random.number(below: bound) }
 
     mutating func step() -> TellerStep {
         let all = 2 * self.plan.places

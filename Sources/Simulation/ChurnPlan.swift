@@ -74,7 +74,7 @@ struct ChurnSource {
     }
 
     /// A number for the machine that is asked, and for what is to be set.
-    mutating func number(below bound: Int) -> Int { Int(self.random.below(UInt64(bound))) }
+    mutating func number(below bound: Int) -> Int { self.random.number(below: bound) }
 
     mutating func step(exists: Bool, own: Int, regions: Int) -> ChurnStep {
         let place = self.random.below(24)

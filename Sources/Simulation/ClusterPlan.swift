@@ -109,6 +109,16 @@ public struct ClusterPlan: Equatable, Sendable {
         } + self.spares.map(\.region)
     }
 
+    func nodes(in region: Int) -> [Int] {
+        self.regionOfNode.enumerated().filter { $0.element == region }.map(\.offset)
+    }
+
+    mutating func liftBandwidths() {
+        for from in self.links.indices {
+            for to in self.links.indices { self.links[from][to].bandwidth = nil }
+        }
+    }
+
     /// By number.
     public var nodeNames: [String] { self.layout.members.map(\.name) }
 

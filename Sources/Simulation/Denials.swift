@@ -8,7 +8,7 @@ extension Swarm {
         guard given.denies, regions.count > 1 else { return }
         // Days may pass in them, and the permission is to come back in time.
         scenario.faults.removeAll { [.sleep, .reboot].contains($0.fault.kind) }
-        var swarm = Swarm(random: SplitMix64(seed: scenario.seed ^ 0xDE_41A1))
+        var swarm = Swarm(seed: scenario.seed ^ 0xDE_41A1)
         let gap = swarm.spread(.milliseconds(500), .seconds(10))
         var at = swarm.random.below(min(gap, scenario.duration / 2 + 1))
         for _ in 0..<200 where at < scenario.duration {

@@ -146,9 +146,9 @@ final class DiskFiles: SegmentFiles {
     /// Lets a bit rot somewhere in what was written.
     func rot(_ random: inout SplitMix64) -> Bool {
         guard !self.files.isEmpty else { return false }
-        let place = Int(random.below(UInt64(self.files.count)))
+        let place = random.number(below: self.files.count)
         guard self.files[place].end > 0 else { return false }
-        let offset = Int(random.below(UInt64(self.files[place].end)))
+        let offset = random.number(below: self.files[place].end)
         self.files[place].bytes[offset] ^= 1 << UInt8(random.below(8))
         return true
     }

@@ -17,7 +17,7 @@ final class DiskItems: ItemStore {
 
     init(seed: UInt64) {
         self.random = SplitMix64(seed: seed)
-        self.commitsOfFlush = [20, 200, 2_000][Int(self.random.below(3))]
+        self.commitsOfFlush = self.random.one(of: [20, 200, 2_000])
     }
 
     // MARK: The host

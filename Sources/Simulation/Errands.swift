@@ -20,8 +20,6 @@ final class Errands {
     /// What a wall clock shows that is right.
     var now: WallTime { WallTime(nanoseconds: self.world.exactTime) }
 
-    func number(below bound: Int) -> Int { Int(self.random.below(UInt64(bound))) }
-
     func after(_ span: Nanoseconds, _ errand: @escaping () -> Void) {
         self.world.after(span, errand)
     }
@@ -32,10 +30,9 @@ final class Errands {
         in region: Int,
         _ done: @escaping (Result<OperationResponse, ServiceError>?) -> Void
     ) {
-        let machines = self.world.machines(in: region)
         var waiting = Optional(done)
         self.after(Self.patience) { waiting.take()?(nil) }
-        let machine = machines[self.number(below: machines.count)]
+        let machine = self.random.one(of: self.world.machines(in: region))
         self.clients.administer(operation, at: machine) { [unowned self] answer in
             // Between two turns, and not at once where the node is dead.
             self.after(.milliseconds(machine.isAlive ? 1 : 20)) {

@@ -61,7 +61,7 @@ struct FunctionStage {
         switch self.random.below(20) {
         case 0: answer = .failed("a function fails")
         case 1 where call.function == Self.careful:
-            let place = Int(self.random.below(UInt64(changes.count)))
+            let place = self.random.number(below: changes.count)
             answer = .done(failures: [changes[place].sequence], state: nil)
         default: break
         }

@@ -17,7 +17,7 @@ public struct ReshapePlan: Equatable, Sendable {
 extension Swarm {
     /// In one seed of three, unless it is asked for.
     static func reshaping(seed: UInt64, _ given: Given) -> ReshapePlan? {
-        var swarm = Swarm(random: SplitMix64(seed: seed ^ 0x5B11_7AD5))
+        var swarm = Swarm(seed: seed ^ 0x5B11_7AD5)
         let isDrawn = swarm.random.chance(1, outOf: 3) && given.faults == .swarm
         guard given.reshapes ?? isDrawn else { return nil }
         return ReshapePlan(
@@ -82,10 +82,10 @@ final class Reshaper {
     private func order(_ map: PartitionMap, in region: Int) -> Reshaping? {
         guard !map.tables.isEmpty else { return nil }
         // The first table is that of the clients.
-        let table = self.random.chance(1, outOf: 3) ? 0 : self.number(below: map.tables.count)
+        let table = self.random.chance(1, outOf: 3) ? 0 : self.random.number(below: map.tables.count)
         let partitions = map.tables[table].partitions
-        let place = self.number(below: partitions.count)
-        let isCrowded = self.number(below: self.plan.partitionsMax - 1) < partitions.count - 1
+        let place = self.random.number(below: partitions.count)
+        let isCrowded = self.random.number(below: self.plan.partitionsMax - 1) < partitions.count - 1
         if isCrowded,
             partitions.count >= 2 * self.plan.partitionsMax || self.random.chance(3, outOf: 4)
         {
@@ -106,11 +106,9 @@ final class Reshaper {
         guard !keys.isEmpty, self.random.chance(3, outOf: 4) else {
             return KeyBoundary(range.first + self.random.below(max(1, range.last - range.first)))
         }
-        let boundary = KeyBoundary(key: keys[self.number(below: keys.count)])
+        let boundary = KeyBoundary(key: self.random.one(of: keys))
         return self.random.chance(2, outOf: 3) ? boundary : KeyBoundary(boundary.token)
     }
-
-    private func number(below limit: Int) -> Int { Int(self.random.below(UInt64(limit))) }
 }
 
 extension World {

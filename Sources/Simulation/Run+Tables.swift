@@ -93,7 +93,7 @@ extension Run {
             return
         }
         self.isChangingIndexes = true
-        let order = orders[Int(self.random.below(UInt64(orders.count)))]
+        let order = self.random.one(of: orders)
         var request = UpdateTableRequest(table: RequestForms.table)
         request.indexUpdates = [order.update]
         self.clients.administer(.table(.update(request)), at: order.machine) { [unowned self] _ in

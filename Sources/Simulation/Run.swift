@@ -220,7 +220,7 @@ final class Run: WorldObserver {
         }
         self.isChanging[region] = true
         guard !others.isEmpty else { return self.changeLater(region) }
-        let machine = others[Int(self.random.below(UInt64(others.count)))]
+        let machine = self.random.one(of: others)
         // A copy of the catalog may be old: only what all of them show has happened.
         let isDone = others.allSatisfy { machine in
             let tables = machine.process!.loop.node.status(now: self.world.uptime).tables
@@ -311,7 +311,7 @@ final class Run: WorldObserver {
         var core = all.filter { _ in self.random.chance(2, outOf: 3) }
         let active = self.scenario.workload.regions
         if !core.contains(where: active.contains) {
-            core.append(active[Int(self.random.below(UInt64(active.count)))])
+            core.append(self.random.one(of: active))
         }
         // One region of a strong table cannot serve, and it takes all of them to dissolve it.
         if let strong = self.scenario.strong, core.count < 2 || strong.dissolvesAt != nil {

@@ -5,7 +5,7 @@ extension Swarm {
     /// In one seed of five, unless it is asked for: too little for the clients' rate, or just so
     /// much that hot keys and other regions' changes have to wait.
     static func capacity(_ scenario: Scenario, _ given: Given) -> CapacityScale? {
-        var swarm = Swarm(random: SplitMix64(seed: scenario.seed ^ 0xCA9A_C177))
+        var swarm = Swarm(seed: scenario.seed ^ 0xCA9A_C177)
         let isDrawn = swarm.random.chance(1, outOf: 5) && given.faults == .swarm
         guard given.throttles ?? isDrawn else { return nil }
         // A new table on demand takes 4,000 writes a second: one is 250 millionths of that.

@@ -106,7 +106,7 @@ extension ChurnPlan {
     }
 
     init(json: JSONValue) throws(ScenarioError) {
-        guard let seed = json["seed"]?.string.flatMap({ UInt64($0) }),
+        guard let seed = json.seed,
             let pause = json["pause"]?.uint64, pause > 0, let operators = json["operators"]?.int,
             (1...16).contains(operators)
         else {
@@ -128,7 +128,7 @@ extension BankPlan {
     }
 
     init(json: JSONValue, regions: Int) throws(ScenarioError) {
-        guard let seed = json["seed"]?.string.flatMap({ UInt64($0) }),
+        guard let seed = json.seed,
             let region = json["region"]?.int, (0..<regions).contains(region),
             let places = json["places"]?.int, (2...50).contains(places),
             let tellers = json["tellers"]?.int, (1...1_000).contains(tellers),
@@ -153,7 +153,7 @@ extension ReshapePlan {
     }
 
     init(json: JSONValue) throws(ScenarioError) {
-        guard let seed = json["seed"]?.string.flatMap({ UInt64($0) }),
+        guard let seed = json.seed,
             let pause = json["pause"]?.uint64, pause > 0,
             let partitionsMax = json["partitionsMax"]?.int, (2...64).contains(partitionsMax)
         else {

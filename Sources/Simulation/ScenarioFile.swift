@@ -42,17 +42,18 @@ extension Scenario {
         guard json["format"]?.uint64 == Self.format else {
             throw ScenarioError("the scenario's format is not \(Self.format)")
         }
-        guard let seed = json["seed"]?.string.flatMap({ UInt64($0) }) else {
+        guard let seed = json.seed else {
             throw ScenarioError("\"seed\" must be a number in quotes")
         }
         guard let plan = json["plan"], let workload = json["workload"] else {
             throw ScenarioError("a scenario needs \"plan\" and \"workload\"")
         }
         let cluster = try ClusterPlan(json: plan)
+        let regions = cluster.regions.count
         self.init(
             seed: seed,
             plan: cluster,
-            workload: try WorkloadPlan(json: workload, regions: cluster.regions.count),
+            workload: try WorkloadPlan(json: workload, regions: regions),
             duration: try json.number("duration")
         )
         self.patience = json["patience"]?.uint64 ?? self.patience
@@ -66,22 +67,12 @@ extension Scenario {
                 throw ScenarioError("\"capacity\" must be like \"x0.01\"")
             }
         }
-        if let backups = json["backups"] {
-            self.backups = try BackupPlan(json: backups, regions: cluster.regions.count)
-        }
-        if let watch = json["watch"] { self.watch = try PlannedWatch(json: watch) }
-        if let caches = json["caches"] {
-            self.caches = try CachePlan(json: caches, regions: cluster.regions.count)
-        }
-        if let routes = json["routes"] {
-            self.routes = try RoutePlan(json: routes, regions: cluster.regions.count)
-        }
-        if let strong = json["strong"] {
-            self.strong = try StrongPlan(json: strong, regions: cluster.regions.count)
-        }
-        if let bank = json["bank"] {
-            self.bank = try BankPlan(json: bank, regions: cluster.regions.count)
-        }
+        if let plan = json["backups"] { self.backups = try BackupPlan(json: plan, regions: regions) }
+        if let plan = json["watch"] { self.watch = try PlannedWatch(json: plan) }
+        if let plan = json["caches"] { self.caches = try CachePlan(json: plan, regions: regions) }
+        if let plan = json["routes"] { self.routes = try RoutePlan(json: plan, regions: regions) }
+        if let plan = json["strong"] { self.strong = try StrongPlan(json: plan, regions: regions) }
+        if let plan = json["bank"] { self.bank = try BankPlan(json: plan, regions: regions) }
         for (index, fault) in (json["faults"]?.array ?? []).enumerated() {
             do throws(ScenarioError) {
                 self.faults.append(try PlannedFault(json: fault, cluster))
@@ -93,6 +84,9 @@ extension Scenario {
 }
 
 extension JSONValue {
+    /// In quotes, since not every reader of JSON keeps 64 bits.
+    var seed: UInt64? { self["seed"]?.string.flatMap { UInt64($0) } }
+
     func number(_ name: String) throws(ScenarioError) -> UInt64 {
         guard let value = self[name]?.uint64 else {
             throw ScenarioError("\"\(name)\" must be a number")

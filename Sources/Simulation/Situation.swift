@@ -57,7 +57,7 @@ extension Swarm {
                 swarm.regionPair(plan).map { .pauseReplication(from: $0.0, to: $0.1) }
             }
         case .leaderless:
-            let region = Int(self.random.below(UInt64(scenario.plan.regions.count)))
+            let region = self.region(scenario.plan)
             let nodes = scenario.plan.nodes(in: region)
             let at = self.random.below(scenario.duration / 8)
             // Streams stand: one that is made anew would tell senders to try again.
@@ -81,9 +81,7 @@ extension Swarm {
     private mutating func bendToRefill(_ scenario: inout Scenario, _ given: Given) {
         scenario.plan.partitionsPerTable = 1
         self.spreadZones(&scenario.plan)
-        for from in scenario.plan.links.indices {
-            for to in scenario.plan.links.indices { scenario.plan.links[from][to].bandwidth = nil }
-        }
+        scenario.plan.liftBandwidths()
         scenario.logRetained = 20
         scenario.workload.rate = given.rate ?? 400
         scenario.workload.clientsPerRegion = 64
@@ -109,9 +107,8 @@ extension Swarm {
         // Of the many links between regions, several at a time.
         for _ in 0..<(situation == .lateWord ? 4 : 1) {
             // Some outlast the patience of a node that has handed work over.
-            self.recur(in: &scenario, .seconds(2), .seconds(situation == .lostTable ? 8 : 5)) {
-                swarm,
-                plan in
+            let longest = Nanoseconds.seconds(situation == .lostTable ? 8 : 5)
+            self.recur(in: &scenario, .seconds(2), longest) { swarm, plan in
                 let from = swarm.node(plan)
                 let others = plan.regionOfNode.indices.filter {
                     $0 != from
@@ -148,11 +145,5 @@ extension Swarm {
             }
             at += lasts + self.random.below(shortest)
         }
-    }
-}
-
-extension ClusterPlan {
-    fileprivate func nodes(in region: Int) -> [Int] {
-        self.regionOfNode.indices.filter { self.regionOfNode[$0] == region }
     }
 }

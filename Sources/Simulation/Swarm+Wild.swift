@@ -30,11 +30,7 @@ extension Swarm {
             let largest: UInt64 = scenario.workload.table.hasLocals ? 190_000 : 390_000
             scenario.workload.padding = Int(self.spread(50_000, largest))
             scenario.workload.rate = self.spread(2, 12)
-            for from in scenario.plan.links.indices {
-                for to in scenario.plan.links.indices {
-                    scenario.plan.links[from][to].bandwidth = nil
-                }
-            }
+            scenario.plan.liftBandwidths()
         default: break
         }
         guard given.faults == .swarm else { return }

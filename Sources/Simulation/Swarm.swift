@@ -75,17 +75,19 @@ public struct Swarm: Sendable {
 
     var random: SplitMix64
 
+    init(seed: UInt64) { self.random = SplitMix64(seed: seed) }
+
     public static func scenario(seed: UInt64, _ given: Given) -> Scenario {
-        var swarm = Swarm(random: SplitMix64(seed: seed ^ 0x5EED_0F57_A7E5))
+        var swarm = Swarm(seed: seed ^ 0x5EED_0F57_A7E5)
         return swarm.draw(seed, given)
     }
 
     private mutating func draw(_ seed: UInt64, _ given: Given) -> Scenario {
         // Every concern draws from a generator of its own.
-        var plans = Swarm(random: SplitMix64(seed: self.random.next()))
-        var loads = Swarm(random: SplitMix64(seed: self.random.next()))
-        var faults = Swarm(random: SplitMix64(seed: self.random.next()))
-        var bends = Swarm(random: SplitMix64(seed: seed ^ 0x517A_7104))
+        var plans = self.fork()
+        var loads = self.fork()
+        var faults = self.fork()
+        var bends = Swarm(seed: seed ^ 0x517A_7104)
         let situation = bends.situation(given)
         let plan =
             given.plan ?? situation.map { plans.plan(for: $0) }
@@ -108,20 +110,20 @@ public struct Swarm: Sendable {
         scenario.losesPower = kinds.contains(.power)
         scenario.faults = faults.faults(kinds, scenario)
         // Drawn last, one after another: seeds that have none of it are as without it.
-        var tables = Swarm(random: SplitMix64(seed: self.random.next()))
+        var tables = self.fork()
         scenario.workload.table = tables.table(given.tables, given.duration)
-        var wide = Swarm(random: SplitMix64(seed: self.random.next()))
+        var wide = self.fork()
         scenario.workload.wide = wide.wide(given.requests)
-        var churn = Swarm(random: SplitMix64(seed: self.random.next()))
+        var churn = self.fork()
         scenario.churn = churn.churn(given.tables)
-        var late = Swarm(random: SplitMix64(seed: self.random.next()))
+        var late = self.fork()
         if given.faults == .swarm { scenario.faults += late.lateFaults(scenario) }
-        var bank = Swarm(random: SplitMix64(seed: self.random.next()))
+        var bank = self.fork()
         scenario.bank = bank.bank(given.requests, plan)
         scenario.workload.wide.transactPercent = bank.transactPercent(given.requests)
-        var texts = Swarm(random: SplitMix64(seed: self.random.next()))
+        var texts = self.fork()
         scenario.workload.statementPercent = texts.statementPercent(given.requests)
-        var wild = Swarm(random: SplitMix64(seed: self.random.next()))
+        var wild = self.fork()
         if given.isWild { wild.widen(&scenario, given) }
         if let situation { bends.bend(&scenario, to: situation, given) }
         Self.changeNodes(&scenario, given)
@@ -140,12 +142,10 @@ public struct Swarm: Sendable {
 
     // MARK: Chance
 
-    mutating func one<Element>(of choices: [Element]) -> Element {
-        choices[Int(self.random.below(UInt64(choices.count)))]
-    }
+    private mutating func fork() -> Swarm { Swarm(seed: self.random.next()) }
 
-    private mutating func span(_ low: Nanoseconds, _ high: Nanoseconds) -> Nanoseconds {
-        low + self.random.below(high - low + 1)
+    mutating func one<Element>(of choices: [Element]) -> Element {
+        self.random.one(of: choices)
     }
 
     /// Between two spans, short ones as often as long ones.
@@ -221,7 +221,7 @@ public struct Swarm: Sendable {
         if regions.count > 1, self.random.chance(1, outOf: 3) {
             regions = [self.one(of: regions)]
         } else if regions.count > 2, self.random.chance(1, outOf: 2) {
-            regions.remove(at: Int(self.random.below(UInt64(regions.count))))
+            regions.remove(at: self.random.number(below: regions.count))
         }
         var load = WorkloadPlan(regions: regions)
         let rate = self.spread(20, 400)
@@ -298,15 +298,15 @@ public struct Swarm: Sendable {
         return self.faults(kinds.isEmpty ? [self.one(of: FaultKind.late)] : kinds, scenario)
     }
 
-    mutating func node(_ plan: ClusterPlan) -> Int {
-        Int(self.random.below(UInt64(plan.nodeCount)))
+    mutating func node(_ plan: ClusterPlan) -> Int { self.random.number(below: plan.nodeCount) }
+
+    mutating func region(_ plan: ClusterPlan) -> Int {
+        self.random.number(below: plan.regions.count)
     }
 
     private mutating func pair(_ plan: ClusterPlan) -> (Int, Int) {
         let from = self.node(plan)
-        let mates = plan.regionOfNode.indices.filter {
-            $0 != from && plan.regionOfNode[$0] == plan.regionOfNode[from]
-        }
+        let mates = plan.nodes(in: plan.regionOfNode[from]).filter { $0 != from }
         // Mostly inside a region.
         if !mates.isEmpty, self.random.chance(3, outOf: 4) { return (from, self.one(of: mates)) }
         let to = self.node(plan)
@@ -315,8 +315,8 @@ public struct Swarm: Sendable {
 
     mutating func regionPair(_ plan: ClusterPlan) -> (Int, Int)? {
         guard plan.regions.count > 1 else { return nil }
-        let from = Int(self.random.below(UInt64(plan.regions.count)))
-        let step = 1 + Int(self.random.below(UInt64(plan.regions.count - 1)))
+        let from = self.region(plan)
+        let step = 1 + self.random.number(below: plan.regions.count - 1)
         return (from, (from + step) % plan.regions.count)
     }
 
@@ -328,8 +328,7 @@ public struct Swarm: Sendable {
         case .power: return .powerLoss(node: self.node(plan))
         case .freeze: return .freeze(node: self.node(plan))
         case .diskLoss: return .diskLoss(node: self.node(plan))
-        case .region:
-            return .regionCrash(region: Int(self.random.below(UInt64(plan.regions.count))))
+        case .region: return .regionCrash(region: self.region(plan))
         case .partition:
             let node = self.node(plan)
             // Both ways, one of them, or a single link.
@@ -355,7 +354,7 @@ public struct Swarm: Sendable {
         case .slow, .clock, .slowDisk, .fullDisk, .bitRot, .replication, .rejoin:
             return self.otherFault(kind, scenario)
         case .wipe: return .wipe(node: self.node(plan))
-        case .ambush: return .ambush(region: Int(self.random.below(UInt64(plan.regions.count))))
+        case .ambush: return .ambush(region: self.region(plan))
         // They are drawn apart, since each depends on those before.
         case .nodes: return nil
         // With the caches.
@@ -367,16 +366,14 @@ public struct Swarm: Sendable {
             let way = self.random.below(3)
             return .silence(node: node, inbound: way != 1, outbound: way != 0)
         case .regionClock:
-            let region = Int(self.random.below(UInt64(plan.regions.count)))
+            let region = self.region(plan)
             // A second or a week, ahead as often as behind.
             return .regionClock(region: region, by: self.signed(self.spread(1 << 30, 1 << 49)))
         case .endpoint:
-            let region = Int(self.random.below(UInt64(plan.regions.count)))
+            let region = self.region(plan)
             let delay = self.spread(1_000_000, 2_000_000_000)
-            return .endpoint(
-                region: region,
-                self.one(of: [.refuse, .silent, .errors, .slow(delay)])
-            )
+            let trouble: EndpointTrouble = self.one(of: [.refuse, .silent, .errors, .slow(delay)])
+            return .endpoint(region: region, trouble)
         }
     }
 
@@ -413,7 +410,7 @@ public struct Swarm: Sendable {
     }
 
     private mutating func slowLink(_ plan: ClusterPlan) -> Fault {
-        let region = Int(self.random.below(UInt64(plan.regions.count)))
+        let region = self.region(plan)
         let (from, to) = self.regionPair(plan) ?? (region, region)
         let isNear = self.random.chance(1, outOf: 3) || from == to
         var settings = LinkSettings()

@@ -149,7 +149,7 @@ struct WideSource {
         let count = 1 + dice.below(self.plan.wide.batchMax)
         var keys: [Int] = []
         for _ in 0..<count {
-            let key = Int(dice.below(UInt64(self.plan.keys)))
+            let key = dice.number(below: self.plan.keys)
             let home = self.plan.regions[key % self.plan.regions.count]
             let isThere = !self.plan.hasHomes || !isWrite || home == region
             guard isThere, !keys.contains(key), self.plan.onlyKeys?.contains(key) ?? true else {
@@ -181,7 +181,7 @@ struct WideSource {
         var walk = WalkPlan()
         let table = self.plan.table
         if !table.indexes.isEmpty, dice.chance(1, outOf: 2) {
-            walk.index = table.indexes[Int(dice.below(UInt64(table.indexes.count)))]
+            walk.index = dice.one(of: table.indexes)
         }
         if dice.chance(2, outOf: 3) { self.drawKeys(&walk, &dice) }
         if walk.index.map({ $0.projection == .all }) ?? true, dice.chance(1, outOf: 4) {
@@ -199,7 +199,7 @@ struct WideSource {
             case 0: prefix.append(value)
             case 1, 2:
                 let relations = RowRange.Relation.allCases
-                var relation = relations[Int(dice.below(UInt64(relations.count)))]
+                var relation = dice.one(of: relations)
                 if relation == .begins, attribute.type != .string { relation = .atLeast }
                 walk.bounds = .init(name: value.name, relation: relation, from: value.value)
                 if relation == .between {
@@ -216,7 +216,7 @@ struct WideSource {
     }
 
     private func value(_ attribute: KeyAttribute, _ dice: inout SplitMix64) -> WalkPlan.Value {
-        let key = Int(dice.below(UInt64(self.plan.keys)))
+        let key = dice.number(below: self.plan.keys)
         let value: AttributeValue
         switch attribute.name {
         case TablePlan.Names.partition:

@@ -154,7 +154,7 @@ struct WorkloadSource {
     /// The next operation, or nil for one that is left out.
     mutating func next() -> DrawnOperation? {
         self.count += 1
-        var region = self.plan.regions[Int(self.random.below(UInt64(self.plan.regions.count)))]
+        var region = self.random.one(of: self.plan.regions)
         let isHot = self.random.chance(self.plan.hotPercent, outOf: 100)
         let place = self.random.next()
         var kind = self.kind(self.random.below(self.plan.mix.total))

@@ -63,7 +63,7 @@ extension World {
         guard !self.paths[place].isHeld else { return }
         var end = self.paths[place].frames.count
         if self.paths[place].isCatchingUp {
-            let piece = 1 + Int(self.networkRandom.below(UInt64(Self.pieceMax)))
+            let piece = 1 + self.networkRandom.number(below: Self.pieceMax)
             end = min(end, self.paths[place].head + piece)
         }
         while let frame = self.paths[place].takeFrame(dueBy: self.now, before: end) {
@@ -221,7 +221,7 @@ extension World {
     func reset(_ place: Int) {
         let waiting = self.paths[place].waiting
         if waiting > 0, self.paths[place].isOpen {
-            let lost = Int(self.networkRandom.below(UInt64(waiting + 1)))
+            let lost = self.networkRandom.number(below: waiting + 1)
             self.paths[place].frames.removeLast(lost)
         }
         self.breakStream(place, voidsFrames: false)

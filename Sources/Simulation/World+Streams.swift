@@ -37,7 +37,7 @@ extension World {
         while !rest.isEmpty {
             var size = rest.count
             if self.networkRandom.chance(1, outOf: 4) {
-                size = 1 + Int(self.networkRandom.below(UInt64(rest.count)))
+                size = 1 + self.networkRandom.number(below: rest.count)
             }
             // Often in the same instant as the piece before, so that reads merge.
             if self.networkRandom.chance(1, outOf: 3) {

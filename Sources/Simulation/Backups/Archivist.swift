@@ -117,7 +117,7 @@ final class Archivist {
         guard let pause = self.plan.pause else { return }
         self.errands.after(1 + self.errands.random.below(2 * pause)) { [unowned self] in
             guard !self.isResting else { return }
-            self.operate(on: self.errands.number(below: self.places.count))
+            self.operate(on: self.errands.random.number(below: self.places.count))
             self.planOperation()
         }
     }
@@ -136,7 +136,7 @@ final class Archivist {
         }
         // A moment that is never reached must not be forgotten with its archive or its copy.
         let isNeeded = kept.isWaitedFor || self.plan.restores.contains { $0.region == place }
-        switch self.errands.number(below: 20) {
+        switch self.errands.random.number(below: 20) {
         case 0 where !isNeeded: kept.switchOff()
         case 1...3: kept.copy()
         case 4...5 where !isNeeded:
@@ -144,7 +144,7 @@ final class Archivist {
             if let text = kept.trim(keptFor: span) { self.fail("an archive \(text); \(kept.name)") }
         case 6...9
         where kept.table.name == RequestForms.table && self.drawn.count < Self.drawnRestoresMax:
-            let region = self.errands.number(below: self.errands.world.plan.regions.count)
+            let region = self.errands.random.number(below: self.errands.world.plan.regions.count)
             let name = "restored-\(self.drawn.count)"
             self.drawn.append(self.restore(kept, to: self.moment(of: kept), as: name, in: region))
         default:
@@ -189,13 +189,13 @@ final class Archivist {
         let now = self.errands.now.nanoseconds
         let first = min(now, kept.timeline.copies.first?.moment.nanoseconds ?? now)
         let moment: UInt64? =
-            switch self.errands.number(below: 8) {
+            switch self.errands.random.number(below: 8) {
             case 0: now
             case 1: first + self.errands.random.below(now - first + 1)
             case 2: self.judge.formerMoment(of: kept.source)
             default:
                 self.judge.chronicle.change(of: kept.source, &self.errands.random).map {
-                    $0 - self.errands.random.below(1 << (10 + self.errands.number(below: 18)))
+                    $0 - self.errands.random.below(1 << (10 + self.errands.random.number(below: 18)))
                 }
             }
         return WallTime(nanoseconds: min(now, max(first, moment ?? now)))

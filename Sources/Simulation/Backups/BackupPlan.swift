@@ -53,7 +53,7 @@ public struct RestoreReport: Equatable, Sendable {
 extension Swarm {
     /// In one seed of four, unless it is asked for.
     static func backups(_ scenario: Scenario, _ given: Given) -> BackupPlan? {
-        var swarm = Swarm(random: SplitMix64(seed: scenario.seed ^ 0xBAC0_02F6))
+        var swarm = Swarm(seed: scenario.seed ^ 0xBAC0_02F6)
         let isDrawn = swarm.random.chance(1, outOf: 4) && given.faults == .swarm
         guard given.archives ?? isDrawn else { return nil }
         let regions = scenario.plan.regions.indices.filter { _ in swarm.random.chance(1, outOf: 2) }
@@ -95,7 +95,7 @@ extension BackupPlan {
             }
             self.restores.append(PlannedRestore(at: at, region: region, to: to, into: into))
         }
-        self.seed = json["seed"]?.string.flatMap { UInt64($0) } ?? 0
+        self.seed = json.seed ?? 0
         self.pause = json["pause"]?.uint64.map { min(max(1, $0), 1 << 50) }
         self.appendTime = min(json["appendTime"]?.uint64 ?? self.appendTime, 1 << 50)
         self.failedPercent = min(100, json["failedPercent"]?.uint64 ?? 0)

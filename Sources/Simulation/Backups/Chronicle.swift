@@ -119,9 +119,9 @@ struct Chronicle {
     /// A time at which something happened to a table, where a moment is most likely to be wrong.
     func change(of source: Source, _ random: inout SplitMix64) -> UInt64? {
         guard let keys = self.versions[source] else { return nil }
-        let key = Self.sorted(keys.keys)[Int(random.below(UInt64(keys.count)))]
+        let key = Self.sorted(keys.keys)[random.number(below: keys.count)]
         let recent = keys[key]!.suffix(8)
-        return recent[recent.startIndex + Int(random.below(UInt64(recent.count)))].latest
+        return recent[recent.startIndex + random.number(below: recent.count)].latest
     }
 
     // MARK: Judging

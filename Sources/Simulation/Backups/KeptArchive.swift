@@ -141,7 +141,7 @@ final class KeptArchive {
         let nodes = world.urge(self.archive.id, in: self.source.region, to: start)
         guard !nodes.isEmpty else { return }
         // Any node's word is taken, however old its copy of the catalog is.
-        let wanted = nodes[self.errands.number(below: nodes.count)].1.partitions
+        let wanted = self.errands.random.one(of: nodes).1.partitions
         let held = nodes.map { machine, report in
             wanted.filter { !machine.disk.isRotten && report.held[$0].map { $0 >= start } == true }
         }

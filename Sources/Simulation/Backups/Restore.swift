@@ -66,7 +66,7 @@ final class Restore {
 
     private func send(from first: Int, placing: UInt64?) {
         guard first < self.items.count else { return self.end(placing) }
-        let most = self.isCalm ? 1_000 : 1 + self.errands.number(below: 4 + self.items.count / 2)
+        let most = self.isCalm ? 1_000 : 1 + self.errands.random.number(below: 4 + self.items.count / 2)
         let request = LoadItemsRequest(self.table, Array(self.items[first...].prefix(most)))
         self.insist(.load(request)) { response in
             guard case .written(let body) = response, let answer = try? JSONValue(parsing: body),
@@ -101,7 +101,7 @@ final class Restore {
             self.isOver = true
             return
         }
-        let place = self.errands.number(below: self.items.count)
+        let place = self.errands.random.number(below: self.items.count)
         let late = LoadItemsRequest(self.table, [self.items[place]])
         self.items[place] = self.items[place].setting(TablePlan.Names.counter, -1)
         self.insist(.write(ItemWrite(table: self.name, action: .put(self.items[place])))) { _ in

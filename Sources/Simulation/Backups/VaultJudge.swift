@@ -40,7 +40,7 @@ struct VaultJudge {
 
     private mutating func former(of source: Chronicle.Source) -> Chronicle.Reading? {
         let reads = self.reads.filter { $0.reading.source == source }
-        return reads.isEmpty ? nil : reads[Int(self.random.below(UInt64(reads.count)))].reading
+        return reads.isEmpty ? nil : self.random.one(of: reads).reading
     }
 
     // MARK: Reading
@@ -174,9 +174,9 @@ struct VaultJudge {
         let files = vault.files.keys.sorted()
         let kind = self.random.below(files.isEmpty ? 2 : 6)
         guard kind < 2 else {
-            let file = files[Int(self.random.below(UInt64(files.count)))]
+            let file = self.random.one(of: files)
             let bytes = vault.files[file]!
-            let length = Int(self.random.below(UInt64(bytes.count)))
+            let length = self.random.number(below: bytes.count)
             vault.files[file] = kind == 2 ? Array(bytes.prefix(length)) : self.flipped(bytes)
             return
         }
@@ -201,7 +201,7 @@ struct VaultJudge {
 
     private mutating func flipped(_ bytes: [UInt8]) -> [UInt8] {
         var bytes = bytes
-        bytes[Int(self.random.below(UInt64(bytes.count)))] ^= 1 << self.random.below(8)
+        self.random.one(of: bytes) ^= 1 << self.random.below(8)
         return bytes
     }
 }

@@ -39,7 +39,7 @@ struct VaultStage {
         if !isAlive || self.random.chance(self.failedPercent, outOf: 100) {
             failure = "No space left on device"
             // Now and then all of it is there, and only its sync has failed.
-            bytes = bytes.prefix(Int(self.random.below(UInt64(bytes.count * 5 / 4))))
+            bytes = bytes.prefix(self.random.number(below: bytes.count * 5 / 4))
         }
         let vault = self.archives[write.archive]
         if write.isFirst { vault?.files[write.file] = [] }

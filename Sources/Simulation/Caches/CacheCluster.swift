@@ -297,7 +297,7 @@ final class CacheCluster {
     private func close(_ from: Int, _ to: Int) {
         guard !self.streams[from][to].isCut else { return }
         let count = self.streams[from][to].parcels.count
-        self.streams[from][to].parcels.removeLast(self.errands.number(below: count + 1))
+        self.streams[from][to].parcels.removeLast(self.errands.random.number(below: count + 1))
         self.post(.disconnected(from), from, to)
     }
 

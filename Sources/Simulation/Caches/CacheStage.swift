@@ -56,7 +56,7 @@ final class CacheStage {
             return true
         }
         let schemas = [RequestForms.table: self.clients.plan.table.schema]
-        let place = living[self.errands.number(below: living.count)]
+        let place = self.errands.random.one(of: living)
         cluster.serve(CacheRequest(pending.operation, schemas: schemas), at: place) {
             [unowned self] reply in self.answer(pending, reply)
         }

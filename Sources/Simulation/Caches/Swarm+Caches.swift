@@ -3,7 +3,7 @@ import Primitives
 extension Swarm {
     /// Only where it is asked for: all other seeds run as they did before there were caches.
     static func addCaches(_ scenario: inout Scenario, _ given: Given) {
-        var swarm = Swarm(random: SplitMix64(seed: scenario.seed ^ 0xDA8_CAC4E))
+        var swarm = Swarm(seed: scenario.seed ^ 0xDA8_CAC4E)
         var breaks = swarm.random.chance(3, outOf: 4) && given.faults == .swarm
         if case .kinds(let kinds) = given.faults { breaks = kinds.contains(.cache) }
         guard given.caches || breaks && given.faults != .swarm else { return }

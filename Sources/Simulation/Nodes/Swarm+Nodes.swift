@@ -5,7 +5,7 @@ import Primitives
 extension Swarm {
     /// In one seed of four of those whose cluster and faults are drawn.
     static func changeNodes(_ scenario: inout Scenario, _ given: Given) {
-        var swarm = Swarm(random: SplitMix64(seed: scenario.seed ^ 0x41_4E67))
+        var swarm = Swarm(seed: scenario.seed ^ 0x41_4E67)
         let kinds: [FaultKind]
         switch given.faults {
         case .none: return
@@ -19,10 +19,8 @@ extension Swarm {
                 swarm.random.chance(1, outOf: 2)
             }
         }
-        let region = Int(swarm.random.below(UInt64(scenario.plan.regions.count)))
-        var members = scenario.plan.regionOfNode.indices.filter {
-            scenario.plan.regionOfNode[$0] == region
-        }
+        let region = swarm.region(scenario.plan)
+        var members = scenario.plan.nodes(in: region)
         let gap = swarm.spread(.milliseconds(500), .seconds(15))
         var at = swarm.random.below(min(gap, scenario.duration / 2 + 1))
         for _ in 0..<Self.changesMax where at < scenario.duration {

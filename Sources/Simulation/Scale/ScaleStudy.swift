@@ -185,7 +185,7 @@ public final class ScaleStudy {
         for key in 0..<count {
             // By chance: writes at a fixed pace would keep step with the nodes' timers.
             let at = self.cluster.random.below(.seconds(UInt64(Self.writeSeconds)))
-            let place = Int(self.cluster.random.below(UInt64(self.size.nodesPerRegion)))
+            let place = self.cluster.random.number(below: self.size.nodesPerRegion)
             let node = key % self.size.replicas * self.size.nodesPerRegion + place
             self.cluster.after(at) { [unowned self] in
                 self.ask(.write(forms.put(key, [], plain)), of: node)

@@ -13,7 +13,7 @@ extension Swarm {
 
     static func makeStrong(_ scenario: inout Scenario, _ given: Given) {
         guard given.isStrong else { return }
-        var swarm = Swarm(random: SplitMix64(seed: scenario.seed ^ 0x57_2026))
+        var swarm = Swarm(seed: scenario.seed ^ 0x57_2026)
         var plan = StrongPlan(witness: swarm.one(of: [nil, nil, 1, 2]))
         let end = scenario.duration / 2 + swarm.random.below(scenario.duration / 2 + 1)
         // Raw clocks lose writes once the table is a plain one.
