@@ -11,10 +11,8 @@ public struct Account {
     private let history: History
     private let linesMax: Int
     private let end: HistoryTime
-    /// By operation that is not over: its line.
-    private var open: [UInt64: Int] = [:]
-    private var begins: [UInt64: HistoryTime] = [:]
-    private var reads: Set<UInt64> = []
+    /// By operation that is not over.
+    private var open: [UInt64: (line: Int, began: HistoryTime, isRead: Bool)] = [:]
     private var events: [String] = []
     /// What the failure speaks of.
     private let keys: [KeyName]
@@ -134,13 +132,11 @@ public struct Account {
                 self.others += 1
                 return
             }
-            self.open[invocation.id] = self.events.count
-            self.begins[invocation.id] = invocation.time
-            if !invocation.operation.isWrite { self.reads.insert(invocation.id) }
+            let isRead = !invocation.operation.isWrite
+            self.open[invocation.id] = (self.events.count, invocation.time, isRead)
             self.tell(invocation.time, self.text(invocation))
         case .ok(let done):
-            let isRead = self.reads.remove(done.id) != nil
-            var text = isRead ? self.text(done.write) : "ok"
+            var text = self.open[done.id]?.isRead == true ? self.text(done.write) : "ok"
             if done.previous != .unknown { text += ", replaced \(self.text(done.previous))" }
             self.end(done.id, done.time, text)
         case .fail(let refusal):
@@ -179,9 +175,7 @@ public struct Account {
     }
 
     private mutating func end(_ id: UInt64, _ time: HistoryTime, _ text: String) {
-        guard let line = self.open.removeValue(forKey: id),
-            let began = self.begins.removeValue(forKey: id)
-        else { return }
+        guard let (line, began, _) = self.open.removeValue(forKey: id) else { return }
         self.events[line] += " → \(text) (\(Self.milliseconds(time - began)))"
     }
 

@@ -53,7 +53,10 @@ final class Bank {
     /// Of each place what an audit saw last.
     private var seen: [Item?]
     private(set) var audits = 0
-    private(set) var conflicts = 0
+    /// The last audit is under way, or was answered.
+    private var isAuditing = false
+    private var isAudited = false
+    private(set) var fault: String?
     /// Transfers that are known to have happened.
     var transferCount: Int { self.transfers.done }
 
@@ -72,12 +75,8 @@ final class Bank {
 
     /// What makes the tables, and then opens every second place.
     var setup: [Service.Operation] {
-        let key = KeyAttribute(name: Names.place, type: .string)
-        return Self.tables.map {
-            var request = CreateTableRequest(table: $0, schema: KeySchema(partitionKey: key))
-            request.billingMode = .payPerRequest
-            return .table(.create(request))
-        }
+        let schema = KeySchema(partitionKey: KeyAttribute(name: Names.place, type: .string))
+        return Self.tables.map { .table(.create(.init(onDemand: $0, schema: schema))) }
     }
 
     var deposits: [Service.Operation] {
@@ -131,13 +130,8 @@ final class Bank {
             self.tokens += 1
             self.waiting += 1
             self.transfers.open += 1
-            self.transfer(
-                self.request([
-                    self.change(from, by: -amount), self.change(to, by: amount),
-                ]),
-                number,
-                attempt: 1
-            )
+            let changes = [self.change(from, by: -amount), self.change(to, by: amount)]
+            self.transfer(self.request(changes), number, attempt: 1)
         case .move(let from, let to):
             guard let request = self.moving(from, to) else { return self.goOn(number) }
             self.ask(.transactWriteItems(request), number) { [unowned self] _ in
@@ -193,9 +187,6 @@ final class Bank {
             case .failure(let error) where error.kind == .transactionCancelled:
                 // What was asked for before may still be on its way.
                 if attempt == 1 { self.transfers.open -= 1 }
-                if error.reasons.contains(where: { $0.code == .transactionConflict }) {
-                    self.conflicts += 1
-                }
             case .failure, .relayed, .notLeader:
                 // Until it is known: everything is healed in the end.
                 let next = min(attempt + 1, Self.repeated)
@@ -219,7 +210,7 @@ final class Bank {
             action: .update(key: self.key(place), Array("ADD g :one".utf8)),
             condition: Array("attribute_exists(a)".utf8)
         )
-        request.terms.bindings.values = [.init(placeholder: Array(":one".utf8), value: 1)]
+        request.terms.bindings.values = [ValueBinding(":one", 1)]
         self.waiting += 1
         self.greetings.open += 1
         self.ask(.write(request), number) { [unowned self] answer in
@@ -247,15 +238,9 @@ final class Bank {
             action: .update(key: self.key(place), Array("ADD b :amount, n :one".utf8)),
             condition: Array((amount < 0 ? "b >= :need" : "attribute_exists(a)").utf8)
         )
-        action.terms.bindings.values = [
-            .init(placeholder: Array(":amount".utf8), value: Self.number(amount)),
-            .init(placeholder: Array(":one".utf8), value: 1),
-        ]
-        if amount < 0 {
-            action.terms.bindings.values?.append(
-                .init(placeholder: Array(":need".utf8), value: Self.number(-amount))
-            )
-        }
+        var values = [ValueBinding(":amount", Self.number(amount)), ValueBinding(":one", 1)]
+        if amount < 0 { values.append(ValueBinding(":need", Self.number(-amount))) }
+        action.terms.bindings.values = values
         return action
     }
 
@@ -315,8 +300,6 @@ final class Bank {
 
     // MARK: What must hold
 
-    private(set) var fault: String?
-
     /// - Parameters:
     ///   - answer: to an audit.
     ///   - isLast: nobody was at work any more when it was asked for.
@@ -329,8 +312,8 @@ final class Bank {
             self.fault = "money: \(fault)"
             return
         }
-        let sum = Self.sum(of: items)
         guard isLast else { return }
+        let sum = Self.sum(of: items)
         if !self.transfers.allows(sum.transfers / 2) {
             self.fault =
                 "money: \(sum.transfers / 2) transfers are in the accounts, "
@@ -363,8 +346,6 @@ final class Bank {
         return sum
     }
 
-    private var isAuditing = false
-
     /// At the end: whether all was looked at, with nobody at work.
     func isSettled() -> Bool {
         if self.isAudited { return true }
@@ -377,8 +358,6 @@ final class Bank {
         }
         return self.isAudited
     }
-
-    private var isAudited = false
 
     /// One more draw of every teller.
     func unseed() -> UInt64 {

@@ -61,8 +61,6 @@ final class Churn {
     /// By machine: the table's record that was looked at last.
     private var seen: [UInt64]
     private var turns: UInt64 = 0
-    /// Operations that succeeded.
-    private(set) var succeeded = 0
 
     init(_ plan: ChurnPlan, _ clients: Clients) {
         let world = clients.world
@@ -119,7 +117,6 @@ final class Churn {
             defer { self.plan(number) }
             if let write { self.receipts?.answered(Array("u\(write)".utf8), in: region, answer) }
             guard case .success = answer else { return }
-            self.succeeded += 1
             guard let write, case .write(let key) = step else { return }
             self.acknowledged[write] = (self.world.now, region)
             guard let beginning else { return }
@@ -158,11 +155,7 @@ final class Churn {
         var update = UpdateTableRequest(table: Self.table)
         switch step {
         case .make:
-            let key = KeyAttribute(name: TablePlan.Names.partition, type: .string)
-            var request = CreateTableRequest(
-                table: Self.table,
-                schema: KeySchema(partitionKey: key)
-            )
+            var request = CreateTableRequest(table: Self.table, schema: TablePlan().schema)
             request.throughput = ProvisionedThroughput(readUnits: 1, writeUnits: 1)
             request.stream = .newAndOldImages
             return .table(.create(request))

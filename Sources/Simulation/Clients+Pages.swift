@@ -20,21 +20,12 @@ extension Clients {
         // In PartiQL, where it never replaces.
         let isInsert = !isRead && pending.drawn.isStatement
         for part in pending.parts {
-            let name = isRead ? nil : self.history!.names.write(Array("w\(part.id)".utf8))
-            self.history!.append(
-                .invoke(
-                    Invocation(
-                        id: part.id,
-                        client: self.number(of: pending),
-                        region: RegionRank(pending.drawn.region),
-                        operation: isRead ? .get : part.isDelete ? .delete : .put,
-                        key: self.keyName(part.key),
-                        write: name,
-                        condition: isInsert && !part.isDelete ? .exists(false) : .none,
-                        isConsistent: isConsistent,
-                        time: self.world.now.nanoseconds
-                    )
-                )
+            self.recordInvocation(
+                isRead ? .get : part.isDelete ? .delete : .put,
+                of: part,
+                pending,
+                condition: isInsert && !part.isDelete ? .exists(false) : .none,
+                isConsistent: isConsistent
             )
         }
     }
@@ -74,10 +65,9 @@ extension Clients {
         guard self.history != nil else { return }
         let names = walk.index?.definition.keys.attributes.map(\.name)
         for item in page.items ?? [] {
-            let key = self.forms.historyKey(of: item)
             let row = PageRow(
                 id: pending.id,
-                key: self.history!.names.key(key, table: Array(RequestForms.table.utf8)),
+                key: self.keyName(text: self.forms.historyKey(of: item)),
                 write: item.writeID.map { self.observed($0) } ?? .unknown,
                 place: names.map { self.name(self.forms.text(item, $0)) }
             )

@@ -37,7 +37,7 @@ extension Clients {
             for (part, slot) in zip(pending.parts, slots) { self.end(part, slot, pending) }
         case .items(let items, _):
             for (part, item) in zip(pending.parts, items) {
-                self.complete(part, self.observed(item?.writeID))
+                self.recordSuccess(of: part.id, self.observed(item?.writeID))
             }
         case .page(let page):
             var found: [[UInt8]: [UInt8]] = [:]
@@ -47,9 +47,9 @@ extension Clients {
                 let write = found[self.forms.historyKey(part.key)]
                 if write == nil, page.next != nil {
                     left.append(part.key)
-                    self.refuse(part, "Unprocessed")
+                    self.recordRefusal(of: part.id, "Unprocessed")
                 } else {
-                    self.complete(part, self.observed(write))
+                    self.recordSuccess(of: part.id, self.observed(write))
                 }
             }
             if case .wide(.read(_, let isConsistent)) = pending.drawn.kind, !left.isEmpty {
@@ -62,35 +62,20 @@ extension Clients {
     private func end(_ part: Part, _ slot: StatementSlot, _ pending: Pending) {
         let isRead = if case .wide(.read) = pending.drawn.kind { true } else { false }
         switch slot.error?.kind {
-        case nil: self.complete(part, isRead ? self.observed(slot.item?.writeID) : .unknown)
-        case .duplicateItem: self.refuse(part, Refusal.conditionFailed)
-        case .transactionConflict: self.refuse(part, "TransactionConflictException")
+        case nil: self.recordSuccess(of: part.id, isRead ? self.observed(slot.item?.writeID) : .unknown)
+        case .duplicateItem: self.recordRefusal(of: part.id, Refusal.conditionFailed)
+        case .transactionConflict: self.recordRefusal(of: part.id, "TransactionConflictException")
         case .throttling where slot.error?.throttling != nil:
-            self.refuse(part, "ThrottlingException")
-        case .internalServer, .throttling:
-            guard let text = self.history?.names.text("InternalServerError") else { return }
-            let now = self.world.now.nanoseconds
-            self.history?.append(.info(Doubt(id: part.id, error: text, time: now)))
-        case .replicatedWriteConflict where self.isStrong: self.refuse(part, Self.conflict)
+            self.recordRefusal(of: part.id, "ThrottlingException")
+        case .internalServer, .throttling: self.recordDoubt(of: part.id, "InternalServerError")
+        case .replicatedWriteConflict where self.isStrong: self.recordRefusal(of: part.id, Self.conflict)
         case .accessDenied where self.mayBeDenied && self.isStrong:
-            self.refuse(part, "AccessDeniedException")
+            self.recordRefusal(of: part.id, "AccessDeniedException")
         case .resourceNotFound where self.leaving.contains(pending.drawn.region):
-            self.refuse(part, "ResourceNotFoundException")
+            self.recordRefusal(of: part.id, "ResourceNotFoundException")
         case let kind?:
             self.outrage("a sound statement is refused: \(kind): \(slot.error?.message ?? "")")
-            self.refuse(part, "\(kind)")
+            self.recordRefusal(of: part.id, "\(kind)")
         }
-    }
-
-    private func complete(_ part: Part, _ write: @autoclosure () -> Observed) {
-        guard self.history != nil else { return }
-        let completion = Completion(id: part.id, write: write(), time: self.world.now.nanoseconds)
-        self.history!.append(.ok(completion))
-    }
-
-    private func refuse(_ part: Part, _ error: String) {
-        guard let text = self.history?.names.text(error) else { return }
-        let now = self.world.now.nanoseconds
-        self.history?.append(.fail(Refusal(id: part.id, error: text, time: now)))
     }
 }

@@ -20,20 +20,9 @@ extension Clients {
                 case .delete: .delete(key: key)
                 case .check: .check(key: key)
                 }
-            var write = ItemWrite(table: RequestForms.table, action: action)
+            let write = ItemWrite(table: RequestForms.table, action: action)
             guard part.isGuarded else { return write }
-            if let previous = self.seen[region][part.key] {
-                write.terms.condition = Array("w = :previous".utf8)
-                write.terms.bindings.values = [
-                    ValueBinding(
-                        placeholder: Array(":previous".utf8),
-                        value: .string(self.text(of: previous))
-                    )
-                ]
-            } else {
-                write.terms.condition = Array("attribute_not_exists(p)".utf8)
-            }
-            return write
+            return write.demanding(self.seen[region][part.key].map { self.text(of: $0) })
         }
         return .transactWriteItems(TransactWriteItemsRequest(actions: actions))
     }
@@ -47,30 +36,19 @@ extension Clients {
     }
 
     func recordTransaction(_ pending: Pending) {
-        let region = pending.drawn.region
         for part in pending.parts {
-            let isWrite = part.intent.map { $0.action != .check } ?? false
-            let write = isWrite ? self.history!.names.write(Array("w\(part.id)".utf8)) : nil
             var condition = WriteCondition.none
-            if isWrite, part.isGuarded {
-                condition =
-                    self.seen[region][part.key].map { .previous($0) } ?? .exists(false)
+            if part.isWrite, part.isGuarded {
+                let seen = self.seen[pending.drawn.region][part.key]
+                condition = seen.map { .previous($0) } ?? .exists(false)
             }
-            self.history!.append(
-                .invoke(
-                    Invocation(
-                        id: part.id,
-                        client: self.number(of: pending),
-                        region: RegionRank(region),
-                        operation: !isWrite ? .get : part.isDelete ? .delete : .put,
-                        key: self.keyName(part.key),
-                        write: write,
-                        condition: condition,
-                        isConsistent: !isWrite,
-                        transaction: pending.parts[0].id,
-                        time: self.world.now.nanoseconds
-                    )
-                )
+            self.recordInvocation(
+                !part.isWrite ? .get : part.isDelete ? .delete : .put,
+                of: part,
+                pending,
+                condition: condition,
+                isConsistent: !part.isWrite,
+                transaction: pending.parts[0].id
             )
         }
     }
@@ -81,18 +59,16 @@ extension Clients {
         guard self.history != nil else { return }
         for (part, note) in zip(pending.parts, notes) {
             var completion = Completion(id: part.id, time: self.world.now.nanoseconds)
-            let isWrite = part.intent.map { $0.action != .check } ?? false
-            if isWrite {
-                let own = self.history!.names.write(Array("w\(part.id)".utf8))
-                completion.write = .write(own)
+            if part.isWrite {
+                completion.write = .write(self.writeName(part.id))
                 completion.previous = self.observed(note.previousWrite)
-                completion.stamp = note.stamp.map { HistoryStamp($0.time, $0.region.rank) }
+                completion.stamp = note.stamp.map { HistoryStamp($0) }
             } else {
                 // What a check saw is what would have been replaced.
                 let isCheck = part.intent != nil
                 let stamp = isCheck ? note.previousStamp : note.stamp
                 completion.write = self.observed(isCheck ? note.previousWrite : note.write)
-                completion.stamp = stamp.map { HistoryStamp($0.time, $0.region.rank) }
+                completion.stamp = stamp.map { HistoryStamp($0) }
             }
             self.seen[pending.drawn.region][part.key] =
                 part.isDelete ? nil : completion.write.name
@@ -104,23 +80,19 @@ extension Clients {
         guard self.history != nil else { return }
         for (place, part) in pending.parts.enumerated() {
             let reason = reasons.indices ~= place ? reasons[place] : .none
-            let isRefused = reason.code == .conditionalCheckFailed
-            let name = isRefused ? Refusal.conditionFailed : "TransactionCanceledException"
-            var refusal = Refusal(
-                id: part.id,
-                error: self.history!.names.text(name),
-                time: self.world.now.nanoseconds
-            )
-            if isRefused, let note = reason.note {
-                refusal.previous = self.observed(note.previousWrite)
-                self.seen[pending.drawn.region][part.key] = refusal.previous.name
+            if reason.code == .conditionalCheckFailed {
+                self.conditionFailed(part, in: pending.drawn.region, reason.note)
+            } else {
+                self.recordRefusal(of: part.id, "TransactionCanceledException")
             }
-            self.history!.append(.fail(refusal))
         }
     }
 }
 
 extension Clients.Part {
+    /// Of a transaction's actions, all but a check.
+    var isWrite: Bool { self.intent.map { $0.action != .check } ?? false }
+
     /// A check always rests on what was seen.
     var isGuarded: Bool {
         guard let intent = self.intent else { return false }

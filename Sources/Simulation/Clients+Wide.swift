@@ -30,45 +30,37 @@ extension Clients {
         attempt: Int
     ) -> Pending {
         var parts: [Part] = []
+        func add(_ key: Int, isDelete: Bool = false, _ intent: TransactIntent? = nil) {
+            let own = parts.isEmpty ? id : self.takeNumber()
+            parts.append(Part(id: own, key: key, isDelete: isDelete, intent: intent))
+        }
         var operation: Service.Operation
         switch wide {
         case .write(let writes):
-            for write in writes {
-                let own = parts.isEmpty ? id : self.takeNumber()
-                parts.append(Part(id: own, key: write.key, isDelete: write.isDelete))
-            }
+            for write in writes { add(write.key, isDelete: write.isDelete) }
             operation = self.forms.batchWrite(parts.map { self.write($0) })
         case .read(let keys, let isConsistent):
-            for key in keys {
-                parts.append(Part(id: parts.isEmpty ? id : self.takeNumber(), key: key))
-            }
+            for key in keys { add(key) }
             operation = self.forms.batchGet(keys, isConsistent: isConsistent)
         case .walk(let walk): operation = self.forms.page(walk)
         case .transact(let intents):
-            for intent in intents {
-                var part = Part(id: parts.isEmpty ? id : self.takeNumber(), key: intent.key)
-                part.isDelete = intent.action == .delete
-                part.intent = intent
-                parts.append(part)
-            }
+            for intent in intents { add(intent.key, isDelete: intent.action == .delete, intent) }
             operation = self.transaction(parts, in: drawn.region)
         case .look(let keys):
-            for key in keys {
-                parts.append(Part(id: parts.isEmpty ? id : self.takeNumber(), key: key))
-            }
+            for key in keys { add(key) }
             operation = self.look(at: keys)
         }
         if drawn.isStatement, let statements = self.statements(wide, parts) {
             operation = statements
         }
-        var pending = Pending(
+        let pending = Pending(
             id: id,
             client: client,
             drawn: drawn,
             attempt: attempt,
-            operation: self.history == nil ? operation : operation.tellingVersions()
+            operation: self.history == nil ? operation : operation.tellingVersions(),
+            parts: parts
         )
-        pending.parts = parts
         self.record(wide, pending)
         return pending
     }
@@ -78,7 +70,7 @@ extension Clients {
     }
 
     func item(of part: Part) -> Item {
-        let name = Array("w\(part.id)".utf8)
+        let name = RequestForms.writeName(part.id)
         return self.forms.put(part.key, name, self.attributes(of: part.id, isUpdate: false)).key
     }
 
@@ -144,14 +136,14 @@ extension Clients {
     ///
     /// - Returns: those that were left.
     private func end(_ pending: Pending, _ observed: (Part) -> Observed?) -> [Part] {
-        let now = self.world.now.nanoseconds
+        guard self.history != nil else { return [] }
         var left: [Part] = []
         for part in pending.parts {
-            if let write = self.history == nil ? .unknown : observed(part) {
-                self.history?.append(.ok(Completion(id: part.id, write: write, time: now)))
-            } else if let error = self.history?.names.text("Unprocessed") {
+            if let write = observed(part) {
+                self.recordSuccess(of: part.id, write)
+            } else {
                 left.append(part)
-                self.history?.append(.fail(Refusal(id: part.id, error: error, time: now)))
+                self.recordRefusal(of: part.id, "Unprocessed")
             }
         }
         return left
@@ -164,14 +156,8 @@ extension Clients {
         {
             self.outrage("a query is never answered although nothing is broken: \(error)")
         }
-        guard let text = self.history?.names.text(error) else { return }
-        let now = self.world.now.nanoseconds
         for id in pending.parts.isEmpty ? [pending.id] : pending.parts.map(\.id) {
-            self.history?.append(
-                isCertain
-                    ? .fail(Refusal(id: id, error: text, time: now))
-                    : .info(Doubt(id: id, error: text, time: now))
-            )
+            isCertain ? self.recordRefusal(of: id, error) : self.recordDoubt(of: id, error)
         }
     }
 
@@ -199,12 +185,7 @@ extension Clients {
         for walk in self.source.wide.questions(12) {
             for region in regions {
                 let way = self.source.wide.variation(of: walk)
-                let drawn = DrawnOperation(
-                    kind: .wide(.walk(way)),
-                    region: region,
-                    key: 0,
-                    wantsAbsence: false
-                )
+                let drawn = DrawnOperation(kind: .wide(.walk(way)), region: region, key: 0)
                 self.ask(drawn, client: 0, attempt: 1)
             }
             guard wait({ self.waitingCount == 0 }) else {

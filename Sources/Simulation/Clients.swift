@@ -24,8 +24,6 @@ final class Clients {
         var client: Int
         var drawn: DrawnOperation
         var attempt: Int
-        /// What the condition demands.
-        var previous: WriteName?
         var operation: Service.Operation
         /// The items of a batch.
         var parts: [Part] = []
@@ -34,7 +32,6 @@ final class Clients {
     struct Counts {
         var asked: UInt64 = 0
         var succeeded: UInt64 = 0
-        var refused: UInt64 = 0
         var throttled: UInt64 = 0
         /// Writes to a strong table that met another region's.
         var conflicts: UInt64 = 0
@@ -54,12 +51,13 @@ final class Clients {
     /// Requests by deadline: all have the same patience, so the oldest is due first.
     @exclusivity(unchecked) private var deadlines: [(at: Instant, id: UInt64)] = []
     @exclusivity(unchecked) private var deadlineHead = 0
+    /// Requests that are asked again after a pause.
+    private var retries: [Pending] = []
     @exclusivity(unchecked) private var nextRequest: UInt64 = 1
     /// What each region's clients saw last of a key.
     @exclusivity(unchecked) var seen: [[WriteName?]]
-    /// What operators asked for, and who waits for the answer.
-    @exclusivity(unchecked) private var setup:
-        [UInt64: (operation: Service.Operation, done: (Answer) -> Void)] = [:]
+    /// Who waits for the answer to what an operator asked for.
+    @exclusivity(unchecked) private var orders: [UInt64: (Answer) -> Void] = [:]
     @exclusivity(unchecked) private(set) var counts = Counts()
     /// What was asked and answered, unless nobody wants to know.
     @exclusivity(unchecked) var history: History?
@@ -184,8 +182,7 @@ final class Clients {
             drawn.region,
             .asked,
             id,
-            text: "\(id) \(drawn.kind) k\(drawn.key) by client "
-                + "\(self.clients[drawn.region][client].number)"
+            text: "\(id) \(drawn.kind) k\(drawn.key) by client \(self.number(of: pending))"
         )
         let deadline = self.world.now + self.plan.timeout
         if self.deadlineHead == self.deadlines.count {
@@ -194,7 +191,12 @@ final class Clients {
         self.deadlines.append((deadline, id))
         let way = self.plan.wayMax > 0 ? self.random.below(self.plan.wayMax) : 0
         guard way > 0 else { return self.dispatch(id) }
-        self.world.agenda.plan(.request, Int(id & 0xFFFF_FFFF), at: self.world.now + way)
+        self.schedule(.request, id, after: way)
+    }
+
+    /// Entries of the agenda carry 32 bits.
+    private func schedule(_ kind: Agenda.Kind, _ id: UInt64, after span: Nanoseconds) {
+        self.world.agenda.plan(kind, Int(id & 0xFFFF_FFFF), at: self.world.now + span)
     }
 
     private func request(
@@ -206,9 +208,8 @@ final class Clients {
         if case .wide(let wide) = drawn.kind {
             return self.wideRequest(wide, drawn, id: id, client: client, attempt: attempt)
         }
-        let write = Array("w\(id)".utf8)
+        let write = RequestForms.writeName(id)
         var condition = WriteCondition.none
-        var previous: WriteName?
         let operation: Service.Operation
         let attributes = self.attributes(of: id, isUpdate: drawn.kind == .update)
         switch drawn.kind {
@@ -217,42 +218,30 @@ final class Clients {
         case .put: operation = .write(self.forms.put(drawn.key, write, attributes))
         case .update: operation = .write(self.forms.update(drawn.key, write, attributes))
         case .conditionalPut:
-            previous = drawn.wantsAbsence ? nil : self.seen[drawn.region][drawn.key]
+            let previous = drawn.wantsAbsence ? nil : self.seen[drawn.region][drawn.key]
             condition = previous.map { .previous($0) } ?? .exists(false)
             let text = previous.map { self.text(of: $0) }
-            operation = .write(self.forms.put(drawn.key, write, attributes, replacing: text))
+            operation = .write(self.forms.put(drawn.key, write, attributes).demanding(text))
         case .delete: operation = .write(self.forms.delete(drawn.key))
         case .strongGet: operation = .getItem(self.forms.get(drawn.key, isConsistent: true))
         case .eventualGet: operation = .getItem(self.forms.get(drawn.key, isConsistent: false))
         case .wide: preconditionFailure("asked for otherwise")
         }
-        if self.history != nil {
-            let isRead = drawn.kind == .strongGet || drawn.kind == .eventualGet
-            let name = isRead ? nil : self.history!.names.write(write)
-            self.history!.append(
-                .invoke(
-                    Invocation(
-                        id: id,
-                        client: self.clients[drawn.region][client].number,
-                        region: RegionRank(drawn.region),
-                        operation: drawn.kind.historyKind,
-                        key: self.keyNames[drawn.key],
-                        write: name,
-                        condition: condition,
-                        isConsistent: drawn.kind == .strongGet,
-                        time: self.world.now.nanoseconds
-                    )
-                )
-            )
-        }
-        return Pending(
+        let pending = Pending(
             id: id,
             client: client,
             drawn: drawn,
             attempt: attempt,
-            previous: previous,
             operation: self.history == nil ? operation : operation.tellingVersions()
         )
+        self.recordInvocation(
+            drawn.kind.historyKind,
+            of: Part(id: id, key: drawn.key),
+            pending,
+            condition: condition,
+            isConsistent: drawn.kind == .strongGet
+        )
+        return pending
     }
 
     /// What a write sets for indexes and the time to live.
@@ -268,14 +257,13 @@ final class Clients {
     }
 
     func text(of write: WriteName) -> [UInt8] {
-        self.history?.names.bytes(of: write) ?? Array("w\(write.number)".utf8)
+        self.history?.names.bytes(of: write) ?? RequestForms.writeName(UInt64(write.number))
     }
 
     // MARK: Gateway
 
     /// A request arrives at the gateway of its region, which picks a node.
     func dispatch(_ number: UInt64) {
-        // Agenda entries carry 32 bits.
         guard let pending = self.pending[number] else { return }
         // A survey compares what the regions hold.
         if let detour = self.detour, !self.isSurveying, !self.delayed.contains(number),
@@ -302,17 +290,9 @@ final class Clients {
         case .slow(let latency):
             if self.delayed.remove(number) != nil { return true }
             self.delayed.insert(number)
-            self.world.agenda.plan(
-                .request,
-                Int(number & 0xFFFF_FFFF),
-                at: self.world.now + latency
-            )
+            self.schedule(.request, number, after: latency)
         }
         return false
-    }
-
-    func operation(of id: RequestID) -> Service.Operation? {
-        self.pending[id.number]?.operation ?? self.setup[id.number]?.operation
     }
 
     /// The process that had requests died: nobody knows what became of them.
@@ -320,8 +300,8 @@ final class Clients {
         let requests = machine.requests
         machine.requests = []
         for number in requests {
-            if let order = self.setup.removeValue(forKey: number) {
-                order.done(.failure(.internalServer))
+            if let done = self.orders.removeValue(forKey: number) {
+                done(.failure(.internalServer))
             } else {
                 self.finish(number, .unknown("ConnectionLost"))
             }
@@ -344,7 +324,7 @@ final class Clients {
         if let place = machine.requests.firstIndex(of: number) {
             machine.requests.remove(at: place)
         }
-        if let order = self.setup.removeValue(forKey: number) { return order.done(answer) }
+        if let done = self.orders.removeValue(forKey: number) { return done(answer) }
         self.answered(number, answer)
     }
 
@@ -434,21 +414,20 @@ final class Clients {
         if case .wide(let wide) = pending.drawn.kind {
             return self.finish(pending, wide, outcome)
         }
-        var mayRetry = false
         switch outcome {
         case .success(let response, let note): self.succeeded(pending, response, note)
-        case .conditionFailed(let note): self.refused(pending, Refusal.conditionFailed, note)
+        case .conditionFailed(let note):
+            let part = Part(id: number, key: pending.drawn.key)
+            self.conditionFailed(part, in: pending.drawn.region, note)
         case .cancelled: preconditionFailure("no transaction")
         case .refused(let error):
-            mayRetry = true
-            self.refused(pending, error, nil)
+            self.recordRefusal(of: number, error)
+            return self.release(pending, mayRetry: true)
         case .unknown(let error):
-            mayRetry = true
-            guard self.history != nil else { break }
-            let text = self.history!.names.text(error)
-            self.history!.append(.info(Doubt(id: number, error: text, time: now.nanoseconds)))
+            self.recordDoubt(of: number, error)
+            return self.release(pending, mayRetry: true)
         }
-        self.release(pending, mayRetry: mayRetry)
+        self.release(pending, mayRetry: false)
     }
 
     private func count(_ outcome: Outcome, of drawn: DrawnOperation) {
@@ -456,8 +435,7 @@ final class Clients {
         case .success:
             self.counts.succeeded += 1
             self.served(drawn)
-        case .conditionFailed, .cancelled: break
-        case .refused: self.counts.refused += 1
+        case .conditionFailed, .cancelled, .refused: break
         case .unknown: self.counts.unknown += 1
         }
     }
@@ -487,11 +465,8 @@ final class Clients {
 
     func askLater(_ pending: Pending, within pause: Nanoseconds) {
         self.retries.append(pending)
-        let at = self.world.now + 1 + self.random.below(pause)
-        self.world.agenda.plan(.retry, Int(pending.id & 0xFFFF_FFFF), at: at)
+        self.schedule(.retry, pending.id, after: 1 + self.random.below(pause))
     }
-
-    private var retries: [Pending] = []
 
     func retryDue(_ number: UInt64) {
         guard let place = self.retries.firstIndex(where: { $0.id == number }) else { return }
@@ -526,18 +501,16 @@ final class Clients {
         _ note: VersionNote?
     ) {
         guard self.history != nil else { return }
-        let isRead = pending.drawn.kind == .strongGet || pending.drawn.kind == .eventualGet
         var completion = Completion(id: pending.id, time: self.world.now.nanoseconds)
-        completion.stamp = note?.stamp.map { HistoryStamp($0.time, $0.region.rank) }
-        if isRead {
+        completion.stamp = note?.stamp.map { HistoryStamp($0) }
+        if pending.drawn.kind.isGet {
             if case .getItem(let answer) = response {
                 completion.write = self.observed(answer.item?.writeID)
             } else if case .statement(.page(let page)) = response {
                 completion.write = self.observed(page.items.first?.writeID)
             }
         } else {
-            let own = self.history!.names.write(Array("w\(pending.id)".utf8))
-            completion.write = .write(own)
+            completion.write = .write(self.writeName(pending.id))
             completion.previous = note.map { self.observed($0.previousWrite) } ?? .unknown
         }
         if let name = completion.write.name {
@@ -547,20 +520,11 @@ final class Clients {
         self.history!.append(.ok(completion))
     }
 
-    private func refused(_ pending: Pending, _ error: String, _ note: VersionNote?) {
+    func conditionFailed(_ part: Part, in region: Int, _ note: VersionNote?) {
         guard self.history != nil else { return }
-        let text = self.history!.names.text(error)
-        var refusal = Refusal(id: pending.id, error: text, time: self.world.now.nanoseconds)
-        if let note {
-            refusal.previous = self.observed(note.previousWrite)
-            self.seen[pending.drawn.region][pending.drawn.key] = refusal.previous.name
-        }
-        self.history!.append(.fail(refusal))
-    }
-
-    func observed(_ write: [UInt8]?) -> Observed {
-        guard let write else { return .nothing }
-        return .write(self.history!.names.write(write))
+        let previous = note.map { self.observed($0.previousWrite) }
+        if let previous { self.seen[region][part.key] = previous.name }
+        self.recordRefusal(of: part.id, Refusal.conditionFailed, saw: previous ?? .unknown)
     }
 
     // MARK: Operators
@@ -573,7 +537,7 @@ final class Clients {
     ) {
         guard machine.isAlive else { return done(.failure(.internalServer)) }
         let number = self.takeNumber()
-        self.setup[number] = (operation, done)
+        self.orders[number] = done
         machine.requests.append(number)
         self.world.put(.operation(operation, .client(RequestID(number))), to: machine)
     }

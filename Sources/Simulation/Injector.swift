@@ -234,9 +234,12 @@ final class Injector {
 
     /// Whether a disk of the region may go: everything in it has all its copies on other disks.
     private func mayLoseDisk(of node: Int) -> Bool {
-        let region = self.world.regionOfNode[node]
-        return self.world.isWhole(region)
-            && !self.rotten.contains { self.world.regionOfNode[$0] == region }
+        self.world.isWhole(self.world.regionOfNode[node]) && self.rottenNodes(beside: node).isEmpty
+    }
+
+    /// The nodes of its region whose disks have rotted.
+    private func rottenNodes(beside node: Int) -> [Int] {
+        self.rotten.filter { self.world.regionOfNode[$0] == self.world.regionOfNode[node] }
     }
 
     private func isAllowed(_ fault: Fault) -> Bool {
@@ -247,9 +250,7 @@ final class Injector {
             return min(nodes, self.world.plan.replicationFactor) > 2 && self.mayLoseDisk(of: node)
         case .wipe(let node):
             // A rotten disk is as good as lost.
-            let region = self.world.regionOfNode[node]
-            let lost = self.rotten.filter { self.world.regionOfNode[$0] == region }
-            return self.world.survives(losing: node, and: lost)
+            return self.world.survives(losing: node, and: self.rottenNodes(beside: node))
         case .nodes(let change): return self.world.census.allows(change, lost: self.rotten)
         case .crash, .powerLoss, .freeze, .regionCrash, .cut, .isolate, .regionCut,
             .regionIsolate, .stall, .silence, .reset, .regionReset, .link, .clock, .clockStep,
@@ -261,14 +262,12 @@ final class Injector {
     }
 
     private func rot(_ machine: Machine, _ space: UInt8, _ place: UInt64) {
-        var key: [UInt8] = []
-        withUnsafeBytes(of: place.bigEndian) { key.append(contentsOf: $0) }
+        let key = withUnsafeBytes(of: place.bigEndian) { Array($0) }
         // Any number that is no space stands for the journal.
         let isRotten =
             Space(rawValue: space).map { machine.disk.items.rot($0, near: key) }
             ?? machine.disk.rotFile()
-        guard isRotten else { return }
-        self.rotten.append(machine.index)
+        if isRotten { self.rotten.append(machine.index) }
     }
 
     private func refuse(_ machine: Machine, _ fault: Fault) {

@@ -12,11 +12,7 @@ public final class Machine {
         /// The version of the catalog whose invariants were checked last.
         var checkedCatalog: UInt64?
 
-        init(
-            _ settings: NodeSettings,
-            _ storage: NodeStorage,
-            now: Instant
-        ) throws(StoreError) {
+        init(_ settings: NodeSettings, _ storage: NodeStorage, now: Instant) throws(StoreError) {
             self.storage = storage
             self.loop = NodeLoop(try Node(settings: settings, storage: storage, now: now))
         }

@@ -19,12 +19,7 @@ struct Receipts {
 
     private var outcomes: [Outcome] = []
 
-    static var setup: Service.Operation {
-        let key = KeyAttribute(name: TablePlan.Names.partition, type: .string)
-        var request = CreateTableRequest(table: Self.table, schema: KeySchema(partitionKey: key))
-        request.billingMode = .payPerRequest
-        return .table(.create(request))
-    }
+    static var setup: Service.Operation { .table(.create(.init(onDemand: Self.table))) }
 
     /// A put and its receipt, all or nothing; whose partition comes first decides.
     static func transaction(_ put: ItemWrite, _ write: [UInt8], isFirst: Bool) -> Service.Operation

@@ -22,7 +22,7 @@ extension RequestForms {
         var bindings: [ValueBinding] = []
         func bind(_ value: AttributeValue) -> String {
             let name = ":v\(bindings.count)"
-            bindings.append(ValueBinding(placeholder: Array(name.utf8), value: value))
+            bindings.append(ValueBinding(name, value))
             return name
         }
         let filter = walk.filter.map { "contains(w, \(bind(.string(Array($0.utf8)))))" }

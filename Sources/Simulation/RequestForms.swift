@@ -7,12 +7,7 @@ import Service
 struct RequestForms {
     static let table = "items"
     private static let update = Array("SET w = :w ADD n :one".utf8)
-    private static let isPrevious = Array("w = :previous".utf8)
-    private static let isAbsent = Array("attribute_not_exists(p)".utf8)
-    private static let one = ValueBinding(
-        placeholder: Array(":one".utf8),
-        value: .number(DecimalNumber(1))
-    )
+    private static let one = ValueBinding(":one", .number(DecimalNumber(1)))
 
     /// Whose indexes are looked at: that of clients, or one that was restored from it.
     var table = RequestForms.table
@@ -45,6 +40,8 @@ struct RequestForms {
 
     static func keyName(_ number: Int) -> [UInt8] { Array("k\(number)".utf8) }
 
+    static func writeName(_ id: UInt64) -> [UInt8] { Array("w\(id)".utf8) }
+
     /// Under a sort key four items share a partition key.
     static func partition(of number: Int, _ plan: TablePlan) -> [UInt8] {
         plan.hasSortKey ? Array("p\(number / 4)".utf8) : self.keyName(number)
@@ -68,31 +65,8 @@ struct RequestForms {
         return ItemWrite(table: Self.table, action: .put(item))
     }
 
-    /// A put that demands what is there; nil: nothing.
-    func put(
-        _ key: Int,
-        _ write: [UInt8],
-        _ attributes: WriteAttributes,
-        replacing previous: [UInt8]?
-    ) -> ItemWrite {
-        var request = self.put(key, write, attributes)
-        if let previous {
-            request.terms.condition = Self.isPrevious
-            request.terms.bindings = ExpressionBindings(
-                values: [
-                    ValueBinding(placeholder: Array(":previous".utf8), value: .string(previous))
-                ]
-            )
-        } else {
-            request.terms.condition = Self.isAbsent
-        }
-        return request
-    }
-
     func update(_ key: Int, _ write: [UInt8], _ attributes: WriteAttributes) -> ItemWrite {
-        var bindings = [
-            Self.one, ValueBinding(placeholder: Array(":w".utf8), value: .string(write)),
-        ]
+        var bindings = [Self.one, ValueBinding(":w", .string(write))]
         var text = Self.update
         if !attributes.present.isEmpty || !attributes.absent.isEmpty {
             text = Array("SET w = :w".utf8)
@@ -119,5 +93,31 @@ struct RequestForms {
         var request = GetItemRequest(table: Self.table, key: self.keys[key])
         request.consistentRead = isConsistent
         return request
+    }
+}
+
+extension ItemWrite {
+    private static let isPrevious = Array("w = :previous".utf8)
+    private static let isAbsent = Array("attribute_not_exists(p)".utf8)
+
+    /// The same on condition that this write has made the item; nil: that there is none.
+    func demanding(_ previous: [UInt8]?) -> ItemWrite {
+        var write = self
+        write.terms.condition = previous == nil ? Self.isAbsent : Self.isPrevious
+        write.terms.bindings.values = previous.map { [ValueBinding(":previous", .string($0))] }
+        return write
+    }
+}
+
+extension ValueBinding {
+    init(_ placeholder: String, _ value: AttributeValue) {
+        self.init(placeholder: Array(placeholder.utf8), value: value)
+    }
+}
+
+extension CreateTableRequest {
+    init(onDemand table: String, schema: KeySchema = TablePlan().schema) {
+        self.init(table: table, schema: schema)
+        self.billingMode = .payPerRequest
     }
 }

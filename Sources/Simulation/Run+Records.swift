@@ -30,12 +30,12 @@ extension Run {
                 region: machine.region.rank,
                 partition: record.founder.number,
                 sequence: record.index,
-                key: self.keyName(record.key),
+                key: self.clients.keyName(stored: record.key),
                 write: record.write.map { self.clients.observed($0) } ?? .unknown,
                 isDelete: record.isDelete,
-                stamp: HistoryStamp(record.stamp.time, record.stamp.region.rank),
+                stamp: HistoryStamp(record.stamp),
                 decision: decision,
-                against: record.against.map { HistoryStamp($0.time, $0.region.rank) },
+                against: record.against.map { HistoryStamp($0) },
                 time: self.world.now.nanoseconds
             )
             self.clients.history!.append(.apply(application))
@@ -47,8 +47,8 @@ extension Run {
         guard let process = machine.process else { return }
         for record in process.loop.node.takeDeliveries() where record.table == RequestForms.table {
             let delivery = Delivery(
-                of: HistoryStamp(record.stamp.time, record.stamp.region.rank),
-                key: self.keyName(record.key),
+                of: HistoryStamp(record.stamp),
+                key: self.clients.keyName(stored: record.key),
                 node: self.nodeNames[machine.index],
                 region: machine.region.rank,
                 time: self.world.now.nanoseconds
@@ -61,23 +61,16 @@ extension Run {
         guard self.clients.history != nil else { return }
         for machine in self.world.machines {
             for version in self.world.versions(on: machine) {
-                let key = self.keyName(version.key)
-                let stamp = version.record.stamp
                 let final = FinalState(
                     node: self.nodeNames[machine.index],
                     region: machine.region.rank,
-                    key: key,
+                    key: self.clients.keyName(stored: version.key),
                     write: self.clients.observed(version.record.item?.writeID),
-                    stamp: HistoryStamp(stamp.time, stamp.region.rank),
+                    stamp: HistoryStamp(version.record.stamp),
                     isDelete: version.record.isTombstone
                 )
                 self.clients.history!.append(.final(final))
             }
         }
-    }
-
-    func keyName(_ key: [UInt8]) -> KeyName {
-        let text = self.clients.forms.keyName(stored: key)
-        return self.clients.history!.names.key(text, table: Array(RequestForms.table.utf8))
     }
 }

@@ -30,22 +30,15 @@ extension Scenario {
         }
         smaller.plan.links.remove(at: region)
         for row in smaller.plan.links.indices { smaller.plan.links[row].remove(at: region) }
-        smaller.plan.clocks = self.plan.clocks.indices.filter { nodes[$0] != region }.map {
-            self.plan.clocks[$0]
-        }
         smaller.workload = self.workload.without(region: region)
         guard !smaller.workload.regions.isEmpty, self.routes == nil else { return nil }
         smaller.backups = self.backups?.without(region: region)
         smaller.caches = self.caches?.without(region: region)
-        var places: [Int?] = []
-        var next = 0
-        for node in nodes.indices {
-            places.append(nodes[node] == region ? nil : next)
-            if nodes[node] != region { next += 1 }
-        }
+        let staying = nodes.indices.filter { nodes[$0] != region }
+        smaller.plan.clocks = staying.map { self.plan.clocks[$0] }
         smaller.faults = self.faults.compactMap { planned in
             let fault = planned.fault.mapped(
-                node: { places[$0] },
+                node: { staying.firstIndex(of: $0) },
                 region: { $0 == region ? nil : $0 > region ? $0 - 1 : $0 }
             )
             return fault.map { PlannedFault(at: planned.at, lasts: planned.lasts, fault: $0) }

@@ -97,5 +97,4 @@ public struct SpaceTime {
             cells[to][1] = "<"
         }
     }
-
 }

@@ -49,7 +49,7 @@ public struct Trace {
         self.sink?(line)
     }
 
-    mutating func fold(_ word: UInt64) {
+    private mutating func fold(_ word: UInt64) {
         self.hash = (self.hash ^ word) &* 0xBF58_476D_1CE4_E5B9
         self.hash ^= self.hash >> 29
     }

@@ -198,8 +198,7 @@ struct WideSource {
             switch dice.below(6) {
             case 0: prefix.append(value)
             case 1, 2:
-                let relations = RowRange.Relation.allCases
-                var relation = dice.one(of: relations)
+                var relation = dice.one(of: RowRange.Relation.allCases)
                 if relation == .begins, attribute.type != .string { relation = .atLeast }
                 walk.bounds = .init(name: value.name, relation: relation, from: value.value)
                 if relation == .between {

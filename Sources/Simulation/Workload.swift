@@ -100,7 +100,7 @@ public struct WorkloadPlan: Equatable, Sendable {
             !self.hasHomes || self.regions[$0 % self.regions.count] == region
         }
         let kind: DrawnOperation.Kind = key == nil ? .eventualGet : .strongGet
-        return DrawnOperation(kind: kind, region: region, key: key ?? 0, wantsAbsence: false)
+        return DrawnOperation(kind: kind, region: region, key: key ?? 0)
     }
 }
 
@@ -109,6 +109,8 @@ struct DrawnOperation {
     enum Kind: Equatable {
         case put, update, conditionalPut, delete, strongGet, eventualGet
         case wide(WideOperation)
+
+        var isGet: Bool { self == .strongGet || self == .eventualGet }
 
         /// It needs an index that is made or dropped while clients ask.
         var readsPassingIndex: Bool {
@@ -121,7 +123,7 @@ struct DrawnOperation {
     var region: Int
     var key: Int
     /// For a conditional put: whether it demands that nothing is there.
-    var wantsAbsence: Bool
+    var wantsAbsence = false
     /// Asked in PartiQL.
     var isStatement = false
 }

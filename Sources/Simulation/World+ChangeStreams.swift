@@ -27,14 +27,54 @@ extension UInt64 {
 extension World {
     /// The first thing that is wrong with what the shards on one machine tell.
     func streamFault(_ plan: TablePlan, _ forms: RequestForms, on machine: Machine) -> String? {
-        guard let stream = plan.stream, let process = machine.process, !machine.disk.isRotten else {
+        guard let stream = plan.stream, let process = machine.process else { return nil }
+        return self.streamFault(in: process.loop.node.writers(of: RequestForms.table), machine) {
+            self.fault(of: $0, stream, forms, on: machine, $1)
+        }
+    }
+
+    /// The same of all tables that have had a name: their streams outlive them.
+    func streamFault(ofAll table: String, on machine: Machine) -> String? {
+        guard let process = machine.process, !machine.isSyncing else { return nil }
+        let partitions = process.loop.node.streamedPartitions(ofAll: table)
+        return self.streamFault(in: partitions, machine) { told, _ in
+            var retraced = RetracedItems(isWhole: told.isWhole, showsFormer: true)
+            for record in told.records {
+                if let fault = retraced.take(record) { return fault }
+            }
             return nil
         }
-        for partition in process.loop.node.writers(of: RequestForms.table) {
+    }
+
+    /// The writes that the streams of a region tell of all tables of a name; nil when some of them
+    /// may be forgotten.
+    func writesTold(ofAll table: String, in region: Int) -> Set<[UInt8]>? {
+        var writes: Set<[UInt8]> = []
+        for machine in self.machines(in: region) {
+            guard let process = machine.process, !machine.disk.isRotten,
+                process.loop.node.keepsAllStreams
+            else { return nil }
+            for partition in process.loop.node.streamedPartitions(ofAll: table) {
+                let told = try? process.loop.node.streamed(partition)
+                for record in told?.records ?? [] {
+                    if let write = record.current?.writeID { writes.insert(write) }
+                }
+            }
+        }
+        return writes
+    }
+
+    private func streamFault(
+        in partitions: [PartitionID],
+        _ machine: Machine,
+        by judge: (StreamedChanges, PartitionID) -> String?
+    ) -> String? {
+        guard let process = machine.process, !machine.disk.isRotten else { return nil }
+        for partition in partitions {
             let fault: String?
             do throws(StreamReadError) {
                 guard let told = try process.loop.node.streamed(partition) else { continue }
-                fault = self.fault(of: told, stream, forms, on: machine, partition)
+                fault = judge(told, partition)
             } catch {
                 fault = "cannot be read: \(error)"
             }

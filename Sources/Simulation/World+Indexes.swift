@@ -29,10 +29,9 @@ extension World {
     }
 
     /// Whether every running node of a region knows exactly these indexes, all of them active.
-    func hasIndexes(_ plan: TablePlan, at time: Nanoseconds, _ table: String, _ region: Int) -> Bool
-    {
+    func hasIndexes(_ plan: TablePlan, at time: Nanoseconds, _ region: Int) -> Bool {
         let wanted = plan.globals(at: time).map(\.kind.rawValue).sorted()
-        return self.indexRecords(of: table, region).allSatisfy { records in
+        return self.indexRecords(of: RequestForms.table, region).allSatisfy { records in
             guard let records else { return false }
             return records.map(\.name).sorted() == wanted
                 && records.allSatisfy { $0.status == .active }
@@ -238,10 +237,9 @@ extension World {
         let latest = (clocks.min() ?? 0) - (2 * period + 30) - 2 * period - 1
         for machine in self.machines {
             for version in self.versions(on: machine) {
-                guard
-                    case .number(let second)? = version.record.item?.unpacked()[
-                        TablePlan.Names.expiry
-                    ], let expiry = second.int
+                let item = version.record.item?.unpacked()
+                guard case .number(let second)? = item?[TablePlan.Names.expiry],
+                    let expiry = second.int
                 else { continue }
                 // A wall stamp of a clock that was ahead beats every deletion until its time comes.
                 let stamped = Int(version.record.stamp.time / 1_000_000_000)

@@ -19,11 +19,10 @@ extension World {
                 if node.loop.node.hearing(now: self.uptime) == .byFew { words.append("isolated") }
                 let ring = node.loop.node.ringStatus(now: self.uptime)
                 if ring.layoutVersion > 0 {
+                    let members = ring.members.map { "\($0.node.index) \($0.phase)" }
                     words.append(
                         "layout \(ring.adoptedVersion) of \(ring.layoutVersion) ("
-                            + ring.members.map { "\($0.node.index) \($0.phase)" }.joined(
-                                separator: " "
-                            )
+                            + members.joined(separator: " ")
                             + "), \(ring.movesLeft) moves left, \(ring.underWay.count) under way"
                     )
                 }

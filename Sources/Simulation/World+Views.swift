@@ -120,12 +120,12 @@ extension World {
         return KeyLevels(covering: led.map(\.range)).covers(.whole)
     }
 
-    /// What regions of a set have committed of a table and others of it have not acknowledged.
-    func backlog(among regions: [Int], of table: String = RequestForms.table) -> UInt64 {
+    /// What regions of a set have committed of the table and others of it have not acknowledged.
+    func backlog(among regions: [Int]) -> UInt64 {
         var sum: UInt64 = 0
         for machine in self.machines where regions.contains(Int(machine.region.rank)) {
             for lag in machine.process?.loop.node.outboundLag(now: self.uptime) ?? []
-            where regions.contains(Int(lag.destination.rank)) && lag.table == table {
+            where regions.contains(Int(lag.destination.rank)) && lag.table == RequestForms.table {
                 sum += lag.backlogChanges
             }
         }

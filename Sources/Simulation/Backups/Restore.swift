@@ -45,8 +45,7 @@ final class Restore {
         self.items = items
         self.report.items = items.count
         let plan = self.forms.plan
-        var request = CreateTableRequest(table: self.name, schema: plan.schema)
-        request.billingMode = .payPerRequest
+        var request = CreateTableRequest(onDemand: self.name, schema: plan.schema)
         request.locals = plan.indexes.filter(\.kind.isLocal).map(\.definition)
         request.globals = self.globals.map { IndexRecord(definition: $0.definition) }
         let load = TableLoad(job: self.name, restore: nil)

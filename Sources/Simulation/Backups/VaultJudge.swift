@@ -201,7 +201,7 @@ struct VaultJudge {
 
     private mutating func flipped(_ bytes: [UInt8]) -> [UInt8] {
         var bytes = bytes
-        self.random.one(of: bytes) ^= 1 << self.random.below(8)
+        bytes[self.random.number(below: bytes.count)] ^= 1 << self.random.below(8)
         return bytes
     }
 }

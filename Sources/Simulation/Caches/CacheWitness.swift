@@ -210,22 +210,18 @@ struct CacheWitness {
             // No client's request has such a number.
             let id = (UInt64(region) + 1) << 48 + UInt64(number)
             let key = history.names.key(sighting.key, table: table)
-            let time = sentAt.nanoseconds
-            history.append(
-                .invoke(
-                    Invocation(
-                        id: id,
-                        client: 0,
-                        region: region,
-                        operation: .get,
-                        key: key,
-                        time: time
-                    )
-                )
+            let invocation = Invocation(
+                id: id,
+                client: 0,
+                region: region,
+                operation: .get,
+                key: key,
+                time: sentAt.nanoseconds
             )
+            history.append(.invoke(invocation))
             var completion = Completion(id: id, write: .nothing, time: at.nanoseconds)
             if let write = sighting.write { completion.write = .write(history.names.write(write)) }
-            completion.stamp = sighting.stamp.map { HistoryStamp($0.time, $0.region.rank) }
+            completion.stamp = sighting.stamp.map { HistoryStamp($0) }
             history.append(.ok(completion))
         }
     }

@@ -12,12 +12,7 @@ struct HoldingLog {
     func holdsAnything(_ node: Int) -> Bool { self.held[node].contains { $0 != nil } }
 
     /// Takes down what a node holds of a key from now on; nil when an item is gone.
-    mutating func set(
-        _ key: KeyName,
-        to write: WriteName?,
-        of node: Int,
-        at now: Instant
-    ) {
+    mutating func set(_ key: KeyName, to write: WriteName?, of node: Int, at now: Instant) {
         let place = Int(key.number)
         while self.held[node].count <= place { self.held[node].append(nil) }
         let old = self.held[node][place]

@@ -75,12 +75,7 @@ struct MessageLog {
         at now: Instant
     ) {
         var number: Int?
-        var message = SentMessage(
-            sentAt: now,
-            from: UInt16(from),
-            to: UInt16(to),
-            kind: .append
-        )
+        var message = SentMessage(sentAt: now, from: UInt16(from), to: UInt16(to), kind: .append)
         if self.describe(content, place, &message) {
             number = self.forgotten + self.messages.count
             self.messages.append(message)

@@ -46,7 +46,7 @@ extension Run {
         guard let camera = self.world.camera, self.options.keepsHistory else { return }
         let found = self.world.versions(on: machine).map { version in
             let write = self.clients.observed(version.record.item?.writeID).name
-            return (key: self.keyName(version.key), write: write)
+            return (key: self.clients.keyName(stored: version.key), write: write)
         }
         camera.holdings.replace(of: machine.index, with: found, at: self.world.now)
     }

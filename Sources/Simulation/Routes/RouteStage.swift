@@ -70,7 +70,7 @@ final class RouteStage {
             RouteReport.Request(
                 at: self.now,
                 origin: origin,
-                isWrite: drawn.kind != .eventualGet && drawn.kind != .strongGet,
+                isWrite: !drawn.kind.isGet,
                 isUnresolved: region == nil
             )
         )

@@ -152,9 +152,7 @@ public final class ScaleStudy {
     }
 
     private func create(_ table: String) throws(Failure) {
-        var request = CreateTableRequest(table: table, schema: TablePlan().schema)
-        request.billingMode = .payPerRequest
-        self.ask(.table(.create(request)), of: 0)
+        self.ask(.table(.create(.init(onDemand: table))), of: 0)
         try self.wait("\(table) is active") { self.cluster.isActive(table, in: 0) }
     }
 
