@@ -11,6 +11,10 @@ extension CaseFile {
         return "+\(micros / 1_000_000).\(zeros)\(digits) s"
     }
 
+    func span(_ from: HistoryTime, _ until: HistoryTime) -> String {
+        "[\(self.text(time: from)) … \(self.text(time: until))]"
+    }
+
     func text(_ observed: Observed) -> String {
         switch observed {
         case .unknown: "something not told"
@@ -26,9 +30,7 @@ extension CaseFile {
 
     /// Who asked for what, when, and what the answer was.
     func text(_ operation: Operation) -> String {
-        let span =
-            "[\(self.text(time: operation.invokedAt)) … "
-            + "\(self.text(time: operation.returnedAt))]"
+        let span = self.span(operation.invokedAt, operation.returnedAt)
         let who = "\(self.names.display(region: operation.region)) client \(operation.client)"
         return "\(span) \(who): \(self.exchange(operation))"
     }
@@ -39,8 +41,8 @@ extension CaseFile {
     }
 
     private func request(_ operation: Operation) -> String {
-        var text = operation.isConsistent && operation.kind == .get ? "strong get" : ""
-        if text.isEmpty { text = operation.kind.rawValue }
+        let isStrongGet = operation.isConsistent && operation.kind == .get
+        var text = isStrongGet ? "strong get" : operation.kind.rawValue
         if operation.isOfPage { text += " with page \(operation.id)" }
         if let write = operation.write { text += " \(self.names.display(write))" }
         switch operation.condition {

@@ -41,6 +41,12 @@ public struct Operation: Sendable {
     /// A write that happened, or may have.
     var mayHaveWritten: Bool { self.kind.isWrite && (self.outcome == .ok || self.outcome == .open) }
 
+    /// It certainly did not happen.
+    var isRefused: Bool { self.outcome == .failed || self.outcome == .conditionFailed }
+
+    /// A delete that found nothing, and so changed nothing.
+    var isIdleDelete: Bool { self.kind == .delete && self.outcome == .ok && self.seen == .nothing }
+
     /// It belongs to a transaction.
     var isPart: Bool { self.transaction != .max }
 }
@@ -86,6 +92,8 @@ public struct Evidence: Sendable {
     public private(set) var startsAt: HistoryTime = 0
     /// Items may have been there before the history began: nobody was watching.
     let allowsEarlierItems: Bool
+    /// Whether decisions have a place among the operations.
+    private(set) var hasRanks = true
     private var open: [UInt64: UInt32] = [:]
     private var events: UInt32 = 0
     private var latest: HistoryTime = 0
@@ -122,7 +130,7 @@ public struct Evidence: Sendable {
             try self.pages.end(end, at: self.events)
         case .settled(let time):
             self.tick(time)
-            self.pages.settle(time, at: self.events)
+            self.pages.settled.append((time, self.events))
         case .fail(let refusal):
             self.tick(refusal.time)
             if self.pages.lost(refusal.id) { return }
@@ -144,7 +152,7 @@ public struct Evidence: Sendable {
             self.applied.append(Applied(application, rank: self.events))
         case .final(let state): self.finals.append(state)
         case .note(let remark):
-            let text = String(decoding: names.bytes(of: remark.text), as: UTF8.self)
+            let text = names.display(remark.text)
             if text.hasPrefix(Self.lackOfFinals) { self.whyWithoutFinals = text }
         case .unheard, .left, .delivery, .fault, .heal: break
         }
@@ -307,7 +315,4 @@ public struct Evidence: Sendable {
         var key: KeyName
         var stamp: HistoryStamp
     }
-
-    /// Whether decisions have a place among the operations.
-    private(set) var hasRanks = true
 }

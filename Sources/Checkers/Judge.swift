@@ -49,18 +49,10 @@ public enum Judge {
     }
 
     /// Whether each key is one register over all regions, whatever kind its table is.
-    public static func acrossRegions(_ history: History) -> CheckResult {
-        self.judge(history, self.planAcrossRegions).results[0]
-    }
-
     public static func acrossRegions(_ evidence: Evidence, _ names: HistoryNames) -> CheckResult {
-        self.judge(evidence, names, self.planAcrossRegions).results[0]
-    }
-
-    private static var planAcrossRegions: CheckPlan {
         var plan = CheckPlan(checks: [.acrossRegions])
         plan.takesAllForStrong = true
-        return plan
+        return self.judge(evidence, names, plan).results[0]
     }
 
     private static func lastWriterWins(_ file: CaseFile) -> [CheckResult] {

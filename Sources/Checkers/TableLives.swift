@@ -63,7 +63,7 @@ private struct TableNames {
         guard life > 0 else { return key }
         let place = Key(key: key, life: life)
         if let known = self.known[place] { return known }
-        let table = String(decoding: self.names.tableBytes(of: key), as: UTF8.self)
+        let table = self.names.display(tableOf: key)
         let name = self.names.key(
             self.names.bytes(of: key),
             table: Array(Self.text(table, life).utf8)

@@ -107,16 +107,12 @@ public struct HistoryNames: Sendable {
 
     public var keyCount: Int { self.keys.count }
     public var writeCount: Int { self.writes.count }
-    public var nodeCount: Int { self.nodes.count }
 
     public func bytes(of name: WriteName) -> [UInt8] { Array(self.writes[name.number]) }
-    public func bytes(of name: NodeName) -> [UInt8] { Array(self.nodes[name.number]) }
     public func bytes(of name: TextName) -> [UInt8] { Array(self.texts[name.number]) }
     /// The key without its table.
-    public func bytes(of name: KeyName) -> [UInt8] { Array(self.keys[name.number].dropFirst(4)) }
-    public func tableBytes(of name: KeyName) -> [UInt8] {
-        Array(self.tables[self.tableNumber(of: name)])
-    }
+    public func bytes(of name: KeyName) -> [UInt8] { Array(self.slice(name)) }
+    public func tableBytes(of name: KeyName) -> [UInt8] { Array(self.tableSlice(name)) }
 
     /// Tables are numbered in the order of their appearance.
     public func tableNumber(of name: KeyName) -> UInt32 {
@@ -142,9 +138,11 @@ public struct HistoryNames: Sendable {
     public func display(_ name: NodeName) -> String { Self.text(self.slice(name)) }
     public func display(_ name: TextName) -> String { Self.text(self.slice(name)) }
     public func display(_ name: TableName) -> String { Self.text(self.slice(name)) }
+    public func display(key: KeyName) -> String { Self.text(self.slice(key)) }
+    public func display(tableOf key: KeyName) -> String { Self.text(self.tableSlice(key)) }
     /// `table/key`.
     public func display(_ name: KeyName) -> String {
-        Self.text(self.tableSlice(name)) + "/" + Self.text(self.slice(name))
+        self.display(tableOf: name) + "/" + self.display(key: name)
     }
     private static func text(_ bytes: ArraySlice<UInt8>) -> String {
         String(decoding: bytes, as: UTF8.self)

@@ -196,17 +196,10 @@ public struct HistoryReader {
                 )
             )
         case .info:
-            return .info(
-                Doubt(
-                    id: try self.number(.id),
-                    error: self.textName(.error),
-                    time: try self.requiredTime()
-                )
-            )
-        case .unheard:
-            return .unheard(Departure(id: try self.number(.id), time: try self.requiredTime()))
-        case .left:
-            return .left(Departure(id: try self.number(.id), time: try self.requiredTime()))
+            let (id, error) = (try self.number(.id), self.textName(.error))
+            return .info(Doubt(id: id, error: error, time: try self.requiredTime()))
+        case .unheard: return .unheard(try self.departure())
+        case .left: return .left(try self.departure())
         case .ask: return .ask(try self.pageRequest())
         case .row:
             return .row(
@@ -218,13 +211,8 @@ public struct HistoryReader {
                 )
             )
         case .page:
-            return .page(
-                PageEnd(
-                    id: try self.number(.id),
-                    last: self.optionalName(.last),
-                    time: try self.requiredTime()
-                )
-            )
+            let (id, last) = (try self.number(.id), self.optionalName(.last))
+            return .page(PageEnd(id: id, last: last, time: try self.requiredTime()))
         case .settled: return .settled(try self.requiredTime())
         case .table:
             let name = try self.table()
@@ -242,6 +230,10 @@ public struct HistoryReader {
         case .heal: return .heal(Remark(self.textName(.text), time: self.time))
         case .note: return .note(Remark(self.textName(.text), time: self.time))
         }
+    }
+
+    private func departure() throws(LineError) -> Departure {
+        Departure(id: try self.number(.id), time: try self.requiredTime())
     }
 
     private mutating func completion() throws(LineError) -> Completion {

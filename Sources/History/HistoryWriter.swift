@@ -19,14 +19,11 @@ public struct HistoryWriter: Sendable {
         }
         self.raw("{\"type\":\"history\",\"format\":")
         self.decimal(HistoryHeader.format)
-        self.field("host", text: Array(header.host.rawValue.utf8)[...])
-        if let seed = header.seed { self.field("seed", text: Array(seed.utf8)[...]) }
-        if let recording = header.recording {
-            self.field("recording", text: Array(recording.utf8)[...])
-        }
-        if let topology = header.topology {
-            self.field("topology", text: Array(topology.utf8)[...])
-        }
+        let texts: [(StaticString, String?)] = [
+            ("host", header.host.rawValue), ("seed", header.seed),
+            ("recording", header.recording), ("topology", header.topology),
+        ]
+        for case (let name, let text?) in texts { self.field(name, text: ArraySlice(text.utf8)) }
         self.raw(",\"regions\":[")
         for (rank, region) in header.regions.enumerated() {
             if rank > 0 { self.bytes.append(UInt8(ascii: ",")) }

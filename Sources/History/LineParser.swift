@@ -34,7 +34,11 @@ enum HistoryField: UInt8, CaseIterable {
         }
     }
 
-    enum Shape { case number, flag, stamp, name, nameOrNull, names, condition }
+    enum Shape {
+        case number, flag, stamp, name, nameOrNull, names, condition
+
+        var mayBeNull: Bool { self == .stamp || self == .nameOrNull || self == .condition }
+    }
 
     /// Names by their first eight bytes and their lengths, which tell them apart.
     static let known: [(head: UInt64, length: Int, field: HistoryField)] = Self.allCases.map {
@@ -104,10 +108,7 @@ struct LineParser {
         self.text.removeAll(keepingCapacity: true)
         self.at = 0
         try self.expect(UInt8(ascii: "{"), "a JSON object")
-        self.blanks()
-        if self.peek() == UInt8(ascii: "}") {
-            self.at += 1
-        } else {
+        if !self.takes(UInt8(ascii: "}")) {
             repeat {
                 try self.member()
             } while try self.continues(UInt8(ascii: "}"))
@@ -140,23 +141,20 @@ struct LineParser {
 
     private mutating func value(of field: HistoryField) throws(LineError) -> HistoryValue {
         self.blanks()
-        let isNull = self.peek() == UInt8(ascii: "n")
+        if self.peek() == UInt8(ascii: "n"), field.shape.mayBeNull {
+            try self.word("null")
+            return .null
+        }
         switch field.shape {
         case .number: return .number(try self.number(field.label))
         case .flag: return .flag(try self.flag(field.label))
-        case .stamp:
-            if isNull { return try self.null() }
-            return .stamp(try self.stamp(field.label))
+        case .stamp: return .stamp(try self.stamp(field.label))
         case .name: return .name(try self.string("\(field.label) as a text"))
-        case .nameOrNull:
-            if isNull { return try self.null() }
-            return .name(try self.string("\(field.label) as a text or null"))
+        case .nameOrNull: return .name(try self.string("\(field.label) as a text or null"))
         case .names:
             try self.list(field.label)
             return .names
-        case .condition:
-            if isNull { return try self.null() }
-            return try self.condition()
+        case .condition: return try self.condition()
         }
     }
 
@@ -176,11 +174,7 @@ struct LineParser {
 
     private mutating func list(_ label: @autoclosure () -> String) throws(LineError) {
         try self.expect(UInt8(ascii: "["), "\(label()) as a list of texts")
-        self.blanks()
-        if self.peek() == UInt8(ascii: "]") {
-            self.at += 1
-            return
-        }
+        if self.takes(UInt8(ascii: "]")) { return }
         repeat {
             self.list.append(try self.string("a text in \(label())"))
         } while try self.continues(UInt8(ascii: "]"))
@@ -216,29 +210,26 @@ struct LineParser {
         }
     }
 
+    /// Goes past a byte, if that comes next.
+    private mutating func takes(_ byte: UInt8) -> Bool {
+        self.blanks()
+        guard self.peek() == byte else { return false }
+        self.at += 1
+        return true
+    }
+
     private mutating func expect(
         _ byte: UInt8,
         _ what: @autoclosure () -> String
     ) throws(LineError) {
-        self.blanks()
-        guard self.peek() == byte else { throw self.unexpected(what()) }
-        self.at += 1
+        guard self.takes(byte) else { throw self.unexpected(what()) }
     }
 
     /// Whether a comma follows rather than the end.
     private mutating func continues(_ end: UInt8) throws(LineError) -> Bool {
-        self.blanks()
-        switch self.peek() {
-        case UInt8(ascii: ","):
-            self.at += 1
-            return true
-        case end:
-            self.at += 1
-            return false
-        default:
-            let last = end == UInt8(ascii: "}") ? "\"}\"" : "\"]\""
-            throw self.unexpected("\",\" or \(last)")
-        }
+        if self.takes(UInt8(ascii: ",")) { return true }
+        try self.expect(end, end == UInt8(ascii: "}") ? "\",\" or \"}\"" : "\",\" or \"]\"")
+        return false
     }
 
     private mutating func word(_ word: StaticString) throws(LineError) {
@@ -248,11 +239,6 @@ struct LineParser {
             else { throw self.unexpected("\"\(word)\"") }
         }
         self.at += word.utf8CodeUnitCount
-    }
-
-    private mutating func null() throws(LineError) -> HistoryValue {
-        try self.word("null")
-        return .null
     }
 
     private mutating func flag(_ what: @autoclosure () -> String) throws(LineError) -> Bool {
@@ -406,11 +392,7 @@ struct LineParser {
         let isObject = self.peek() == UInt8(ascii: "{")
         let end = isObject ? UInt8(ascii: "}") : UInt8(ascii: "]")
         self.at += 1
-        self.blanks()
-        if self.peek() == end {
-            self.at += 1
-            return
-        }
+        if self.takes(end) { return }
         repeat {
             if isObject {
                 self.text.removeLast(try self.string("a field's name").count)

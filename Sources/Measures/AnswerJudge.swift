@@ -42,7 +42,7 @@ public struct AnswerJudge: Sendable {
         to id: UInt64,
         _ names: HistoryNames
     ) -> Attempt.Answer {
-        let text = String(decoding: names.bytes(of: error), as: UTF8.self)
+        let text = names.display(error)
         if Self.ownAffairs.contains(text) {
             self.open[id] = nil
             return .served

@@ -41,7 +41,7 @@ struct Arrivals: Sendable {
         let width = file.names.regions.count
         let homes = Homes(file, width)
         for key in 0..<file.keyCount {
-            let writes = file.acknowledgedWrites(key)
+            let writes = AcknowledgedWrites(key, file)
             self.untold += writes.untold.map { file.operation($0).returnedAt }
             let passage = Passage(key, file, width)
             for (row, stamp) in writes.known {

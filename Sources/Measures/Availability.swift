@@ -11,6 +11,11 @@ public struct Span: Equatable, Sendable {
     }
 
     public var length: HistoryTime { self.until - min(self.from, self.until) }
+
+    /// The bin of some width in which a time lies; the first or the last for one outside.
+    func bin(of time: HistoryTime, width: HistoryTime) -> Int {
+        Int((min(max(time, self.from), self.until) - self.from) / width)
+    }
 }
 
 /// When a region's clients were not served.
@@ -32,13 +37,10 @@ struct Availability {
         let count = Int(span.length / self.bin) + 1
         var all = [Int](repeating: 0, count: count + 1)
         var bad = [Int](repeating: 0, count: count + 1)
-        let place = { (time: HistoryTime) in
-            Int((min(max(time, span.from), span.until) - span.from) / self.bin)
-        }
         for attempt in attempts where attempt.end >= span.from && attempt.start <= span.until {
-            let first = place(attempt.start)
+            let first = span.bin(of: attempt.start, width: self.bin)
             // What is counted is the difference to the bin before.
-            let last = attempt.isGood ? first : place(attempt.end)
+            let last = attempt.isGood ? first : span.bin(of: attempt.end, width: self.bin)
             all[first] += 1
             all[last + 1] -= 1
             guard !attempt.isGood else { continue }

@@ -66,7 +66,7 @@ struct CachedReads: Sendable {
             guard let write = operation.write, let stamp = file.stamp(of: operation) else {
                 continue
             }
-            let name = String(decoding: file.names.bytes(of: write), as: UTF8.self)
+            let name = file.names.display(write)
             let former = versions.updateValue((operation.key, stamp), forKey: name)
             if let former, former != (operation.key, stamp) { shared.append(name) }
         }
@@ -93,9 +93,8 @@ struct CachedReads: Sendable {
 
     // MARK: Figures
 
-    /// `region` is nil for all.
-    func reading(of figure: Figure, in region: RegionRank?) -> Reading {
-        let reads = self.reads.filter { region ?? $0.visit.region == $0.visit.region }
+    func reading(of figure: Figure, in regions: [RegionRank]) -> Reading {
+        let reads = self.reads.filter { regions.contains($0.visit.region) }
         guard !reads.isEmpty else {
             return .unknown("no read of Atoll's own load was answered through a cache")
         }

@@ -38,12 +38,9 @@ public struct Expectation: Equatable, Sendable {
     /// Whether a reading keeps to it; what is not known holds nothing.
     public func result(of reading: Reading) -> Holding {
         switch reading {
-        case .known(let value): return self.relation.holds(value, self.limit) ? .held : .broken
+        case .known(let value): return self.holds(value) ? .held : .broken
         case .atLeast(let value, let why):
-            if self.relation.isUpperBound {
-                let isOver = self.relation == .equal ? value > self.limit : !self.holds(value)
-                return isOver ? .broken : .undecided(why)
-            }
+            if self.relation.isUpperBound { return self.isOver(value) ? .broken : .undecided(why) }
             return self.holds(value) ? .held : .undecided(why)
         case .unknown(let why): return .undecided(why)
         }
@@ -53,7 +50,12 @@ public struct Expectation: Equatable, Sendable {
     public func isBrokenForGood(by reading: Reading) -> Bool {
         guard self.relation.isUpperBound, self.subject.figure.onlyGrows, let value = reading.value
         else { return false }
-        return self.relation == .equal ? value > self.limit : !self.holds(value)
+        return self.isOver(value)
+    }
+
+    /// Of an upper bound.
+    private func isOver(_ value: UInt64) -> Bool {
+        self.relation == .equal ? value > self.limit : !self.holds(value)
     }
 
     private func holds(_ value: UInt64) -> Bool { self.relation.holds(value, self.limit) }

@@ -29,7 +29,5 @@ public struct Findings: Sendable {
         self.worst[figure] = max(self.worst[figure] ?? 0, value)
     }
 
-    func reading(of figure: Figure, without reason: String) -> Reading {
-        self.worst[figure].map { .known($0) } ?? .unknown(reason)
-    }
+    subscript(figure: Figure) -> Reading? { self.worst[figure].map { .known($0) } }
 }

@@ -43,7 +43,7 @@ struct LeftBehind: Sendable {
     }
 
     private func table(of operation: Operation) -> String {
-        String(decoding: self.names.tableBytes(of: operation.key), as: UTF8.self)
+        self.names.display(tableOf: operation.key)
     }
 
     private func name(of operation: Operation) -> String {

@@ -16,10 +16,7 @@ extension Measures {
                 self.lost.map(\.winner?.time) + self.leftBehind.map { Optional($0.returnedAt) }
             return self.lossTime(number: room, times)
         case .overwritten:
-            return self.lossTime(
-                number: room,
-                self.lost.filter { $0.winner != nil }.map(\.winner?.time)
-            )
+            return self.lossTime(number: room, self.lost.map(\.winner?.time))
         case .unavailable: return self.exhaustion(of: expectation.limit, subject)
         case .converged: return self.healedAt.map { $0 + expectation.limit }
         default: return nil
@@ -34,12 +31,8 @@ extension Measures {
 
     /// When windows add up to so much.
     private func exhaustion(of limit: HistoryTime, _ subject: Subject) -> HistoryTime? {
-        let regions = self.names.regions.indices.filter {
-            subject.region ?? self.names.regions[$0] == self.names.regions[$0]
-        }
         let all =
-            subject.isOverall
-            ? [self.windowsOverall] : regions.map { self.windows(in: RegionRank($0)) }
+            subject.isOverall ? [self.windowsOverall] : self.regions(subject).map(self.windows(in:))
         return all.compactMap { windows -> HistoryTime? in
             var rest = limit
             for window in windows {

@@ -3,7 +3,7 @@ public import History
 /// Figures of what clients saw.
 extension Measures {
     /// By rank; of one region where the subject names it.
-    private func regions(_ subject: Subject) -> [RegionRank] {
+    func regions(_ subject: Subject) -> [RegionRank] {
         let all = self.names.regions.indices
         guard let name = subject.region else { return all.map { RegionRank($0) } }
         return all.filter { self.names.regions[$0] == name }.map { RegionRank($0) }

@@ -66,7 +66,7 @@ extension Measures {
                 .first { $0.returnedAt < read.invokedAt }
             return missed.map { write in
                 OldRead(
-                    key: String(decoding: self.names.bytes(of: read.key), as: UTF8.self),
+                    key: self.names.display(key: read.key),
                     writer: write.region,
                     write: Span(write.invokedAt, write.returnedAt),
                     reader: read.region,

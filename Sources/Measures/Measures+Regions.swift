@@ -8,7 +8,7 @@ extension Measures {
         "no table that was written is in several regions; UpdateTable gives one its replicas"
     private static let isUnused = "no write went that way"
 
-    /// Nil where the subject names none; none where nothing took them.
+    /// Those that the subject means, and that something took.
     private func routes(_ subject: Subject) -> [Route] {
         self.arrivals.routes.filter { self.isMeant($0, by: subject) }
     }
@@ -85,7 +85,7 @@ extension Measures {
     /// When faults took a region away: those that name it whole, or all faults where none names
     /// any.
     func departures(of region: RegionRank) -> [HistoryTime] {
-        let named = self.outages.map(self.regions)
+        let named = self.outages.map(self.regions(in:))
         let areAllWithout = named.allSatisfy(\.isEmpty)
         return zip(self.outages, named).filter { areAllWithout || $1.contains(region) }
             .map(\.0.from).sorted()
@@ -116,7 +116,7 @@ extension Measures {
         for route in routes {
             var arrivals: [UInt32: Span] = [:]
             for journey in self.arrivals[route] where journey.left >= self.span.from {
-                let number = self.file.evidence.operations[Int(journey.row)].transaction
+                let number = self.file.operation(journey.row).transaction
                 guard number != .max else { continue }
                 let known = arrivals[number] ?? Span(journey.arrived, journey.arrived)
                 let span = Span(min(known.from, journey.arrived), max(known.until, journey.arrived))

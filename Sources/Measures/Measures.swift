@@ -34,7 +34,7 @@ public struct Measures: Sendable {
     private let strays: Int
     private let conflicts: Int
     private let refusals: Int
-    private let deliveries: Deliveries
+    private let deliveredTwice: Reading
     /// Why the experiment says nothing at all; nil when it does.
     public private(set) var silence: String?
     /// How long alarms were raised, by name: from whoever has evaluated them on ``latencies``.
@@ -87,8 +87,8 @@ public struct Measures: Sendable {
         }
         self.moveDoubt = left?.doubt
         self.strays = losses.strays.count { $0 >= since }
-        self.conflicts = file.conflictCount(since: since)
-        self.deliveries = Deliveries(log.deliveries, since: since, undelivered: undelivered)
+        self.conflicts = file.conflicts(since: since).count { !$0.isSkew }
+        self.deliveredTwice = log.deliveredTwice(since: since, undelivered: undelivered)
         // Every figure asks for it.
         self.silence = self.findSilence(arrived: routes == nil ? [] : log.attempts)
     }
@@ -160,27 +160,17 @@ public struct Measures: Sendable {
         case .refusedWrites:
             let lack = self.refusals == 0 ? self.lackOfWrites : nil
             return lack.map { .unknown($0) } ?? .known(UInt64(self.refusals))
-        case .deliveredTwice: return self.deliveries.repeated
+        case .deliveredTwice: return self.deliveredTwice
         case .spread: return self.spread()
         case .tookEffect: return self.findings.watched
-        case .restore: return self.findings.reading(of: .restore, without: "no table was restored")
+        case .restore: return self.findings[.restore] ?? .unknown("no table was restored")
         case .globalAgain:
-            return self.findings.reading(
-                of: .globalAgain,
-                without: "no restored table got replicas"
-            )
+            return self.findings[.globalAgain] ?? .unknown("no restored table got replicas")
         case .spoilt:
-            return self.findings.reading(
-                of: .spoilt,
-                without: "no spoilt table was read at the end"
-            )
-        case .differ: return self.findings.reading(of: .differ, without: "no tables were compared")
+            return self.findings[.spoilt] ?? .unknown("no spoilt table was read at the end")
+        case .differ: return self.findings[.differ] ?? .unknown("no tables were compared")
         case .hits, .staleReads, .staleness, .staleAfterFailover:
-            let region = subject.region.map { self.names.regions.firstIndex(of: $0) ?? .max }
-            return self.cached.reading(
-                of: subject.figure,
-                in: region.map { RegionRank(clamping: $0) }
-            )
+            return self.cached.reading(of: subject.figure, in: self.regions(subject))
         case .failover, .failoverDetection, .failoverDecision, .failoverRedirection,
             .failoverRecovery:
             return self.failover(subject.figure)

@@ -92,7 +92,7 @@ public struct RunLog: Sendable {
 
     /// `f1: partition us-east-1 ⇄ eu-west-1`.
     private static func title(_ remark: Remark, _ names: HistoryNames) -> (String, String) {
-        let text = String(decoding: names.bytes(of: remark.text), as: UTF8.self)
+        let text = names.display(remark.text)
         guard let colon = text.firstIndex(of: ":") else { return (text, text) }
         return (
             String(text[..<colon]), String(text[text.index(after: colon)...].drop { $0 == " " })

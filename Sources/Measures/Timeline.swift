@@ -42,9 +42,7 @@ extension Measures {
         let fits = { (step: HistoryTime) in self.span.length / step < HistoryTime(bins) }
         let step = steps.map { $0 * 100_000_000 }.first(where: fits) ?? self.span.length
         let count = Int(self.span.length / step) + 1
-        let place = { (time: HistoryTime) in
-            Int((min(max(time, self.span.from), self.span.until) - self.span.from) / step)
-        }
+        let place = { self.span.bin(of: $0, width: step) }
         let traffic = self.names.regions.indices.compactMap { rank -> Timeline.Traffic? in
             let attempts = Array(self.attempts(in: RegionRank(rank)))
             guard !attempts.isEmpty else { return nil }

@@ -87,8 +87,8 @@ extension Measures {
         _ fate: WriteFate.Fate
     ) -> WriteFate {
         WriteFate(
-            table: String(decoding: self.names.tableBytes(of: key), as: UTF8.self),
-            key: String(decoding: self.names.bytes(of: key), as: UTF8.self),
+            table: self.names.display(tableOf: key),
+            key: self.names.display(key: key),
             write: self.names.display(write),
             region: self.names.display(region: region),
             acknowledgedAt: time,

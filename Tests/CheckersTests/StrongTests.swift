@@ -16,7 +16,7 @@ struct StrongTests {
     }
 
     @Test("a stale read in another region is wrong there, and elsewhere for who asks")
-    func staleRead() {
+    func staleRead() throws {
         for isStrong in [true, false] {
             var story = self.story(isStrong: isStrong)
             story.put("a", over: nil)
@@ -24,7 +24,7 @@ struct StrongTests {
             story.get("b", key: "other")
             story.get(nil, client: 2, region: 1)
             #expect(story.judged().verdict.isInvalid == isStrong)
-            let result = Judge.acrossRegions(story.history)
+            let result = Judge.acrossRegions(try Evidence(story.history), story.history.names)
             #expect(result.judged == 2 && result.violations == 1)
             #expect(result.verdict.counterexample?.summary.hasPrefix("t/k: ") == true)
         }

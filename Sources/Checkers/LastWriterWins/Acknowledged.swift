@@ -11,7 +11,7 @@ public struct AcknowledgedWrites {
     /// Those whose version nobody tells.
     public private(set) var untold: [UInt32] = []
 
-    init(_ key: Int, _ file: CaseFile) {
+    public init(_ key: Int, _ file: CaseFile) {
         var claimed: Set<HistoryStamp> = []
         var open: [UInt32] = []
         for row in file.operations[key] {
@@ -43,11 +43,5 @@ public struct AcknowledgedWrites {
             }
         }
         self.known.sort { $0.row < $1.row }
-    }
-}
-
-extension CaseFile {
-    public func acknowledgedWrites(_ key: Int) -> AcknowledgedWrites {
-        AcknowledgedWrites(key, self)
     }
 }

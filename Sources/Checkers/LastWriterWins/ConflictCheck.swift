@@ -23,24 +23,23 @@ public struct Conflict: Equatable, Sendable {
 struct ConflictCheck {
     private let file: CaseFile
     private var result = CheckResult(.conflicts)
-    private var conflicts = 0
-    private var inversions = 0
     private var unplaced = 0
     private let width: Int
     /// What met before is not counted.
-    private var since: HistoryTime = 0
-    private var found: [Conflict] = []
+    private let since: HistoryTime
+    private(set) var found: [Conflict] = []
 
-    init(_ file: CaseFile) {
+    init(_ file: CaseFile, since: HistoryTime = 0) {
         self.file = file
         self.width = file.names.regions.count
+        self.since = since
     }
 
     mutating func run() -> CheckResult {
         for key in 0..<self.file.keyCount { self.judge(key) }
         self.result.figures = [
-            Figure("true conflicts", self.conflicts),
-            Figure("skew inversions", self.inversions),
+            Figure("true conflicts", self.found.count { !$0.isSkew }),
+            Figure("skew inversions", self.found.count(where: \.isSkew)),
             Figure("of unknown origin", self.unplaced),
         ]
         return self.result
@@ -102,11 +101,10 @@ struct ConflictCheck {
             }
             guard places[here].known.insert(version).inserted else { continue }
             if let holds = places[here].holds {
-                if record.time ?? .max >= self.since {
-                    let pair = (versions[version], versions[holds])
-                    if counted.insert([min(version, holds), max(version, holds)]).inserted {
-                        self.compare(key, pair.0, pair.1, at: record.time ?? 0)
-                    }
+                if record.time ?? .max >= self.since,
+                    counted.insert([min(version, holds), max(version, holds)]).inserted
+                {
+                    self.compare(key, versions[version], versions[holds], at: record.time ?? 0)
                 }
                 if versions[holds].stamp < versions[version].stamp {
                     places[here].holds = version
@@ -119,21 +117,6 @@ struct ConflictCheck {
                     max(places[here].clock[index], versions[version].clock[index])
             }
         }
-    }
-
-    /// Pairs of versions of which neither had seen the other, met since then.
-    static func count(_ file: CaseFile, since time: HistoryTime) -> Int {
-        var check = ConflictCheck(file)
-        check.since = time
-        _ = check.run()
-        return check.conflicts
-    }
-
-    /// Every pair, by item.
-    static func all(_ file: CaseFile) -> [Conflict] {
-        var check = ConflictCheck(file)
-        _ = check.run()
-        return check.found
     }
 
     private mutating func compare(
@@ -160,12 +143,16 @@ struct ConflictCheck {
         let text =
             "\(self.file.text(loser.write)) (\(self.file.text(loser.stamp))) lost to "
             + "\(self.file.text(winner.write)) (\(self.file.text(winner.stamp)))"
-        if isConflict {
-            self.conflicts += 1
-            self.result.list("\(name): \(text), neither had seen the other")
-        } else {
-            self.inversions += 1
-            self.result.list("\(name): \(text), which it had seen: skew")
-        }
+        let why = isConflict ? "neither had seen the other" : "which it had seen: skew"
+        self.result.list("\(name): \(text), \(why)")
+    }
+}
+
+extension CaseFile {
+    /// Every pair of versions of which one lost to the other without being an older one, by item.
+    public func conflicts(since time: HistoryTime = 0) -> [Conflict] {
+        var check = ConflictCheck(self, since: time)
+        _ = check.run()
+        return check.found
     }
 }

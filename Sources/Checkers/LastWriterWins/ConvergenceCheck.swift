@@ -7,11 +7,11 @@ import History
 /// alike. A region of the table that has no line for a key that others hold has lost it.
 struct ConvergenceCheck {
     private let file: CaseFile
-    private(set) var convergence = CheckResult(.convergence)
-    private(set) var winner = CheckResult(.rightWinner)
-    private(set) var lost = CheckResult(.nothingLost)
+    private var convergence = CheckResult(.convergence)
+    private var winner = CheckResult(.rightWinner)
+    private var lost = CheckResult(.nothingLost)
     /// Live items whose key's greatest version is a delete.
-    private(set) var resurrection = CheckResult(.noResurrection)
+    private var resurrection = CheckResult(.noResurrection)
     private var unstamped = 0
     private var anomalies = 0
     /// By table: the regions that have lines about it.
@@ -114,7 +114,7 @@ struct ConvergenceCheck {
         var lines: [String] = []
         if let other = finals.first(where: { !self.isSame($0, first) }) {
             lines = [self.file.text(first), self.file.text(other)]
-        } else if let region = absent.first, self.isLive(first) {
+        } else if let region = absent.first, first.isLive {
             let name = self.file.names.display(region: region)
             lines = [self.file.text(first), "no replica of \(name) has it"]
         }
@@ -123,17 +123,19 @@ struct ConvergenceCheck {
         return false
     }
 
-    private func isLive(_ state: FinalState) -> Bool { !state.isDelete && state.write != .nothing }
-
     private func isSame(_ left: FinalState, _ right: FinalState) -> Bool {
-        guard self.isLive(left) == self.isLive(right) else { return false }
-        if self.isLive(left), left.write != right.write { return false }
+        guard left.isLive == right.isLive else { return false }
+        if left.isLive, left.write != right.write { return false }
         // Without a tombstone nobody remembers the stamp of a delete.
         guard let mine = left.stamp, let yours = right.stamp else { return true }
         return mine == yours
     }
 
     // MARK: The winner
+
+    private func stamp(of state: FinalState) -> HistoryStamp? {
+        state.stamp ?? state.write.name.flatMap { self.file.stamp(of: $0) }
+    }
 
     private mutating func judgeWinner(
         _ key: Int,
@@ -142,23 +144,22 @@ struct ConvergenceCheck {
         _ finals: [FinalState]
     ) {
         self.winner.judged += 1
-        let held = state.stamp ?? state.write.name.flatMap { self.file.stamp(of: $0) }
         let isRight: Bool
-        if let held {
+        if let held = self.stamp(of: state) {
             isRight = self.isRight(held, state, greatest)
-        } else if self.isLive(state) {
+        } else if state.isLive {
             isRight = state.write.name.map { $0 == greatest.write } ?? true
         } else {
             isRight = greatest.isDelete || !greatest.isAcknowledged && greatest.row != nil
         }
-        if finals.contains(where: { $0.isDelete || !self.isLive($0) }) || greatest.isDelete {
+        if finals.contains(where: { !$0.isLive }) || greatest.isDelete {
             self.resurrection.judged += 1
         }
         guard !isRight else { return }
         let lines = [self.text(greatest), self.file.text(state)]
         let name = self.file.text(key)
         self.winner.violate("\(name): all agree, on another than the greatest version", lines)
-        if greatest.isDelete, self.isLive(state) {
+        if greatest.isDelete, state.isLive {
             self.resurrection.violate("\(name): an older version outlived a delete", lines)
         }
     }
@@ -188,11 +189,10 @@ struct ConvergenceCheck {
         guard let greatest = versions.last(where: \.isAcknowledged) else { return }
         // The greatest acknowledged write decides for all: who has it, or a later one, lost none.
         for state in finals {
-            let held = state.stamp ?? state.write.name.flatMap { self.file.stamp(of: $0) }
-            if let held, held >= greatest.stamp { continue }
-            if held == nil {
-                if !self.isLive(state), greatest.isDelete || self.mayBeDeleted(key) { continue }
-                if self.isLive(state) { continue }
+            if let held = self.stamp(of: state) {
+                if held >= greatest.stamp { continue }
+            } else if state.isLive || greatest.isDelete || self.mayBeDeleted(key) {
+                continue
             }
             self.lose(key, greatest, self.file.text(state))
             return
@@ -240,4 +240,8 @@ struct ConvergenceCheck {
             if previous != write { self.anomalies += 1 }
         }
     }
+}
+
+extension FinalState {
+    fileprivate var isLive: Bool { !self.isDelete && self.write != .nothing }
 }

@@ -149,14 +149,6 @@ struct Lineage {
 }
 
 extension CaseFile {
-    /// Pairs of writes to one item of which neither had seen the other, met since then.
-    public func conflictCount(since time: HistoryTime) -> Int {
-        ConflictCheck.count(self, since: time)
-    }
-
-    /// Every pair of versions of which one lost to the other without being an older one, by item.
-    public func conflicts() -> [Conflict] { ConflictCheck.all(self) }
-
     /// Every acknowledged write whose effect is gone.
     ///
     /// Needs what replicas did; where a history does not say, nothing is found.
@@ -169,7 +161,7 @@ extension CaseFile {
             let lineage =
                 self.isStrong(key)
                 ? Lineage(inOneLine: records) : Lineage(records, regions: self.names.regions.count)
-            let writes = self.acknowledgedWrites(key).known
+            let writes = AcknowledgedWrites(key, self).known
             let makers = Dictionary(uniqueKeysWithValues: writes.map { ($0.stamp, $0.row) })
             let held = self.finals[key].compactMap { self.evidence.finals[Int($0)].stamp }.max()
             let lost = lineage.outside(held) { stamp in
@@ -203,18 +195,16 @@ extension CaseFile {
         var firstOpen: [RegionRank: HistoryTime] = [:]
         for operation in self.operations[key].lazy.map(self.operation)
         where operation.kind.isWrite && operation.outcome == .open {
-            firstOpen[operation.region] = min(
-                firstOpen[operation.region] ?? .max,
-                operation.invokedAt
-            )
+            let known = firstOpen[operation.region] ?? .max
+            firstOpen[operation.region] = min(known, operation.invokedAt)
         }
+        let records = self.applied[key].map(self.decision)
         var unseen = Set(stamps)
         if self.loaded.has(KeyName(UInt32(key)), self.names) {
             // Of these only the replicas tell that were added later.
-            let records = self.applied[key].map(self.decision)
             unseen.formIntersection(records.filter { $0.region == $0.stamp.region }.map(\.stamp))
         }
-        return self.applied[key].map(self.decision).compactMap { record in
+        return records.compactMap { record in
             guard unseen.remove(record.stamp) != nil, !record.isDelete, let time = record.time
             else { return nil }
             return firstOpen[record.stamp.region] ?? .max <= time ? nil : time

@@ -8,11 +8,11 @@ import History
 /// last lines: what it repeats must be what it said before.
 struct ReplicaCheck {
     private let file: CaseFile
-    private(set) var monotone = CheckResult(.monotoneReplicas)
-    private(set) var resurrection = CheckResult(.noResurrection)
-    private(set) var decisions = CheckResult(.decisions)
-    private(set) var ties = CheckResult(.ties)
-    private(set) var agreement = CheckResult(.replicasAgree)
+    private var monotone = CheckResult(.monotoneReplicas)
+    private var resurrection = CheckResult(.noResurrection)
+    private var decisions = CheckResult(.decisions)
+    private var ties = CheckResult(.ties)
+    private var agreement = CheckResult(.replicasAgree)
     private var replays = 0
 
     init(_ file: CaseFile) { self.file = file }
@@ -50,14 +50,11 @@ struct ReplicaCheck {
             let record = self.file.decision(row)
             deletes = deletes || record.isDelete
             self.judgeDecision(row, record)
-            var index = pasts.firstIndex {
+            let known = pasts.firstIndex {
                 $0.node == record.node && $0.partition == record.partition
             }
-            if index == nil {
-                pasts.append(Past(node: record.node, partition: record.partition))
-                index = pasts.count - 1
-            }
-            self.advance(&pasts[index ?? 0], row, record)
+            if known == nil { pasts.append(Past(node: record.node, partition: record.partition)) }
+            self.advance(&pasts[known ?? pasts.count - 1], row, record)
         }
         if deletes { self.resurrection.judged += 1 }
     }
@@ -161,11 +158,9 @@ struct ReplicaCheck {
             }
         }
         let mine = all.filter { $0.node == all[0].node }.map(\.stamp)
-        for (row, record) in zip(rows, all) where !mine.contains(record.stamp) {
-            let others = all.filter { $0.node == record.node }.map(\.stamp)
-            guard others.contains(where: { !mine.contains($0) }) else { continue }
+        if let (row, _) = zip(rows, all).first(where: { !mine.contains($1.stamp) }) {
             let what = "replicas applied different versions at one place"
-            return self.violate(\.agreement, what, [first, row])
+            self.violate(\.agreement, what, [first, row])
         }
     }
 

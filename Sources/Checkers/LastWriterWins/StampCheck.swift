@@ -46,12 +46,7 @@ struct StampCheck {
         let name = self.file.names.display(write)
         let summary =
             "\(name) has two stamps: \(self.file.text(known)) and \(self.file.text(stamp))"
-        let lines = self.witnesses(of: write) + [text(self.file)]
-        self.result.violate(summary, lines)
-    }
-
-    private func witnesses(of write: WriteName) -> [String] {
-        guard let row = self.file.writer(of: write) else { return [] }
-        return [self.file.text(self.file.operation(row))]
+        let writer = self.file.writer(of: write).map { [self.file.text(self.file.operation($0))] }
+        self.result.violate(summary, (writer ?? []) + [text(self.file)])
     }
 }

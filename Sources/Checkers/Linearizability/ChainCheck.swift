@@ -86,13 +86,11 @@ struct ChainCheck {
     /// Walks each chain from its head; within a block every step must be able to follow those
     /// before it.
     private mutating func makeBlocks() -> Counterexample? {
-        var placed = 0
         for index in self.steps.indices where self.steps[index].isRequired {
             if self.steps[index].requirement.item != nil { continue }
             if let problem = self.makeBlock(from: index) { return problem }
         }
-        placed = self.order.count
-        guard placed < self.steps.count(where: \.isRequired) else { return nil }
+        guard self.order.count < self.steps.count(where: \.isRequired) else { return nil }
         // Chains without a head: every write of them replaced another of them.
         var isPlaced = [Bool](repeating: false, count: self.steps.count)
         for index in self.order { isPlaced[Int(index)] = true }

@@ -90,7 +90,7 @@ struct LinearizabilityCheck {
             case .contradiction(let counterexample):
                 self.chained += 1
                 self.operations += life.rows.count
-                self.violate(key, region, counterexample.summary, counterexample.lines)
+                self.violate(key, region, counterexample)
             }
             return
         }
@@ -101,7 +101,7 @@ struct LinearizabilityCheck {
         case .valid: self.chained += 1
         case .invalid(let counterexample):
             self.chained += 1
-            self.violate(key, region, counterexample.summary, counterexample.lines)
+            self.violate(key, region, counterexample)
         case .open: self.search(key, region)
         }
     }
@@ -138,24 +138,17 @@ struct LinearizabilityCheck {
             var lines = shrinking.steps.map { self.file.text($0) }
             if shrinking.isCut { lines.insert("(earlier operations do not matter)", at: 0) }
             let summary = "these operations fit no order that real time allows"
-            self.violate(key, region, summary, lines)
+            self.violate(key, region, Counterexample(summary, lines))
         }
     }
 
     private mutating func undecide(_ key: Int, _ region: RegionRank?, _ why: String) {
         self.undecided += 1
-        if self.firstUnknown == nil {
-            self.firstUnknown = "\(self.place(key, region)): \(why)"
-        }
+        self.firstUnknown = self.firstUnknown ?? "\(self.place(key, region)): \(why)"
     }
 
-    private mutating func violate(
-        _ key: Int,
-        _ region: RegionRank?,
-        _ summary: String,
-        _ lines: [String]
-    ) {
-        self.result.violate("\(self.place(key, region)): \(summary)", lines)
+    private mutating func violate(_ key: Int, _ region: RegionRank?, _ found: Counterexample) {
+        self.result.violate("\(self.place(key, region)): \(found.summary)", found.lines)
     }
 
     private func place(_ key: Int, _ region: RegionRank?) -> String {

@@ -259,10 +259,7 @@ struct OrderSearch {
 
     private mutating func take(_ index: Int) {
         self.isTaken[index] = true
-        if self.isOption(index) {
-            self.count(index, 1)
-            return
-        }
+        if self.isOption(index) { return self.count(index, 1) }
         self.unlink(index * 2 + 1)
         guard self.steps[index].isRequired else { return }
         self.unlink(index * 2 + 2)
@@ -271,10 +268,7 @@ struct OrderSearch {
 
     private mutating func putBack(_ index: Int) {
         self.isTaken[index] = false
-        if self.isOption(index) {
-            self.count(index, -1)
-            return
-        }
+        if self.isOption(index) { return self.count(index, -1) }
         if self.steps[index].isRequired {
             self.relink(index * 2 + 2)
             self.required += 1
@@ -322,9 +316,9 @@ private struct ConfigurationSet {
 
     /// Whether it is new.
     mutating func insert(_ hash: ConfigurationHash, _ state: RegisterState) -> Bool {
-        let low = hash.low ^ ConfigurationHash.mixed(state.bits &+ 0x6A09_E667_F3BC_C908)
+        let low = hash.low ^ ConfigurationHash.mixed(state.code &+ 0x6A09_E667_F3BC_C908)
         // Never zero, which marks a free slot.
-        let high = (hash.high ^ ConfigurationHash.mixed(state.bits &+ 0xBB67_AE85_84CA_A73B)) | 1
+        let high = (hash.high ^ ConfigurationHash.mixed(state.code &+ 0xBB67_AE85_84CA_A73B)) | 1
         guard self.place(low, high) else { return false }
         self.count += 1
         if self.count * 2 > self.slots.count { self.grow() }

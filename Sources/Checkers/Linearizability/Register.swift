@@ -44,9 +44,6 @@ struct Register {
     /// Nil for all regions.
     var region: RegionRank?
     var steps: [Step] = []
-    var hasBlindRequirements: Bool {
-        self.steps.contains { $0.isRequired && $0.requirement.isBlind }
-    }
 }
 
 extension Requirement {

@@ -7,7 +7,7 @@ import History
 struct RegisterBuilder {
     private let file: CaseFile
     /// By write: its step in the register being built, or `none`.
-    private(set) var slots: [UInt32]
+    private var slots: [UInt32]
     private(set) var register = Register(key: 0, region: 0)
 
     init(_ file: CaseFile) {
@@ -251,7 +251,8 @@ struct RegisterBuilder {
         let name = self.file.names.display(write)
         guard let row = self.file.writer(of: write) else {
             guard self.file.evidence.allowsEarlierItems else {
-                throw self.contradiction("\(name) was observed and never written", [step])
+                let summary = "\(name) was observed and never written"
+                throw .contradiction(Counterexample(summary, [self.file.text(step)]))
             }
             let isFirst = !self.register.steps.contains { $0.source.isEarlier }
             guard isFirst else {
@@ -274,7 +275,7 @@ struct RegisterBuilder {
         if Int(maker.key.number) != self.register.key {
             throw .contradiction(Counterexample("\(name) was written to another key", lines))
         }
-        if maker.outcome == .failed || maker.outcome == .conditionFailed {
+        if maker.isRefused {
             throw .contradiction(Counterexample("\(name) was observed, and had failed", lines))
         }
         if maker.kind == .delete {
@@ -283,16 +284,12 @@ struct RegisterBuilder {
         throw .foreign
     }
 
-    private func contradiction(_ summary: String, _ steps: [Step]) -> RegisterProblem {
-        .contradiction(Counterexample(summary, steps.map { self.file.text($0) }))
-    }
-
     /// A write that may have happened and was never observed helps nobody, unless something demands
     /// merely that an item be there or be another; a delete may always explain an absence.
     private mutating func dropIdleOptions() {
         let steps = self.register.steps
         guard !steps.contains(where: { $0.requirement.isExclusion }) else { return }
-        let hasBlind = self.register.hasBlindRequirements
+        let hasBlind = steps.contains { $0.isRequired && $0.requirement.isBlind }
         var isKept = steps.map { step in
             if step.isRequired || step.effect == .clear { return true }
             return hasBlind && (step.requirement == .any || step.requirement == .nothing)

@@ -2,7 +2,7 @@ import History
 
 /// What a register holds while a linear order is being tried.
 struct RegisterState: Equatable {
-    private var code: UInt64
+    let code: UInt64
 
     static let nothing = RegisterState(code: 0)
     /// An item or none, nobody knows which: the state in the middle of a history that was cut.
@@ -15,9 +15,6 @@ struct RegisterState: Equatable {
     var item: WriteName? {
         self == .nothing || self == .anything ? nil : WriteName(UInt32(self.code - 1))
     }
-
-    /// For configurations' hashes.
-    var bits: UInt64 { self.code }
 
     /// The state after a step, or nil if what the step demands does not hold.
     func after(_ step: Step) -> RegisterState? {

@@ -11,9 +11,7 @@ extension Evidence {
         var reads: [Operation] = []
         for page in self.pages.pages where page.isThere {
             for row in self.pages.rows[page.rows] where row.write != .unknown {
-                var read = Operation(page, row.key, row.write)
-                read.isConsistent = page.request.isConsistent
-                reads.append(read)
+                reads.append(Operation(page, row.key, row.write))
             }
         }
         self.addAbsences(of: walks, directory, names, to: &reads)
@@ -39,17 +37,13 @@ extension Evidence {
                 !request.isPartial
             else { continue }
             let bounds = RowBounds(request, names)
-            var shown: Set<KeyName> = []
-            for page in walk.pages {
-                for row in self.pages.rows[self.pages.pages[page].rows] { shown.insert(row.key) }
-            }
+            let shown = Set(self.pages.rows(of: walk).map(\.key))
             for key in directory.keys(for: request, names)
             where left > 0 && isWritten[Int(key.number)] && !shown.contains(key)
                 && bounds.contains(directory.text(of: key)) == true
             {
                 left -= 1
                 var read = Operation(first, key, .nothing)
-                read.isConsistent = true
                 read.invoked = walk.begins
                 read.returned = walk.ends
                 read.invokedAt = walk.pages.map { self.pages.pages[$0].request.time }.min() ?? 0
@@ -73,7 +67,7 @@ extension Operation {
             key: key,
             kind: .get,
             region: page.request.region,
-            isConsistent: false,
+            isConsistent: page.request.isConsistent,
             seen: seen,
             isOfPage: true,
             outcome: .ok,
@@ -92,7 +86,7 @@ extension CaseFile {
 
     func text(_ page: PageLog.Page) -> String {
         let request = page.request
-        let span = "[\(self.text(time: request.time)) … \(self.text(time: page.answeredAt))]"
+        let span = self.span(request.time, page.answeredAt)
         var text =
             "\(span) \(self.names.display(region: request.region)) client \(request.client): "
         text += (request.isConsistent ? "strong " : "") + (request.isBackward ? "backward " : "")
@@ -116,7 +110,7 @@ extension CaseFile {
     private func rows(of page: PageLog.Page) -> String {
         let rows = self.evidence.pages.rows[page.rows]
         var shown = rows.prefix(8).map { row in
-            String(decoding: self.names.bytes(of: row.key), as: UTF8.self)
+            self.names.display(key: row.key)
                 + (row.write.name.map { " (\(self.names.display($0)))" } ?? "")
         }
         if rows.count > 8 { shown.append("… \(rows.count) rows") }

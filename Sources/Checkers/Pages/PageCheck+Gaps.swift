@@ -9,10 +9,7 @@ extension PageCheck {
         guard request.index == nil, !request.isPartial, request.isConsistent || isAtRest else {
             return
         }
-        var shown: Set<KeyName> = []
-        for number in walk.pages {
-            for row in self.log.rows[self.log.pages[number].rows] { shown.insert(row.key) }
-        }
+        let shown = Set(self.log.rows(of: walk).map(\.key))
         let bounds = self.bounds(of: request)
         let region = isAtRest ? nil : request.region
         guard let directory = self.file.directory else { return }
@@ -53,12 +50,8 @@ extension PageCheck {
         for row in rows {
             let operation = operations[Int(row)]
             guard operation.mayHaveWritten, operation.invoked < walk.ends,
-                !self.shows(operation, filter)
+                !self.shows(operation, filter), !operation.isIdleDelete
             else { continue }
-            // A delete that found nothing changed nothing.
-            if operation.kind == .delete, operation.outcome == .ok, operation.seen == .nothing {
-                continue
-            }
             if self.file.stamp(of: operation).map({ $0 > best.stamp }) ?? true { return nil }
         }
         return best.row

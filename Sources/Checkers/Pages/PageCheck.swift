@@ -126,10 +126,8 @@ struct PageCheck {
             let request = self.log.pages[walk.pages[0]].request
             guard !request.isPartial else { continue }
             var rows: [Place: Observed] = [:]
-            for number in walk.pages {
-                for row in self.log.rows[self.log.pages[number].rows] {
-                    rows[Place(key: row.key, place: row.place)] = row.write
-                }
+            for row in self.log.rows(of: walk) {
+                rows[Place(key: row.key, place: row.place)] = row.write
             }
             let question = request.question
             guard let known = first[question] else {

@@ -57,7 +57,7 @@ struct PageLog {
     /// - Returns: false when it was no request for one.
     mutating func lost(_ id: UInt64) -> Bool { self.open.removeValue(forKey: id) != nil }
 
-    mutating func settle(_ time: HistoryTime, at rank: UInt32) { self.settled.append((time, rank)) }
+    func rows(of walk: Walk) -> [PageRow] { walk.pages.flatMap { self.rows[self.pages[$0].rows] } }
 
     /// Gives the table of a page, and the keys of its rows, other names.
     mutating func rename(_ page: Int, table: TableName, _ name: (KeyName) -> KeyName) {

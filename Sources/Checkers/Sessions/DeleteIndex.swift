@@ -19,8 +19,7 @@ struct DeleteIndex {
             for row in file.operations[key] {
                 let operation = file.operation(row)
                 guard operation.kind == .delete, operation.mayHaveWritten else { continue }
-                // A delete that found nothing changed nothing.
-                if operation.outcome == .ok, operation.seen == .nothing { continue }
+                if operation.isIdleDelete { continue }
                 var stamp = file.stamp(of: operation)
                 if last == operation.key, let before = entries.last {
                     if let known = stamp, let greatest = before.greatest {

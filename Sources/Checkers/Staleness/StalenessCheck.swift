@@ -14,7 +14,7 @@ struct StalenessCheck {
     private var strong = Series()
     private var eventual = Series()
     private var skipped = 0
-    private var worst: (span: UInt64, read: UInt32, write: UInt32)?
+    private var longest: UInt64 = 0
 
     private struct Series {
         var spans: [UInt64] = []
@@ -62,19 +62,17 @@ struct StalenessCheck {
         let operations = self.file.evidence.operations
         var moments: [(rank: UInt32, row: UInt32, isRead: Bool)] = []
         var stamps: [HistoryStamp] = []
-        var hasReads = false
         for row in self.file.operations[key] {
             let operation = operations[Int(row)]
             guard operation.outcome == .ok else { continue }
             if operation.kind == .get {
-                hasReads = true
                 moments.append((operation.invoked, row, true))
             } else if let stamp = self.file.stamp(of: operation) {
                 moments.append((operation.returned, row, false))
                 stamps.append(stamp)
             }
         }
-        guard hasReads else { return }
+        guard moments.contains(where: \.isRead) else { return }
         moments.sort { $0.rank < $1.rank }
         stamps.sort()
         var newer = NewerWrites(count: stamps.count)
@@ -110,7 +108,7 @@ struct StalenessCheck {
         if count > 0 {
             let acknowledged = self.file.operation(first).returnedAt
             span = max(1, read.invokedAt - min(read.invokedAt, acknowledged))
-            self.assert(row, span, first)
+            self.holdToLimit(row, span, first)
         }
         if read.isConsistent {
             self.strong.add(span, count)
@@ -120,11 +118,11 @@ struct StalenessCheck {
     }
 
     /// The stalest read is the counterexample.
-    private mutating func assert(_ row: UInt32, _ span: UInt64, _ write: UInt32) {
+    private mutating func holdToLimit(_ row: UInt32, _ span: UInt64, _ write: UInt32) {
         guard let limit = self.limit, span > limit else { return }
         self.result.violations += 1
-        if let worst = self.worst, worst.span >= span { return }
-        self.worst = (span, row, write)
+        guard span > self.longest else { return }
+        self.longest = span
         let read = self.file.operation(row)
         let micros = span / 1_000
         self.result.verdict = .invalid(

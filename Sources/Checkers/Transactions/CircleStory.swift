@@ -36,14 +36,9 @@ struct CircleStory {
         let others = Int(act.partCount) - parts.count
         let rest = others > 0 ? "; and \(others) more" : ""
         let first = self.file.operation(act.row)
-        let span = "[\(self.time(act)) … \(self.time(act, isEnd: true))]"
+        let span = self.file.span(first.invokedAt, first.returnedAt)
         return "\(self.name(index)) \(span) client \(first.client): "
             + parts.map { self.file.part($0) }.joined(separator: "; ") + rest
-    }
-
-    private func time(_ act: Act, isEnd: Bool = false) -> String {
-        let first = self.file.operation(act.row)
-        return self.file.text(time: isEnd ? first.returnedAt : first.invokedAt)
     }
 
     private func part(of index: Int, on key: Int) -> Operation? {

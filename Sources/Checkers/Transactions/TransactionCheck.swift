@@ -13,7 +13,6 @@ struct TransactionCheck {
     private var result = CheckResult(.transactions)
     private var lives: Lives
     private var writes = 0
-    private var cancelled = 0
     private var steps = 0
     private var doubt: String?
 
@@ -30,7 +29,6 @@ struct TransactionCheck {
         // Histories without transactions pay nothing.
         guard !self.file.evidence.transactions.isEmpty else { return self.result }
         let fates = Fates(self.file)
-        self.cancelled = fates.fates.count { $0 == .cancelled }
         self.findTorn(fates)
         self.findDirtyReads()
         var isConcerned = [Bool](repeating: false, count: 256)
@@ -41,8 +39,8 @@ struct TransactionCheck {
             self.judge(RegionRank(region), fates)
         }
         self.result.figures = [
-            Figure("cancelled", self.cancelled), Figure("single writes", self.writes),
-            Figure("steps", self.steps),
+            Figure("cancelled", fates.fates.count { $0 == .cancelled }),
+            Figure("single writes", self.writes), Figure("steps", self.steps),
         ]
         if let doubt, self.result.verdict.isValid { self.result.verdict = .unknown(doubt) }
         return self.result
@@ -82,7 +80,7 @@ struct TransactionCheck {
             !self.file.isShared(write)
         else { return nil }
         let maker = self.file.operation(row)
-        return maker.outcome == .failed || maker.outcome == .conditionFailed ? maker : nil
+        return maker.isRefused ? maker : nil
     }
 
     private mutating func violateDirty(_ seen: Observed, _ maker: Operation, _ witness: String) {
