@@ -195,7 +195,10 @@ final class Archivist {
             case 2: self.judge.formerMoment(of: kept.source)
             default:
                 self.judge.chronicle.change(of: kept.source, &self.errands.random).map {
-                    $0 - self.errands.random.below(1 << (10 + self.errands.random.number(below: 18)))
+                    $0
+                        - self.errands.random.below(
+                            1 << (10 + self.errands.random.number(below: 18))
+                        )
                 }
             }
         return WallTime(nanoseconds: min(now, max(first, moment ?? now)))

@@ -65,7 +65,8 @@ final class Restore {
 
     private func send(from first: Int, placing: UInt64?) {
         guard first < self.items.count else { return self.end(placing) }
-        let most = self.isCalm ? 1_000 : 1 + self.errands.random.number(below: 4 + self.items.count / 2)
+        let most =
+            self.isCalm ? 1_000 : 1 + self.errands.random.number(below: 4 + self.items.count / 2)
         let request = LoadItemsRequest(self.table, Array(self.items[first...].prefix(most)))
         self.insist(.load(request)) { response in
             guard case .written(let body) = response, let answer = try? JSONValue(parsing: body),

@@ -31,7 +31,9 @@ extension Run {
         archivist.judge.chronicle.read(self.clients.history!, self.world)
         var names: (key: KeyName, write: WriteName?)?
         if record.table == RequestForms.table {
-            names = (self.clients.keyName(stored: record.key), self.clients.observed(record.write).name)
+            names = (
+                self.clients.keyName(stored: record.key), self.clients.observed(record.write).name
+            )
         }
         let time = self.world.exactTime
         archivist.judge.chronicle.applied(record, in: region, names: names, at: time)

@@ -1,8 +1,8 @@
+import DataModel
 import Groups
 import NodeCore
 import Primitives
 import Replication
-import DataModel
 import Tables
 
 /// What sweeps of expired items decided, and what became of it.

@@ -62,13 +62,15 @@ extension Clients {
     private func end(_ part: Part, _ slot: StatementSlot, _ pending: Pending) {
         let isRead = if case .wide(.read) = pending.drawn.kind { true } else { false }
         switch slot.error?.kind {
-        case nil: self.recordSuccess(of: part.id, isRead ? self.observed(slot.item?.writeID) : .unknown)
+        case nil:
+            self.recordSuccess(of: part.id, isRead ? self.observed(slot.item?.writeID) : .unknown)
         case .duplicateItem: self.recordRefusal(of: part.id, Refusal.conditionFailed)
         case .transactionConflict: self.recordRefusal(of: part.id, "TransactionConflictException")
         case .throttling where slot.error?.throttling != nil:
             self.recordRefusal(of: part.id, "ThrottlingException")
         case .internalServer, .throttling: self.recordDoubt(of: part.id, "InternalServerError")
-        case .replicatedWriteConflict where self.isStrong: self.recordRefusal(of: part.id, Self.conflict)
+        case .replicatedWriteConflict where self.isStrong:
+            self.recordRefusal(of: part.id, Self.conflict)
         case .accessDenied where self.mayBeDenied && self.isStrong:
             self.recordRefusal(of: part.id, "AccessDeniedException")
         case .resourceNotFound where self.leaving.contains(pending.drawn.region):

@@ -82,10 +82,12 @@ final class Reshaper {
     private func order(_ map: PartitionMap, in region: Int) -> Reshaping? {
         guard !map.tables.isEmpty else { return nil }
         // The first table is that of the clients.
-        let table = self.random.chance(1, outOf: 3) ? 0 : self.random.number(below: map.tables.count)
+        let table =
+            self.random.chance(1, outOf: 3) ? 0 : self.random.number(below: map.tables.count)
         let partitions = map.tables[table].partitions
         let place = self.random.number(below: partitions.count)
-        let isCrowded = self.random.number(below: self.plan.partitionsMax - 1) < partitions.count - 1
+        let isCrowded =
+            self.random.number(below: self.plan.partitionsMax - 1) < partitions.count - 1
         if isCrowded,
             partitions.count >= 2 * self.plan.partitionsMax || self.random.chance(3, outOf: 4)
         {

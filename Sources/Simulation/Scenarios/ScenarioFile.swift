@@ -67,7 +67,9 @@ extension Scenario {
                 throw ScenarioError("\"capacity\" must be like \"x0.01\"")
             }
         }
-        if let plan = json["backups"] { self.backups = try BackupPlan(json: plan, regions: regions) }
+        if let plan = json["backups"] {
+            self.backups = try BackupPlan(json: plan, regions: regions)
+        }
         if let plan = json["watch"] { self.watch = try PlannedWatch(json: plan) }
         if let plan = json["caches"] { self.caches = try CachePlan(json: plan, regions: regions) }
         if let plan = json["routes"] { self.routes = try RoutePlan(json: plan, regions: regions) }
