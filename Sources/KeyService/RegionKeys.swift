@@ -96,7 +96,8 @@ public struct RegionKeys: Equatable, Sendable {
         default:
             throw .unsupported(
                 "Atoll's KMS has no \(operation.prefix(100)): its keys have no material, grants "
-                    + "or policies, and only show what tables do without them. See docs/KMS.md."
+                    + "or policies, and only show what tables do without them. "
+                    + "See docs/LONG-RULES.md."
             )
         }
         return [:]

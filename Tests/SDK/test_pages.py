@@ -1,4 +1,4 @@
-"""The README's tour, and the pages on clients, the shell, imports, backups and security, followed one after the other as printed.
+"""The README, the tour, and the pages on clients, the shell, imports, backups and security, followed as printed.
 
 After a change of what commands print, `REWRITE=1` puts all that this run printed into the pages,
 so that their figures fit together; shorten what is new there with lines of `…`.
@@ -8,19 +8,23 @@ import os
 import re
 import subprocess
 import sys
+import time
 
 import pytest
-from conftest import BINARY, ROOT, port_offset, wait_until
+from conftest import BINARY, ROOT, port_offset, select_pause, wait_until
 
-README = (ROOT / "README.md").read_text()
-SQL = ROOT / "docs" / "SQL.md"
-IMPORTS, BACKUPS = ROOT / "docs" / "IMPORTS.md", ROOT / "docs" / "BACKUPS.md"
+README = ROOT / "README.md"
+TOUR, SQL, IMPORTS, BACKUPS, SECURITY = (
+    ROOT / "docs" / f"{name}.md" for name in ("TOUR", "SQL", "IMPORTS", "BACKUPS", "SECURITY"))
+FOLLOWED = [README, TOUR, SQL, IMPORTS, BACKUPS, SECURITY]
 CLIENTS = (ROOT / "docs" / "CLIENTS.md").read_text()
 
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 PROGRAM = re.compile(r"`([\w-]+\.(?:py|json))`:\n\n```(?:python|json)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 SECTION = re.compile(r"^## (.+?)\n.*?```(\w+)\n(.*?)```\n\n```\n(.*?)```", re.DOTALL | re.MULTILINE)
 PROGRAMS = {name: found for name, *found in SECTION.findall(CLIENTS)}
+# Commands that change nothing, and show what comes about a moment after the command before them.
+LOOKS = ("atoll dax", "atoll streams", "atoll triggers", "aws dax describe-clusters")
 TOOLS = {
     "boto3": [sys.executable],
     "AWS CLI": ["sh", "-e"],
@@ -33,7 +37,7 @@ TOOLS = {
 
 
 class Clone:
-    """A directory in which `scripts/atoll` is the build under test, with ports of its own."""
+    """A directory in which `scripts/atoll` is the build under test, on the path and with ports of its own."""
 
     def __init__(self, directory):
         self.directory = directory
@@ -48,8 +52,8 @@ class Clone:
         kept.pop("ATOLL_DIR", None)
         self.environment = {
             **kept, "ATOLL_HOME": str(ROOT), "NO_COLOR": "1", "AWS_EC2_METADATA_DISABLED": "true",
-            "PATH": f"{os.path.dirname(sys.executable)}:{os.environ['PATH']}", "GOFLAGS": "",
-            "GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "CGO_ENABLED": "0"}
+            "PATH": f"{atoll.parent}:{os.path.dirname(sys.executable)}:{os.environ['PATH']}",
+            "GOFLAGS": "", "GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "CGO_ENABLED": "0"}
 
     def on_own_ports(self, text):
         return re.sub(
@@ -78,7 +82,7 @@ class Clone:
     def is_level(self):
         """Whether all replicas of each partition have applied the same."""
         applied = {}
-        for region in json.loads(self.run("scripts/atoll status --json"))["regions"]:
+        for region in json.loads(self.run("atoll status --json"))["regions"]:
             for node in region["nodes"]:
                 if node["report"] is None:
                     return False
@@ -89,9 +93,9 @@ class Clone:
 
     def type(self, command):
         """Runs a command when what earlier ones wrote has spread, as it has when people type."""
-        if command == "scripts/atoll lag":
-            self.run("scripts/atoll diff --wait 30s")
-        if command.startswith("scripts/atoll sql") and "SELECT" in command:
+        if command == "atoll lag":
+            self.run("atoll diff --wait 30s")
+        if command.startswith("atoll sql") and "SELECT" in command:
             wait_until(self.is_level, 20, "replicas that are level")
         return self.run(command)
 
@@ -100,12 +104,10 @@ class Clone:
 def clone(tmp_path_factory):
     clone = Clone(tmp_path_factory.mktemp("clone"))
     yield clone
-    subprocess.run(
-        [clone.directory / "scripts" / "atoll", "down", "--all"], cwd=clone.directory,
-        env=clone.environment, capture_output=True)
+    clone.run("atoll down --all")
 
 
-# The README
+# Transcripts
 
 def sessions(text):
     """(command, what it printed) of each line behind a `$`."""
@@ -117,9 +119,10 @@ def sessions(text):
 
 
 def shape(text):
-    """The lines of a text without what differs between runs: figures, paths, widths of columns."""
+    """The lines of a text without what differs between runs: figures, ids, paths, widths of columns."""
     text = re.sub(r"\S*/\.atoll", "DIRECTORY", text)
     text = re.sub(r"\d+\.[a-z][a-z0-9-]+ #[0-9a-f]+", "VERSION", text)
+    text = re.sub(r"\b([0-9a-f]{8}){1,2}\b", "0", text)
     text = re.sub(r"[+–-]?\d[\d.,:]*( ?(ns|µs|ms|s|B|kB|MB)\b)?", "N", text)
     # Races of some milliseconds, which a busy machine decides otherwise.
     text = re.sub(r"(there at once:|nothing to come; max N from) \S+", r"\1 EITHER", text)
@@ -147,14 +150,21 @@ def shortened(printed, expected):
     return "".join(line + "\n" for line in kept)
 
 
-def follow(clone, path, section):
-    """Runs the commands of a section of a page, and compares what they print."""
+def follow(clone, path):
+    """Runs the commands of a page, and compares what they print."""
     page = path.read_text()
-    for name, program in PROGRAM.findall(section):
-        (clone.directory / name).write_text(program)
+    for name, program in PROGRAM.findall(page):
+        (clone.directory / name).write_text(clone.on_own_ports(program))
     differences = []
-    for command, expected in sessions(section):
-        printed = clone.type(command)
+    for command, expected in list(sessions(page)):
+        # A demonstration has a test of its own, and a pace for people.
+        if command.startswith("atoll demo "):
+            continue
+        printed, deadline = clone.type(command), time.monotonic() + 20
+        while (command.startswith(LOOKS) and not is_alike(printed, expected)
+               and time.monotonic() < deadline):
+            select_pause(0.25)
+            printed = clone.type(command)
         if is_alike(printed, expected):
             printed = shortened(printed, expected)
         else:
@@ -166,25 +176,29 @@ def follow(clone, path, section):
     assert not differences, "\n".join(differences)
 
 
-def tour_of(readme):
-    return readme[readme.index("## A tour"):readme.index("## Topologies")]
+def follow_alone(directory, path):
+    """The same in a directory of its own, for a page that starts what it needs."""
+    clone = Clone(directory)
+    try:
+        follow(clone, path)
+    finally:
+        clone.run("atoll down --all")
 
 
-def test_the_first_command_of_the_readme(clone):
-    opening = README[:README.index("## Two commands")]
-    assert len(list(sessions(opening))) == 1
-    follow(clone, ROOT / "README.md", opening)
+# The README and the tour
+
+def test_the_readme_prints_what_it_says(tmp_path):
+    follow_alone(tmp_path, README)
 
 
-def test_the_tour_prints_what_the_readme_says(clone):
-    tour = tour_of(README)
-    assert len(list(sessions(tour))) > 10
-    follow(clone, ROOT / "README.md", tour)
+def test_the_tour_prints_what_its_page_says(clone):
+    assert len(list(sessions(TOUR.read_text()))) > 10
+    follow(clone, TOUR)
 
 
 def test_the_tour_is_of_one_run():
     """The judge tells of the conflict that `atoll conflicts` listed: the same two stamps."""
-    tour = tour_of((ROOT / "README.md").read_text())
+    tour = TOUR.read_text()
     (margin,) = re.findall(r"^c1 .* (\d+\.\d) ms$", tour, re.MULTILINE)
     (lost, won) = re.findall(r"written-in-\S+ \((\d+) ", tour)
     assert round((int(won) - int(lost)) / 1e6, 1) == float(margin)
@@ -194,7 +208,7 @@ def test_the_tour_is_of_one_run():
 
 def test_each_client_has_a_program():
     assert list(PROGRAMS) == list(TOOLS)
-    assert re.findall(r"^## (.+)", CLIENTS, re.MULTILINE) == [*TOOLS, "Other programs"]
+    assert re.findall(r"^## (.+)", CLIENTS, re.MULTILINE) == list(TOOLS)
     for name in TOOLS:
         assert f"\n| {name} | " in CLIENTS
 
@@ -229,22 +243,18 @@ def test_the_programs_print_what_the_page_says(clone):
 
 def test_the_shell_prints_what_its_page_says(clone):
     """On the cluster that the clients' page started."""
-    follow(clone, SQL, SQL.read_text())
+    follow(clone, SQL)
 
 
 # Imports and backups
 
 def test_imports_and_backups_print_what_their_pages_say(clone):
     """On the same cluster; the table of the first page is backed up on the second."""
-    follow(clone, IMPORTS, IMPORTS.read_text())
-    follow(clone, BACKUPS, BACKUPS.read_text().partition("\n## Commands\n")[2])
+    follow(clone, IMPORTS)
+    follow(clone, BACKUPS)
 
 
 # Security
 
 def test_the_closed_cluster_prints_what_its_page_says(tmp_path):
-    page, clone = ROOT / "docs" / "SECURITY.md", Clone(tmp_path)
-    try:
-        follow(clone, page, page.read_text())
-    finally:
-        clone.run("scripts/atoll down --all")
+    follow_alone(tmp_path, SECURITY)
