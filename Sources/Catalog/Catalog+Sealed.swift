@@ -24,6 +24,11 @@ extension Catalog {
         self.table(id) ?? self.sealed.tables.first { $0.id == id }
     }
 
+    /// The table that a partition belongs to, also a sealed one; nil for a partition of an index.
+    public func table(streamedBy partition: PartitionID) -> TableRecord? {
+        self.home(of: partition).flatMap(self.streamedTable)
+    }
+
     /// Every table of this name that may have streams.
     public func streamedTables(named name: String) -> [TableRecord] {
         self.sealed.tables.filter { $0.name == name }
@@ -109,7 +114,7 @@ extension TableRecord {
         // They are still told what changed until then.
         sealed.options.triggers = self.options.triggers
         sealed.options.kinesis = self.options.kinesis
-        sealed.options.restore(self.options.formerStreams)
+        sealed.options.formerStreams = self.options.formerStreams
         // An export that no stream carries has shards of its own, which are kept as long.
         let export = self.exportsSince.map {
             StreamDescription(view: .newAndOldImages, enabledAt: $0)

@@ -21,7 +21,6 @@ public struct Catalog: Sendable {
     /// A mistake to be found; only simulations set it.
     public var bug: Bug?
     public let region: RegionID
-    private let replicationFactor: Int
     private var positionByName: [String: Int] = [:]
     /// The table that each global index belongs to.
     private var tableByIndex: [TableID: TableID] = [:]
@@ -30,7 +29,6 @@ public struct Catalog: Sendable {
     public init(region: RegionID, ring: HashRing, replicationFactor: Int) {
         self.region = region
         self.roster = Roster(founders: ring, copies: replicationFactor)
-        self.replicationFactor = replicationFactor
     }
 
     var ring: HashRing { self.roster.ring }
@@ -50,9 +48,15 @@ public struct Catalog: Sendable {
         self.position(of: id).map { self.tables[$0] }
     }
 
-    /// Whether a region's items may be read and written here, see ``TableRecord/serves(in:)``.
-    public func serves(_ table: TableID, in region: RegionID) -> Bool {
-        self.position(of: table).map { self.tables[$0].serves(in: region) } ?? false
+    /// Nil unless its items may be read and written here, see ``TableRecord/serves(in:)``.
+    public func servingTable(named name: String) -> TableRecord? {
+        guard let table = self.table(named: name), table.serves(in: self.region) else { return nil }
+        return table
+    }
+
+    /// Whether a table's items may be read and written here.
+    public func serves(_ table: TableID) -> Bool {
+        self.position(of: table).map { self.tables[$0].serves(in: self.region) } ?? false
     }
 
     /// The table and the index of this id.
@@ -244,7 +248,7 @@ public struct Catalog: Sendable {
         _ = self.map.addTable(
             id,
             partitionCount: count,
-            replicaCount: self.replicationFactor,
+            replicaCount: self.roster.copies,
             ring: self.ring,
             incarnations: self.replicas
         )
@@ -257,7 +261,7 @@ public struct Catalog: Sendable {
             of: id,
             ranges,
             generation: generation,
-            replicaCount: self.replicationFactor,
+            replicaCount: self.roster.copies,
             ring: self.ring,
             incarnations: self.replicas
         ).map(\.id)
@@ -293,13 +297,11 @@ extension Catalog {
     public var encoded: [UInt8] {
         var writer = ByteWriter(reserving: 1024)
         writer.varint(self.version)
-        writer.varint(UInt64(self.tables.count))
-        for table in self.tables { table.encode(into: &writer) }
+        writer.list(self.tables) { $1.encode(into: &$0) }
         self.roster.encode(into: &writer)
         self.moves.encode(into: &writer)
         self.map.encode(into: &writer)
-        writer.varint(UInt64(self.sealed.tables.count))
-        for table in self.sealed.tables { table.encode(into: &writer) }
+        writer.list(self.sealed.tables) { $1.encode(into: &$0) }
         self.sealed.map.encode(into: &writer)
         self.lineage.encode(into: &writer)
         return writer.bytes
@@ -309,17 +311,13 @@ extension Catalog {
     public mutating func restore(_ bytes: [UInt8]) throws(DecodingError) {
         var reader = ByteReader(bytes)
         let version = try reader.varint()
-        var tables: [TableRecord] = []
-        for _ in 0..<(try reader.count()) { tables.append(try TableRecord(decoding: &reader)) }
+        let tables = try reader.list(TableRecord.init(decoding:))
         var roster = self.roster
         try roster.restore(from: &reader)
         let moves = try Moves(decoding: &reader)
         let map = try PartitionMap(from: &reader)
-        var sealed = SealedTables()
-        for _ in 0..<(try reader.count()) {
-            sealed.tables.append(try TableRecord(decoding: &reader))
-        }
-        sealed.map = try PartitionMap(from: &reader)
+        let sealedTables = try reader.list(TableRecord.init(decoding:))
+        let sealed = SealedTables(tables: sealedTables, map: try PartitionMap(from: &reader))
         self.lineage = try Lineage(from: &reader)
         self.map = map
         self.sealed = sealed
@@ -382,8 +380,7 @@ public enum CatalogCommand: Equatable, Sendable {
         case .placeAnew(let id, let lost, let version):
             writer.u8(6)
             writer.varint(id.number)
-            writer.varint(UInt64(lost.count))
-            for id in lost { writer.varint(id.number) }
+            writer.numbers(lost.map(\.number))
             writer.varint(version)
         }
         return writer.bytes
@@ -395,16 +392,13 @@ public enum CatalogCommand: Equatable, Sendable {
         case 1: self = .createTable(try TableRecord(decoding: &reader))
         case 3:
             let id = TableID(try reader.varint())
-            let version = try reader.varint()
-            let time = try reader.time()
-            self = .deleteTable(id, version: version, at: time)
+            self = .deleteTable(id, version: try reader.varint(), at: try reader.time())
         case 4: self = .changeTable(try TableRecord(decoding: &reader))
         case 5: self = .registerNode(try reader.replica(), boot: try reader.varint())
         case 20: self = .ring(try RingCommand(decoding: &reader))
         case 6:
             let id = TableID(try reader.varint())
-            var lost: [TableID] = []
-            for _ in 0..<(try reader.count()) { lost.append(TableID(try reader.varint())) }
+            let lost = try reader.numbers().map { TableID($0) }
             self = .placeAnew(id, lost: lost, version: try reader.varint())
         case 8: self = .lineage(try LineageCommand(from: &reader))
         case 7: self = .forgetSealed(TableID(try reader.varint()))

@@ -44,7 +44,7 @@ extension CatalogRounds {
         guard own.status == .active || !isDenied else { return nil }
         var next = table
         guard isDenied, own.deniedSince != nil else {
-            next.global?.deny(self.region, since: isDenied ? self.exact : nil)
+            next.global?.update(self.region) { $0.deniedSince = isDenied ? self.exact : nil }
             return next == table ? nil : self.change(table, to: next)
         }
         guard table.timeLeft(in: self.region, at: self.exact, self.time) == 0,
@@ -66,13 +66,6 @@ extension CatalogRounds {
         let staying = others.filter { $0.deniedSince == nil }
         let informed = self.confirmations.regions(with: global.version, of: table.id)
         return (staying.isEmpty ? others : staying).contains { informed.contains($0.region) }
-    }
-}
-
-extension GlobalState {
-    fileprivate mutating func deny(_ region: RegionID, since: WallTime?) {
-        guard let place = self.replicas.firstIndex(where: { $0.region == region }) else { return }
-        self.replicas[place].deniedSince = since
     }
 }
 
@@ -102,17 +95,14 @@ extension Catalog {
     public func denial(of operation: Operation) -> ServiceError? {
         let names: [String] =
             switch operation {
-            case .write(let write): [write.table]
             case .getItem(let read): read.consistentRead ? [read.table] : []
             case .query(let read): read.consistentRead ? [read.table] : []
             case .scan(let read): read.consistentRead ? [read.table] : []
             case .batchGetItem(let batch):
                 batch.tables.filter { $0.consistentRead == true }.map(\.table)
-            case .batchWriteItem(let batch): batch.tables.map(\.table)
-            case .transactGetItems(let request): request.gets.map(\.table)
-            case .transactWriteItems(let request): request.actions.map(\.table)
             // A statement is routed again, as the operations that it stands for.
-            case .statement, .table, .stream, .load, .answered: []
+            case .statement: []
+            default: operation.tableNames
             }
         let denied = names.first { name in
             self.position(named: name).map { self.tables[$0].isInaccessible(in: self.region) }

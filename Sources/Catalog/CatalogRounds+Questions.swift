@@ -14,7 +14,7 @@ extension CatalogRounds {
     }
 
     /// Whether every partition of a table that is being made has a leader.
-    public func isLed(_ table: TableRecord, _ catalog: Catalog) -> Bool {
+    func isLed(_ table: TableRecord, _ catalog: Catalog) -> Bool {
         self.readiness.isReady(table.id, catalog.partitions(of: table.id), now: self.now)
     }
 

@@ -159,30 +159,29 @@ public struct CatalogRounds {
     private mutating func mayGo(_ table: TableRecord, _ catalog: Catalog) -> Bool {
         let isDue = self.isDue(table.id, .table)
         guard table.awaitsArchive(in: self.region) else { return isDue }
-        let isArchived = self.isReported(.archived, of: table, by: catalog.writers(of: table.id))
+        let writers = catalog.writers(of: table.id)
+        let isArchived = self.isReported(.archived, of: table.id, at: table.createdAt, by: writers)
         return (isArchived || self.isDue(table.id, .archive)) && isDue
     }
 
     /// Whether a table has all that it is to be filled with, in its indexes too.
     private func isLoaded(_ table: TableRecord, _ catalog: Catalog) -> Bool {
         guard let load = table.options.load else { return true }
+        let partitions = catalog.partitions(of: table.id)
         return load.isFilled
-            && self.isReported(.indexed, of: table, by: catalog.partitions(of: table.id))
+            && self.isReported(.indexed, of: table.id, at: table.createdAt, by: partitions)
     }
 
+    /// Whether all these partitions are so far with what began in this region at a time.
     private func isReported(
         _ progress: PartitionReport.Progress,
-        of table: TableRecord,
+        of table: TableID,
+        at time: WallTime,
         by partitions: [PlacedPartition]
     ) -> Bool {
-        partitions.allSatisfy { partition in
-            let report = PartitionReport(
-                progress,
-                partition.id,
-                in: self.region,
-                at: table.createdAt
-            )
-            return self.reports[table.id]?.contains(report) == true
+        let reports = self.reports[table] ?? []
+        return partitions.allSatisfy {
+            reports.contains(PartitionReport(progress, $0.id, in: self.region, at: time))
         }
     }
 
@@ -380,11 +379,9 @@ public struct CatalogRounds {
 
     /// A stream or an export has begun once no partition can take a write and leave it out.
     private func advanceShards(of table: inout TableRecord, _ catalog: Catalog) {
-        let (partitions, reports) = (catalog.partitions(of: table.id), self.reports[table.id] ?? [])
+        let (id, partitions) = (table.id, catalog.partitions(of: table.id))
         func isKept(_ progress: PartitionReport.Progress, since time: WallTime) -> Bool {
-            partitions.allSatisfy {
-                reports.contains(PartitionReport(progress, $0.id, in: self.region, at: time))
-            }
+            self.isReported(progress, of: id, at: time, by: partitions)
         }
         if table.openingStream.map({ isKept(.streamed, since: $0.enabledAt) }) != false {
             table.options.isStreamOpening = false

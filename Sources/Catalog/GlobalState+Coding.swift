@@ -22,34 +22,22 @@ extension GlobalState {
     public func encode(into writer: inout ByteWriter) {
         self.id.encode(into: &writer)
         writer.version(self.version)
-        writer.varint(UInt64(self.replicas.count))
-        for replica in self.replicas { replica.encode(into: &writer) }
+        writer.list(self.replicas) { $1.encode(into: &$0) }
         writer.varint(self.reunions)
-        writer.varint(UInt64(self.changes.count))
-        for change in self.changes {
+        writer.list(self.changes) { writer, change in
             change.part.encode(into: &writer)
             change.stamp.encode(into: &writer)
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let id = try GlobalTableID(decoding: &reader)
-        let version = try reader.version()
-        var replicas: [Replica] = []
-        for _ in 0..<(try reader.count()) { replicas.append(try Replica(decoding: &reader)) }
-        let reunions = try reader.varint()
-        var changes: [PartChange] = []
-        for _ in 0..<(try reader.count()) {
-            let part = try SharedPart(decoding: &reader)
-            changes.append(PartChange(part: part, stamp: try Stamp(from: &reader)))
+        self.id = try GlobalTableID(decoding: &reader)
+        self.version = try reader.version()
+        self.replicas = try reader.list(Replica.init(decoding:))
+        self.reunions = try reader.varint()
+        self.changes = try reader.list { reader throws(DecodingError) in
+            PartChange(part: try SharedPart(decoding: &reader), stamp: try Stamp(from: &reader))
         }
-        self.init(
-            id: id,
-            version: version,
-            replicas: replicas,
-            reunions: reunions,
-            changes: changes
-        )
     }
 }
 
@@ -70,11 +58,9 @@ extension GlobalState.Replica {
     }
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let region = RegionID(try reader.u8())
-        let status: ReplicaStatus = try reader.choice()
         self.init(
-            region: region,
-            status: status,
+            region: RegionID(try reader.u8()),
+            status: try reader.choice(),
             sponsor: RegionID(try reader.u8()),
             joined: try Stamp(from: &reader),
             isFilled: try reader.bool()

@@ -99,20 +99,6 @@ public struct GlobalState: Equatable, Sendable {
         ]
     }
 
-    init(
-        id: GlobalTableID,
-        version: VersionVector,
-        replicas: [Replica],
-        reunions: UInt64,
-        changes: [PartChange]
-    ) {
-        self.id = id
-        self.version = version
-        self.replicas = replicas
-        self.reunions = reunions
-        self.changes = changes
-    }
-
     public subscript(region: RegionID) -> Replica? { self.replicas.first { $0.region == region } }
 
     public func status(of region: RegionID) -> ReplicaStatus? { self[region]?.status }
@@ -129,7 +115,7 @@ public struct GlobalState: Equatable, Sendable {
 
     /// Of the next change that a region makes: later than all that this copy has seen, and else the
     /// time, so that of regions that do not hear of each other the last one has the last word.
-    public func nextStamp(by region: RegionID, at wall: WallTime) -> Stamp {
+    func nextStamp(by region: RegionID, at wall: WallTime) -> Stamp {
         Stamp(time: max(self.version.stamp.time + 1, wall.nanoseconds), region: region)
     }
 
@@ -189,9 +175,7 @@ public struct GlobalState: Equatable, Sendable {
         for region in former { self.remove(region) }
         guard self.isOrphaned(own, by: former) else { return }
         guard self.givers(for: own).isEmpty else { return self.rejoin(own, by: own, at: wall) }
-        for place in self.replicas.indices where self.replicas[place].region == own {
-            self.replicas[place].isFilled = true
-        }
+        self.update(own) { $0.isFilled = true }
     }
 
     /// A region went before all others had what was written to it: from this change on whoever has
@@ -230,14 +214,13 @@ public struct GlobalState: Equatable, Sendable {
         self.replicas.sort { $0.region < $1.region }
     }
 
-    public mutating func mark(_ region: RegionID, _ status: ReplicaStatus) {
+    mutating func update(_ region: RegionID, _ change: (inout Replica) -> Void) {
         guard let place = self.replicas.firstIndex(where: { $0.region == region }) else { return }
-        self.replicas[place].status = status
+        change(&self.replicas[place])
     }
 
-    mutating func protect(_ region: RegionID, _ isProtected: Bool) {
-        guard let place = self.replicas.firstIndex(where: { $0.region == region }) else { return }
-        self.replicas[place].isProtected = isProtected
+    public mutating func mark(_ region: RegionID, _ status: ReplicaStatus) {
+        self.update(region) { $0.status = status }
     }
 
     public mutating func remove(_ region: RegionID) {

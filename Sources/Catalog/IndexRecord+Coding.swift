@@ -1,6 +1,6 @@
 import DataModel
-public import Primitives
-public import Service
+import Primitives
+import Service
 
 extension IndexRecord {
     /// The id of the index that the command at `version` makes as its `ordinal`th, from one; table
@@ -9,7 +9,7 @@ extension IndexRecord {
         TableID(UInt64(ordinal) << 48 | version)
     }
 
-    public func encode(into writer: inout ByteWriter) {
+    func encode(into writer: inout ByteWriter) {
         writer.varint(self.id.number)
         self.definition.encode(into: &writer)
         writer.u8(self.status.rawValue)
@@ -23,8 +23,7 @@ extension IndexRecord {
         let id = TableID(try reader.varint())
         self.init(definition: try IndexDefinition(from: &reader))
         self.id = id
-        let status: IndexStatus = try reader.choice()
-        self.status = status
+        self.status = try reader.choice()
         self.isAdded = try reader.bool()
         self.throughput = try ProvisionedThroughput(decoding: &reader)
         self.onDemand = try reader.bool() ? try OnDemandThroughput(decoding: &reader) : nil
@@ -33,7 +32,7 @@ extension IndexRecord {
 }
 
 extension ProvisionedThroughput {
-    public func encode(into writer: inout ByteWriter) {
+    func encode(into writer: inout ByteWriter) {
         writer.varint(self.readUnits)
         writer.varint(self.writeUnits)
     }
@@ -44,7 +43,7 @@ extension ProvisionedThroughput {
 }
 
 extension OnDemandThroughput {
-    public func encode(into writer: inout ByteWriter) {
+    func encode(into writer: inout ByteWriter) {
         for bound in [self.readUnitsMax, self.writeUnitsMax] {
             writer.optional(bound) { $0.varint(UInt64(max(0, $1))) }
         }
@@ -58,7 +57,7 @@ extension OnDemandThroughput {
 }
 
 extension WarmThroughput {
-    public func encode(into writer: inout ByteWriter) {
+    func encode(into writer: inout ByteWriter) {
         writer.varint(self.readUnits)
         writer.varint(self.writeUnits)
     }

@@ -51,11 +51,7 @@ public struct PartitionReport: Equatable, Sendable {
         in region: RegionID,
         at time: WallTime
     ) {
-        self.init(
-            progress,
-            partition,
-            to: region,
-            since: Stamp(time: time.nanoseconds, region: region)
-        )
+        let stamp = Stamp(time: time.nanoseconds, region: region)
+        self.init(progress, partition, to: region, since: stamp)
     }
 }

@@ -84,7 +84,7 @@ struct Readiness {
         }
     }
 
-    public mutating func forget(_ id: TableID) {
+    mutating func forget(_ id: TableID) {
         self.words[id] = nil
         self.losses[id] = nil
     }

@@ -51,8 +51,7 @@ extension TableRecord {
         case .stream: writer.optional(self.settings.stream) { $0.u8($1.view.rawValue) }
         case .tableClass:
             writer.optional(self.settings.tableClass) { $0.u8($1.rawValue) }
-            writer.varint(UInt64(self.options.classChanges.count))
-            for time in self.options.classChanges { writer.u64(time.nanoseconds) }
+            writer.list(self.options.classChanges) { $0.u64($1.nanoseconds) }
         case .encryption: writer.optional(self.options.encryption) { $1.encode(into: &$0) }
         case .timeToLive:
             writer.optional(self.options.timeToLive?.wanted) { $0.block($1) }
@@ -97,7 +96,7 @@ extension TableRecord {
             self.settings.stream = other.settings.stream
         case .tableClass:
             self.settings.tableClass = other.settings.tableClass
-            self.options.restore(classChanges: other.options.classChanges)
+            self.options.classChanges = other.options.classChanges
         case .encryption: self.options.encryption = other.options.encryption
         case .timeToLive:
             self.options.timeToLive.follow(other.options.timeToLive)
@@ -189,7 +188,7 @@ extension TableRecord {
     ) -> TableRecord {
         guard self.global != nil else { return self }
         var next = self
-        next.global?.protect(region, self.settings.isDeletionProtected)
+        next.global?.update(region) { $0.isProtected = self.settings.isDeletionProtected }
         let parts = next.sharedParts
         let former = old.sharedParts
         let stamp = next.global!.nextStamp(by: region, at: wall)
@@ -231,7 +230,7 @@ extension TableRecord {
         shared.options.triggers = []
         shared.options.kinesis = []
         shared.options.archive = nil
-        shared.options.restore([])
+        shared.options.formerStreams = []
         for holder in self.holders { shared[holder].state = self[holder].state.shared }
         shared.lapsed = nil
         return shared

@@ -13,7 +13,7 @@ public struct TableOptions: Equatable, Sendable {
     public var throughputDates = ThroughputDates()
     public var capacity = CapacityState()
     /// When the class was changed; those of the last 30 days and the last one.
-    public private(set) var classChanges: [WallTime] = []
+    public internal(set) var classChanges: [WallTime] = []
     /// When time to live was last switched on or off.
     public var timeToLiveChangedAt: WallTime?
     /// Of this region alone, as is the policy.
@@ -33,7 +33,7 @@ public struct TableOptions: Equatable, Sendable {
     /// Until it serves.
     public var load: TableLoad?
     /// Streams that were switched off in this region, the last at the end.
-    public private(set) var formerStreams: [FormerStream] = []
+    public internal(set) var formerStreams: [FormerStream] = []
 
     public init() {}
 
@@ -65,10 +65,6 @@ public struct FormerStream: Equatable, Sendable {
     public var stream: StreamDescription
     public var disabledAt: WallTime
 
-    init(_ stream: StreamDescription, disabledAt: WallTime) {
-        self.stream = stream
-        self.disabledAt = disabledAt
-    }
 }
 
 extension TableOptions {
@@ -77,14 +73,10 @@ extension TableOptions {
     /// Another stream, or none, takes the place of this one.
     mutating func retire(_ stream: StreamDescription, at time: WallTime) {
         self.streamTags = []
-        self.formerStreams.append(FormerStream(stream, disabledAt: time))
+        self.formerStreams.append(FormerStream(stream: stream, disabledAt: time))
         // The last one is named by DescribeTable for good.
         self.formerStreams.removeFirst(max(0, self.formerStreams.count - Self.formerStreamsMax))
     }
-
-    mutating func restore(_ streams: [FormerStream]) { self.formerStreams = streams }
-
-    mutating func restore(classChanges: [WallTime]) { self.classChanges = classChanges }
 
     private static let classChangesMax = 2
 

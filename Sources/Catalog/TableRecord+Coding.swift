@@ -40,32 +40,21 @@ extension TableRecord {
         guard (Self.plainKind...Self.strongKind).contains(kind) else {
             throw DecodingError(offset: reader.offset)
         }
-        let id = TableID(try reader.varint())
-        let version = try reader.varint()
-        let name = try reader.string()
-        let schema = try reader.schema()
+        self.id = TableID(try reader.varint())
+        self.version = try reader.varint()
+        self.name = try reader.string()
+        self.schema = try reader.schema()
         let partitionCount = Int(try reader.u16())
         guard (1...PlacementLimits.partitionsPerTableMax).contains(partitionCount) else {
             throw DecodingError(offset: reader.offset)
         }
-        let settings = try TableSettings(decoding: &reader)
-        let createdAt = try reader.time()
-        let status: TableStatus = try reader.choice()
-        let global = try reader.bool() ? try GlobalState(decoding: &reader) : nil
-        let lapsed = try reader.bool() ? try Stamp(from: &reader) : nil
-        self.init(
-            id: id,
-            name: name,
-            schema: schema,
-            partitionCount: partitionCount,
-            settings: settings,
-            createdAt: createdAt,
-            status: status,
-            global: global,
-            options: try TableOptions(decoding: &reader)
-        )
-        self.version = version
-        self.lapsed = lapsed
+        self.partitionCount = partitionCount
+        self.settings = try TableSettings(decoding: &reader)
+        self.createdAt = try reader.time()
+        self.status = try reader.choice()
+        self.global = try reader.bool() ? try GlobalState(decoding: &reader) : nil
+        self.lapsed = try reader.bool() ? try Stamp(from: &reader) : nil
+        self.options = try TableOptions(decoding: &reader)
         guard kind >= Self.capacityKind else { return }
         self.options.capacity = try CapacityState(decoding: &reader)
         for place in self.options.globals.indices {
@@ -88,44 +77,19 @@ extension TableSettings {
     public func encode(into writer: inout ByteWriter) {
         writer.u8(self.billingMode.rawValue)
         writer.optional(self.payPerRequestSince) { $0.u64($1.nanoseconds) }
-        writer.varint(self.throughput.readUnits)
-        writer.varint(self.throughput.writeUnits)
-        writer.optional(self.stream) {
-            $0.u8($1.view.rawValue)
-            $0.u64($1.enabledAt.nanoseconds)
-        }
+        self.throughput.encode(into: &writer)
+        writer.optional(self.stream) { $1.encode(into: &$0) }
         writer.optional(self.tableClass) { $0.u8($1.rawValue) }
         writer.bool(self.isDeletionProtected)
     }
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let billing: BillingMode = try reader.choice()
-        let since = try reader.bool() ? try reader.time() : nil
-        let throughput = ProvisionedThroughput(
-            readUnits: try reader.varint(),
-            writeUnits: try reader.varint()
-        )
-        var stream: StreamDescription?
-        if try reader.bool() {
-            let view: StreamView = try reader.choice()
-            stream = StreamDescription(
-                view: view,
-                enabledAt: try reader.time()
-            )
-        }
-        var tableClass: TableClass?
-        if try reader.bool() {
-            tableClass = TableClass(rawValue: try reader.u8())
-            guard tableClass != nil else { throw DecodingError(offset: reader.offset) }
-        }
-        self.init(
-            billingMode: billing,
-            payPerRequestSince: since,
-            throughput: throughput,
-            stream: stream,
-            tableClass: tableClass,
-            isDeletionProtected: try reader.bool()
-        )
+        self.billingMode = try reader.choice()
+        self.payPerRequestSince = try reader.optionalTime()
+        self.throughput = try ProvisionedThroughput(decoding: &reader)
+        self.stream = try reader.bool() ? try StreamDescription(decoding: &reader) : nil
+        self.tableClass = try reader.bool() ? try reader.choice() as TableClass : nil
+        self.isDeletionProtected = try reader.bool()
     }
 }
 

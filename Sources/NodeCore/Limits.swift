@@ -1,4 +1,4 @@
-public import Groups
+import Groups
 public import Primitives
 
 /// Every bound of a node in one place; over a bound a request is refused, nothing grows.
@@ -6,26 +6,26 @@ public enum NodeLimits {
     /// Requests of clients and peers that wait for an answer at once.
     public static let requestsMax = 20_000
     /// Items in one page are cut at this many bytes before the filter, as the service does.
-    public static let pageBytes = 1 << 20
+    static let pageBytes = 1 << 20
     /// A BatchGetItem answer stops at this many bytes; the rest is returned as unprocessed.
-    public static let batchBytes = 16 << 20
+    static let batchBytes = 16 << 20
     /// And at this many as JSON, which may be sixty times longer: `1e125` counts for two bytes.
-    public static let batchTextBytes = 32 << 20
-    public static let textBytesPerByteMax = 70
+    static let batchTextBytes = 32 << 20
+    static let textBytesPerByteMax = 70
     /// A partition reads so many bytes at a time for a BatchGetItem.
-    public static let batchReadBytes = 1 << 20
+    static let batchReadBytes = 1 << 20
     /// With so many bytes of a BatchWriteItem at leaders, its other parts wait.
-    public static let batchWriteBytes = 1 << 20
+    static let batchWriteBytes = 1 << 20
     /// What a TransactGetItems may answer with.
-    public static let transactionBytes = 4 << 20
+    static let transactionBytes = 4 << 20
     /// How long a request may look for a leader before it fails: several times what a failover
     /// takes.
-    public static let requestPatience: Nanoseconds = .milliseconds(3_000)
+    static let requestPatience: Nanoseconds = .milliseconds(3_000)
     /// How long a transaction waits for a younger one that holds an item: less than marks are left
     /// alone, of which it has others.
-    public static let conflictPatience: Nanoseconds = .milliseconds(1_000)
+    static let conflictPatience: Nanoseconds = .milliseconds(1_000)
     /// How long a transaction asks whether its token was used for something else.
-    public static let tokenPatience: Nanoseconds = .milliseconds(500)
+    static let tokenPatience: Nanoseconds = .milliseconds(500)
     /// How long a request that was handed to another node may take.
     ///
     /// It ends sooner when that node is lost or no longer shows that it hears this one; a leader
@@ -34,35 +34,35 @@ public enum NodeLimits {
     public static let forwardPatience: Nanoseconds = .milliseconds(5_000)
     /// How long another region may take to say whether it has a table, before another of its nodes
     /// is asked.
-    public static let inquiryPatience: Nanoseconds = .milliseconds(1_500)
+    static let inquiryPatience: Nanoseconds = .milliseconds(1_500)
     /// Messages kept for groups that are about to be known here, and bytes of each.
-    public static let earlyMax = 8_192
-    public static let earlyBytesMax = 1_024
+    static let earlyMax = 8_192
+    static let earlyBytesMax = 1_024
     /// Bytes of a snapshot chunk.
     public static let snapshotChunkBytes = 256 << 10
     /// Of one for a replica that moves: no request waits long for it to be read or taken in.
-    public static let moveChunkBytes = 32 << 10
+    static let moveChunkBytes = 32 << 10
     /// Snapshot streams that one node sends at once.
-    public static let snapshotStreamsMax = 4
+    static let snapshotStreamsMax = 4
     /// Batches of other regions that wait for a leader: bytes in all, and how long.
-    public static let heldBatchesBytes = 16 << 20
-    public static let heldBatchPatience: Nanoseconds = .milliseconds(2_000)
+    static let heldBatchesBytes = 16 << 20
+    static let heldBatchPatience: Nanoseconds = .milliseconds(2_000)
     /// Batches of other regions that wait for write capacity: in all, and for one partition, which
     /// is the window of two senders.
-    public static let pacedBytes = 64 << 20
-    public static let pacedBytesOfPartition = 8 << 20
-    public static let pacedBatchesOfPartition = 1_024
+    static let pacedBytes = 64 << 20
+    static let pacedBytesOfPartition = 8 << 20
+    static let pacedBatchesOfPartition = 1_024
     /// Changes that the leader of a catalog makes by itself while so many wait.
-    public static let catalogChangesMax = 64
+    static let catalogChangesMax = 64
     /// Conflicts that one answer about a partition's ledger holds.
     public static let conflictsMax = 500
 }
 
 extension NodeTiming {
     /// Between two rounds of a catalog leader over tables that are not yet what they should be.
-    public static let reconcile: Nanoseconds = .milliseconds(100)
+    static let reconcile: Nanoseconds = .milliseconds(100)
     /// Between two rounds of every leader over its group's members and tombstones.
-    public static let reconcileMembers: Nanoseconds = .milliseconds(500)
+    static let reconcileMembers: Nanoseconds = .milliseconds(500)
     /// How long a node must have been up before it leads again what it is preferred for.
-    public static let returnDelay: Nanoseconds = .seconds(5)
+    static let returnDelay: Nanoseconds = .seconds(5)
 }

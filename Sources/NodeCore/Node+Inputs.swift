@@ -28,8 +28,12 @@ extension Node {
         case .exactClock(let zero): self.turn.clocks.hybrid.setExact(zero: zero, now: self.turn.now)
         case .probe(let node, let id):
             self.outbox.send(.probe(id: id, sentAt: self.turn.now), to: node)
-        case .pauseReplication(let regions): self.pauseReplication(to: regions)
-        case .pauseTables(let pauses): self.pauseTables(pauses)
+        case .pauseReplication(let regions):
+            self.turn.peers.pausedRegions = regions
+            self.groups.followPauses(&self.turn)
+        case .pauseTables(let pauses):
+            self.turn.peers.pausedTables = pauses
+            self.groups.followPauses(&self.turn)
         case .deny(let tables): self.rounds.deny(tables)
         case .keys(let book): self.keys.take(book)
         case .relieve(let node, let until): self.relief.begin(of: node, until: until)
@@ -96,7 +100,7 @@ extension Node {
         case .partitionEnded(let partition): self.partitionEnded(partition)
         case .moveReport(let partition, let since, let isDone):
             guard let move = self.catalog.moves[partition], move.since == since else { return }
-            self.moving.heard(of: move, isDone: isDone, now: self.turn.now)
+            self.moving.rounds.heard(of: move, isDone: isDone, now: self.turn.now)
         case .lineage(let report): self.take(report)
         case .heat(let report): self.heat.policy.take(report, from: sender, now: self.turn.now)
         case .capacity(let news): self.take(news, from: sender)
@@ -125,8 +129,9 @@ extension Node {
     }
 
     private mutating func take(_ report: LineageReport) {
+        let (now, wall) = (self.turn.now, self.turn.wall)
         guard self.catalogLeader == self.settings.id,
-            let command = self.successions.take(report, self.catalog, self.turn)
+            let command = self.successions.take(report, self.catalog, now: now, wall: wall)
         else { return }
         self.proposeToCatalog(.lineage(command), .internalChange)
     }

@@ -31,7 +31,7 @@ public struct Node {
     /// And of its nodes.
     var moving = MoveDesk()
     /// And of splits and merges.
-    var successions: SuccessionDesk
+    var successions: LineageRounds
 
     var requests: Requests
     var outgoingSnapshots: SlotTable<OutgoingSnapshot>
@@ -92,7 +92,7 @@ public struct Node {
         )
         self.rounds.time = settings.time
         self.outbox.follow(settings.layout)
-        self.successions = SuccessionDesk(conflictsKeptFor: settings.shards.keptFor)
+        self.successions = LineageRounds(conflictsKeptFor: settings.shards.keptFor)
         if settings.incarnation > 0 {
             self.identity = ReplicaID(node: settings.id, incarnation: settings.incarnation)
             try self.restoreGroups()
@@ -170,7 +170,7 @@ public struct Node {
         self.rounds.time = later.time
         self.rounds.delay = later.controlPlaneDelay
         self.rounds.streamsKeptFor = later.shards.keptFor
-        self.successions.keepConflicts(for: later.shards.keptFor)
+        self.successions.conflictsKeptFor = later.shards.keptFor
         self.turn.settings.replicationDelay = later.replicationDelay
         self.turn.settings.expiryPeriod = later.expiryPeriod
         // Each replica's share of the bytes is worked out again and again.

@@ -15,8 +15,6 @@ public struct NodeSettings: Sendable {
     /// Of tables that are made here; each keeps its own.
     public var partitionsPerTable: Int
     public var stampsAreHybrid: Bool
-    /// The account number in ARNs.
-    public var account: String
     /// Seeds the node's generators (election stagger, choice of peers).
     public var seed: UInt64
     /// Whether every version that a partition applies leaves an ``ApplyRecord``.
@@ -73,7 +71,6 @@ public struct NodeSettings: Sendable {
         replicationFactor: Int,
         partitionsPerTable: Int,
         stampsAreHybrid: Bool,
-        account: String = OwnAccount.id,
         seed: UInt64
     ) {
         self.id = id
@@ -82,7 +79,6 @@ public struct NodeSettings: Sendable {
         self.replicationFactor = replicationFactor
         self.partitionsPerTable = partitionsPerTable
         self.stampsAreHybrid = stampsAreHybrid
-        self.account = account
         self.seed = seed
     }
 

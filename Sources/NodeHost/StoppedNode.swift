@@ -46,7 +46,7 @@ public enum StoppedNode {
                 version: node.catalogVersion,
                 tables: node.status(now: .zero).tables.map { table in
                     let regions = table.replicas.map { settings.layout.name(of: $0) }
-                    return (table.name, regions, node.record(of: table.name)?.isStrong == true)
+                    return (table.name, regions, node.table(named: table.name)?.isStrong == true)
                 }
             )
         } catch {

@@ -42,7 +42,7 @@ struct InvariantTests {
     @Test("a node that found its catalog is sound") func sound() throws {
         let node = try Self.settled(.inMemory())
         let isReady = node.isReady
-        let broken = node.checkInvariants(sampleDigests: true) + node.checkSample(7)
+        let broken = node.checkInvariants(sampleDigests: true)
         #expect(isReady && broken.isEmpty)
     }
 

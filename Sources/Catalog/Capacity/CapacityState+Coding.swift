@@ -6,22 +6,17 @@ extension CapacityState {
 
     func encode(into writer: inout ByteWriter) {
         self.dates.encode(into: &writer)
-        writer.varint(UInt64(self.switches.count))
-        for time in self.switches { writer.u64(time.nanoseconds) }
-        writer.varint(UInt64(self.overrides.count))
-        for override in self.overrides { override.encode(into: &writer) }
+        writer.list(self.switches) { $0.u64($1.nanoseconds) }
+        writer.list(self.overrides) { $1.encode(into: &$0) }
         writer.optional(self.former) { $1.encode(into: &$0) }
         writer.optional(self.insights) { $1.encode(into: &$0) }
-        writer.varint(UInt64(self.scaling.count))
-        for settings in self.scaling { settings.encode(into: &writer) }
+        writer.list(self.scaling) { $1.encode(into: &$0) }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init()
         self.dates = try ThroughputDates(decoding: &reader)
-        for _ in 0..<(try reader.count()) {
-            self.switches.append(try reader.time())
-        }
+        self.switches = try reader.times()
         for _ in 0..<(try reader.count()) {
             self.overrides.append(try ReadOverride(decoding: &reader))
         }
@@ -58,9 +53,8 @@ extension CapacityInForce {
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let mode: BillingMode = try reader.choice()
         self.init(
-            mode: mode,
+            mode: try reader.choice(),
             provisioned: try ProvisionedThroughput(decoding: &reader),
             maxima: try OnDemandThroughput(decoding: &reader),
             warm: try WarmThroughput(decoding: &reader)
@@ -76,10 +70,9 @@ extension Insights {
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let mode: InsightsMode = try reader.choice()
         self.init(
-            mode: mode,
-            enabledAt: try reader.bool() ? try reader.time() : nil,
+            mode: try reader.choice(),
+            enabledAt: try reader.optionalTime(),
             changedAt: try reader.time()
         )
     }

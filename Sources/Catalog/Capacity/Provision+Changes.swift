@@ -8,25 +8,18 @@ struct CapacityChange {
     var onDemand: OnDemandThroughput?
     var warm: WarmThroughput?
 
-    init(
-        _ throughput: ProvisionedThroughput?,
-        _ onDemand: OnDemandThroughput?,
-        _ warm: WarmThroughput?
-    ) {
-        self.throughput = throughput
-        self.onDemand = onDemand
-        self.warm = warm
-    }
 }
 
 extension UpdateTableRequest {
     /// What it asks of the index of this name, and without one of the table.
     func change(of index: String?) -> CapacityChange {
-        guard let index else { return CapacityChange(self.throughput, self.onDemand, self.warm) }
-        for case .update(index, let throughput, let onDemand, let warm) in self.indexUpdates {
-            return CapacityChange(throughput, onDemand, warm)
+        guard let index else {
+            return .init(throughput: self.throughput, onDemand: self.onDemand, warm: self.warm)
         }
-        return CapacityChange(nil, nil, nil)
+        for case .update(index, let throughput, let onDemand, let warm) in self.indexUpdates {
+            return CapacityChange(throughput: throughput, onDemand: onDemand, warm: warm)
+        }
+        return CapacityChange()
     }
 }
 
@@ -85,10 +78,9 @@ extension WarmThroughput {
             ("ReadUnitsPerSecond", wanted.readUnits, self.readUnits),
             ("WriteUnitsPerSecond", wanted.writeUnits, self.writeUnits),
         ] where units > 0 && units < present {
-            throw .validation(
-                "One or more parameter values were invalid: Requested \(name) for "
-                    + "WarmThroughput for \(place) is lower than current WarmThroughput, "
-                    + "decreasing WarmThroughput is not supported"
+            throw .invalid(
+                "Requested \(name) for WarmThroughput for \(place) is lower than current "
+                    + "WarmThroughput, decreasing WarmThroughput is not supported"
             )
         }
         return self.atLeast(wanted)

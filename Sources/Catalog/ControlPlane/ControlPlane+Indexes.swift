@@ -20,7 +20,10 @@ extension ControlPlane {
             try next.options.noteClassChange(at: self.wall, self.rounds.time)
         }
         if let encryption = request.encryption {
-            next.options.encryption = try Self.encryption(of: table, changedTo: encryption)
+            guard encryption.isEnabled || table.options.encryption != nil else {
+                throw .invalid("Table is already encrypted by default")
+            }
+            next.options.encryption = encryption.isEnabled ? encryption : nil
         }
         if request.stream != nil { next.options.isStreamOpening = next.settings.stream != nil }
         let isSwitched = next.settings.billingMode != table.settings.billingMode
@@ -29,19 +32,6 @@ extension ControlPlane {
         if isSwitched || self.rounds.delay > 0 && !isQuiet && next != table {
             next.status = .updating
         }
-    }
-
-    private static func encryption(
-        of table: TableRecord,
-        changedTo encryption: Encryption
-    ) throws(ServiceError) -> Encryption? {
-        guard encryption.isEnabled else {
-            guard table.options.encryption != nil else {
-                throw .invalid("Table is already encrypted by default")
-            }
-            return nil
-        }
-        return encryption
     }
 
     private func changeIndexes(
@@ -76,7 +66,8 @@ extension ControlPlane {
                 guard let index = table.options.global(named: name) else {
                     throw Self.unknownIndex(name, of: table, "update")
                 }
-                try self.check(index, in: table, mode, CapacityChange(throughput, onDemand, warm))
+                let asked = CapacityChange(throughput: throughput, onDemand: onDemand, warm: warm)
+                try self.check(index, in: table, mode, asked)
             }
         }
     }
@@ -108,14 +99,11 @@ extension ControlPlane {
                     + "limit of \(TableLimits.globalIndexesMax)"
             )
         }
-        let known =
-            table.schema.attributes + options.locals.flatMap(\.keys.attributes)
-            + options.globals.flatMap(\.definition.keys.attributes)
+        let known = table.schema.attributes + options.indexKeyAttributes
         for attribute in index.definition.keys.attributes where known.clashes(with: attribute) {
-            throw .validation(
-                "One or more parameter values were invalid: The type of attribute "
-                    + "\(String(decoding: attribute.name, as: UTF8.self)) differs from that of "
-                    + "another key"
+            throw .invalid(
+                "The type of attribute \(String(decoding: attribute.name, as: UTF8.self)) "
+                    + "differs from that of another key"
             )
         }
         let isOnDemand = mode == .payPerRequest
@@ -126,7 +114,7 @@ extension ControlPlane {
                     + "\(index.name) when BillingMode is PAY_PER_REQUEST"
                 : "Both ReadCapacityUnits and WriteCapacityUnits must be specified for index: "
                     + index.name
-            throw .validation("One or more parameter values were invalid: " + text)
+            throw .invalid(text)
         }
         try AccountLimits().check(index.throughput, in: self.regionName, index: index.name)
     }
@@ -139,15 +127,19 @@ extension [KeyAttribute] {
     }
 }
 
+extension TableOptions {
+    fileprivate var indexKeyAttributes: [KeyAttribute] {
+        (self.locals + self.globals.map(\.definition)).flatMap(\.keys.attributes)
+    }
+}
+
 extension TableRecord {
     /// `AttributeDefinitions`: the key attributes of the table and of its indexes, each once and
     /// by name, as the service lists them.
     var keyAttributes: [KeyAttribute] {
         var all = self.schema.attributes
-        let others =
-            self.options.locals.flatMap(\.keys.attributes)
-            + self.options.globals.flatMap(\.definition.keys.attributes)
-        for attribute in others where !all.contains(where: { $0.name == attribute.name }) {
+        for attribute in self.options.indexKeyAttributes
+        where !all.contains(where: { $0.name == attribute.name }) {
             all.append(attribute)
         }
         return all.sorted { $0.name.lexicographicallyPrecedes($1.name) }
@@ -155,9 +147,9 @@ extension TableRecord {
 }
 
 extension ServiceError {
-    static let boundsProvisioned = ServiceError.validation(
-        "One or more parameter values were invalid: MaxReadRequestUnits for OnDemandThroughput "
-            + "cannot be specified when the table BillingMode is PROVISIONED"
+    static let boundsProvisioned = ServiceError.invalid(
+        "MaxReadRequestUnits for OnDemandThroughput cannot be specified when the table "
+            + "BillingMode is PROVISIONED"
     )
 
     static let onlineIndexes = ServiceError(

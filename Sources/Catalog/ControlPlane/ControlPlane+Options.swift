@@ -67,9 +67,7 @@ extension ControlPlane {
     }
 
     private func globalTable(named name: String) throws(ServiceError) -> TableRecord {
-        guard let table = self.catalog.table(named: name), let global = table.global,
-            global.replicas.count > 1
-        else {
+        guard let table = self.catalog.table(named: name), table.isGlobal else {
             throw ServiceError(
                 .resourceNotFound,
                 "Global table with name: '\(name)' does not exist."
@@ -78,17 +76,11 @@ extension ControlPlane {
         return table
     }
 
-    private func table(
-        named name: String,
-        with index: String?
-    ) throws(ServiceError) -> TableRecord {
+    private func table(named name: String, with index: String?) throws(ServiceError) -> TableRecord
+    {
         let table = try self.table(named: name)
-        guard let index else { return table }
-        guard table.options.globals.contains(where: { $0.definition.name == index }) else {
-            throw ServiceError(
-                .resourceNotFound,
-                "Index: \(index) not found for table: \(name)"
-            )
+        if let index, table.options.global(named: index) == nil {
+            throw ServiceError(.resourceNotFound, "Index: \(index) not found for table: \(name)")
         }
         return table
     }
@@ -127,13 +119,9 @@ extension ControlPlane {
             )
         }
         guard self.isLocal(resource) else {
-            throw .validation(
-                "One or more parameter values were invalid: Invalid resource Arn: \(resource.arn)"
-            )
+            throw .invalid("Invalid resource Arn: \(resource.arn)")
         }
-        guard let table = self.catalog.table(named: resource.table) else {
-            throw .tableNotFound(resource.table)
-        }
+        let table = try self.table(named: resource.table)
         guard let rest = resource.rest else { return table }
         let label = rest.dropFirst("stream/".count)
         throw ServiceError(

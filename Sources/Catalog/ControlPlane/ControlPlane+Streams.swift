@@ -13,13 +13,7 @@ extension ControlPlane {
         for record in self.catalog.sealedTables + self.catalog.tables
         where request.table == nil || record.name == request.table {
             for stream in record.streams(at: self.wall, keptFor: self.rounds.streamsKeptFor) {
-                streams.append(
-                    StreamSummary(
-                        region: self.regionName,
-                        table: record.name,
-                        enabledAt: stream.enabledAt
-                    )
-                )
+                streams.append(record.summary(ofStream: stream.enabledAt, in: self.regionName))
             }
         }
         streams.sort { ($0.table, $0.enabledAt) < ($1.table, $1.enabledAt) }
@@ -68,6 +62,11 @@ extension TableRecord {
             now.nanoseconds - min(now.nanoseconds, stream.disabledAt.nanoseconds) < keptFor
         }.map(\.stream)
     }
+
+    public func summary(ofStream enabledAt: WallTime, in region: String) -> StreamSummary {
+        StreamSummary(region: region, table: self.name, enabledAt: enabledAt)
+    }
+
     /// The stream that a request means.
     public func stream(
         _ name: ResourceName,

@@ -6,11 +6,11 @@ import Service
 /// Texts and rules are those of findings 128, 134, 152, 153, 164 and 170 of ack-api-quirks, run
 /// against the service in October 2026.
 extension ControlPlane {
-    /// The billing mode after an update, if the table's throughput may be what is asked for.
-    func checkedThroughput(
-        of table: TableRecord,
-        changedBy request: UpdateTableRequest,
-        _ settings: inout TableSettings
+    /// Sets the billing mode of an update, if the table's throughput may be what is asked for.
+    func changeBilling(
+        of settings: inout TableSettings,
+        from table: TableRecord,
+        by request: UpdateTableRequest
     ) throws(ServiceError) {
         let mode = request.billingMode ?? table.settings.billingMode
         if let throughput = request.throughput {
@@ -38,9 +38,9 @@ extension ControlPlane {
         }
         let missing = live.map(\.name).filter { !given.contains($0) }
         guard missing.isEmpty else {
-            throw .validation(
-                "One or more parameter values were invalid: ProvisionedThroughput must be "
-                    + "specified for index: " + missing.joined(separator: ",")
+            throw .invalid(
+                "ProvisionedThroughput must be specified for index: "
+                    + missing.joined(separator: ",")
             )
         }
     }
@@ -53,17 +53,16 @@ extension ControlPlane {
         _ asked: CapacityChange
     ) throws(ServiceError) {
         let (throughput, onDemand, warm) = (asked.throughput, asked.onDemand, asked.warm)
-        let invalid = "One or more parameter values were invalid: "
         if mode == .payPerRequest {
             guard throughput == nil, onDemand != nil || warm != nil else {
-                throw .validation(
-                    invalid + "The only Updates for index: \(index.name) when TableThroughputMode "
+                throw .invalid(
+                    "The only Updates for index: \(index.name) when TableThroughputMode "
                         + "is PAY_PER_REQUEST can be to OnDemandThroughput, WarmThroughput"
                 )
             }
         } else if onDemand != nil {
-            throw .validation(
-                invalid + "MaxReadRequestUnits for OnDemandThroughput for index : \(index.name) "
+            throw .invalid(
+                "MaxReadRequestUnits for OnDemandThroughput for index : \(index.name) "
                     + "cannot be specified when the table BillingMode is PROVISIONED"
             )
         }

@@ -33,13 +33,9 @@ extension ControlPlane {
         _ start: Trigger.Start,
         _ changes: [TriggerChange]
     ) throws(ServiceError) -> Decision {
-        guard source.region == self.regionName,
-            let table = self.catalog.table(named: source.table),
-            let stream = table.stream(
-                source,
-                at: self.wall,
-                keptFor: self.rounds.streamsKeptFor
-            )
+        let keptFor = self.rounds.streamsKeptFor
+        guard source.region == self.regionName, let table = self.catalog.table(named: source.table),
+            let stream = table.stream(source, at: self.wall, keptFor: keptFor)
         else { throw ServiceError(.invalidTrigger, "Stream not found: \(source.arn)") }
         var settings = TriggerSettings()
         for change in changes { settings.apply(change) }
@@ -104,9 +100,8 @@ extension ControlPlane {
         after: ResourceID?,
         limit: Int
     ) -> OperationResponse {
-        var found: [TriggerDescription] = []
-        for table in self.triggeringTables {
-            found += table.options.triggers.map { $0.description(in: self.regionName, table) }
+        var found = self.triggeringTables.flatMap { table in
+            table.options.triggers.map { $0.description(in: self.regionName, table) }
         }
         found.removeAll {
             source != nil && $0.stream.arn != source
@@ -132,7 +127,7 @@ extension Trigger {
     ) -> TriggerDescription {
         TriggerDescription(
             self.id(in: region, table.id),
-            StreamSummary(region: region, table: table.name, enabledAt: self.stream),
+            table.summary(ofStream: self.stream, in: region),
             self,
             state ?? (self.settings.isEnabled ? .enabled : .disabled)
         )

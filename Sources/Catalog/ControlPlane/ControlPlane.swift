@@ -64,12 +64,8 @@ public struct ControlPlane {
         case .list(let request): return .answer(self.tableNames(request))
         case .delete(let name): return try self.delete(try self.table(named: name))
         case .update(let request):
-            return try self.update(
-                try self.table(named: request.table),
-                request,
-                free,
-                hasItems: hasItems
-            )
+            let table = try self.table(named: request.table)
+            return try self.update(table, request, free, hasItems: hasItems)
         case .option(let option): return try self.decide(option)
         case .trigger(let trigger): return try self.decide(trigger)
         case .listStreams(let request): return .answer(self.streams(request))
@@ -231,7 +227,7 @@ public struct ControlPlane {
         changedBy request: UpdateTableRequest
     ) throws(ServiceError) -> TableSettings {
         var settings = table.settings
-        try self.checkedThroughput(of: table, changedBy: request, &settings)
+        try self.changeBilling(of: &settings, from: table, by: request)
         if let tableClass = request.tableClass { settings.tableClass = tableClass }
         if let isProtected = request.isDeletionProtected {
             settings.isDeletionProtected = isProtected
@@ -248,10 +244,7 @@ public struct ControlPlane {
                 throw .validation("Table has no stream to disable: TableName: \(table.name)")
             }
             guard !table.isGlobal || table.isStrong else {
-                throw .validation(
-                    "One or more parameter values were invalid: Disabling Stream is not allowed "
-                        + "for a Global Table replica."
-                )
+                throw .invalid("Disabling Stream is not allowed for a Global Table replica.")
             }
             settings.stream = nil
         }
@@ -259,15 +252,10 @@ public struct ControlPlane {
     }
 
     private func tableNames(_ request: ListTablesRequest) -> OperationResponse {
-        let names = self.catalog.visibleTables.map(
-            \.name
-        ).sorted {
-            $0.utf8.lexicographicallyPrecedes($1.utf8)
-        }
-        let rest = request.exclusiveStart.map { start in
-            names.filter { start.utf8.lexicographicallyPrecedes($0.utf8) }
-        }
-        let all = rest ?? names
+        let start = request.exclusiveStart
+        let all = self.catalog.visibleTables.map(\.name)
+            .filter { start?.utf8.lexicographicallyPrecedes($0.utf8) != false }
+            .sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
         let page = Array(all.prefix(request.limit))
         return .tableNames(page, last: page.count < all.count ? page.last : nil)
     }

@@ -34,23 +34,13 @@ public struct KeyDesk {
 
     /// The refusal of an operation that reads or writes items of a table without its key.
     public func refusal(of operation: Operation) -> ServiceError? {
-        let names: [String]
-        switch operation {
-        case .write(let write): names = [write.table]
-        case .getItem(let read): names = [read.table]
-        case .query(let read): names = [read.table]
-        case .scan(let read): names = [read.table]
-        case .batchGetItem(let batch): names = batch.tables.map(\.table)
-        case .batchWriteItem(let batch): names = batch.tables.map(\.table)
-        case .transactGetItems(let request): names = request.gets.map(\.table)
-        case .transactWriteItems(let request): names = request.actions.map(\.table)
-        case .stream(.records(let iterator, _)):
-            return self.catalog.home(of: PartitionID(iterator.partition))
-                .flatMap(self.catalog.streamedTable).flatMap(self.refusal)
-        // A statement is routed again, as the operations that it stands for.
-        case .statement, .table, .stream, .load, .answered: return nil
+        if case .stream(.records(let iterator, _)) = operation {
+            let table = self.catalog.table(streamedBy: PartitionID(iterator.partition))
+            return table.flatMap(self.refusal)
         }
-        for name in names {
+        // A statement is routed again, as the operations that it stands for.
+        if case .statement = operation { return nil }
+        for name in operation.tableNames {
             // Of most tables nothing is copied.
             guard let position = self.catalog.position(named: name),
                 self.catalog.tables[position].options.encryption?.key != nil,

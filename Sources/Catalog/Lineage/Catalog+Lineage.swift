@@ -69,11 +69,6 @@ extension Catalog {
         }
     }
 
-    /// Whether what was begun could not begin any more.
-    func isHindered(_ succession: Succession) -> Bool {
-        !self.isSettled(succession.home)
-    }
-
     /// The table is deleted: heirs have not taken a write, so nothing of them is needed.
     ///
     /// - Returns: the partitions that are gone.
@@ -93,7 +88,7 @@ extension Catalog {
         -> LineageChange?
     {
         guard let place = self.place(ofSuccession: id, in: from),
-            !self.isHindered(self.lineage.underWay[place])
+            self.isSettled(self.lineage.underWay[place].home)
         else { return nil }
         self.lineage.underWay[place].phase = to
         return LineageChange(home: self.lineage.underWay[place].home)
@@ -205,7 +200,8 @@ extension Catalog {
         return (home, ranges)
     }
 
-    private func isSettled(_ home: TableID) -> Bool {
+    /// Whether a table or index serves, and is neither being made nor deleted.
+    func isSettled(_ home: TableID) -> Bool {
         let index = self.index(home)
         guard let table = index?.table ?? self.table(home) else { return false }
         return table.serves(in: self.region) && !table.isBeingMade(in: self.region)

@@ -4,11 +4,9 @@ public import Primitives
 extension Lineage {
     func encode(into writer: inout ByteWriter) {
         for successions in [self.underWay, self.history] {
-            writer.varint(UInt64(successions.count))
-            for succession in successions { succession.encode(into: &writer) }
+            writer.list(successions) { $1.encode(into: &$0) }
         }
-        writer.varint(UInt64(self.retired.count))
-        for retired in self.retired {
+        writer.list(self.retired) { writer, retired in
             writer.partition(retired.id)
             writer.varint(retired.home.number)
             retired.range.encode(into: &writer)
@@ -61,7 +59,7 @@ extension Succession {
             cause: try reader.choice(),
             phase: try reader.choice(),
             beganAt: try reader.time(),
-            endedAt: try reader.bool() ? try reader.time() : nil
+            endedAt: try reader.optionalTime()
         )
         guard !self.parents.isEmpty, !self.heirs.isEmpty else {
             throw DecodingError(offset: reader.offset)
@@ -163,16 +161,11 @@ extension ByteWriter {
         self.partition(partition)
     }
 
-    fileprivate mutating func numbers(_ numbers: [UInt64]) {
-        self.varint(UInt64(numbers.count))
-        for number in numbers { self.varint(number) }
-    }
+    mutating func numbers(_ numbers: [UInt64]) { self.list(numbers) { $0.varint($1) } }
 }
 
 extension ByteReader {
-    fileprivate mutating func numbers() throws(DecodingError) -> [UInt64] {
-        var numbers: [UInt64] = []
-        for _ in 0..<(try self.count()) { numbers.append(try self.varint()) }
-        return numbers
+    mutating func numbers() throws(DecodingError) -> [UInt64] {
+        try self.list { reader throws(DecodingError) in try reader.varint() }
     }
 }

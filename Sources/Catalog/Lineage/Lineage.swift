@@ -8,17 +8,15 @@ public struct Lineage: Equatable, Sendable {
     /// Successions that a region has under way at once.
     public static let underWayMax = 8
     /// Retired partitions of one table or index.
-    public static let retiredMax = 256
+    static let retiredMax = 256
     /// Successions of a region that are remembered.
-    public static let historyMax = 512
+    static let historyMax = 512
 
     /// The oldest first.
     public internal(set) var underWay: [Succession] = []
     public internal(set) var retired: [RetiredPartition] = []
     /// Those that are done or abandoned, the last at the end.
     public internal(set) var history: [Succession] = []
-
-    init() {}
 
     /// The one under way that a partition is a parent of.
     public func succession(of parent: PartitionID) -> Succession? {

@@ -103,7 +103,7 @@ public struct LineageRounds {
                 return true
             }
             let heirs = succession.heirs.compactMap { catalog.map.partition($0) }
-            return self.isStuck(succession, now: now) || catalog.isHindered(succession)
+            return self.isStuck(succession, now: now) || !catalog.isSettled(succession.home)
                 || heirs.contains(where: catalog.isUnfounded)
         }.map { .abandon($0.id, at: wall) }
     }

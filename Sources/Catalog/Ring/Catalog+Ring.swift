@@ -34,11 +34,6 @@ extension Catalog {
         }
     }
 
-    /// What makes preferred leaders even; only partitions that serve clients count.
-    public func leaderShifts(limit: Int) -> [LeaderBalance.Shift] {
-        LeaderBalance.shifts(of: self.homes.flatMap(self.partitions(of:)), limit: limit)
-    }
-
     /// - Returns: the partitions whose holders or preferred leader may be others now.
     mutating func apply(_ command: RingCommand, at index: UInt64) -> [PartitionID] {
         switch command {

@@ -59,9 +59,7 @@ public enum RingCommand: Equatable, Sendable {
         switch try reader.u8() {
         case 1:
             let wishes = try reader.list { reader throws(DecodingError) in
-                let member = try RingMember(decoding: &reader)
-                let standing: ClusterLayout.Standing = try reader.choice()
-                return Roster.Wish(member, standing)
+                Roster.Wish(try RingMember(decoding: &reader), try reader.choice())
             }
             self = .adopt(wishes, layout: try reader.varint())
         case 2: self = .admit(try Self.nodes(&reader))

@@ -4,11 +4,11 @@ public import Primitives
 /// The bounds of moving.
 public enum RingLimits {
     /// Replicas that are filled at once in a region: as many as one node sends snapshots.
-    public static let arrivalsMax = 4
+    static let arrivalsMax = 4
     /// Moves under way, with those that cannot get on.
-    public static let movesMax = 256
+    static let movesMax = 256
     /// Preferred leaders that one command changes.
-    public static let shiftsMax = 64
+    static let shiftsMax = 64
     /// A node that is silent for longer is not waited for, nor is a move without a leader.
     public static let patience: Nanoseconds = .seconds(5)
     /// Commands of which nothing came are proposed again after this.
@@ -142,7 +142,9 @@ public struct RingRounds {
             room -= max(1, arrivals)
         }
         guard misplaced.isEmpty, catalog.moves.underWay.isEmpty else { return commands }
-        let shifts = catalog.leaderShifts(limit: RingLimits.shiftsMax)
+        // Preferred leaders are made even; only partitions that serve clients count.
+        let serving = catalog.homes.flatMap(catalog.partitions(of:))
+        let shifts = LeaderBalance.shifts(of: serving, limit: RingLimits.shiftsMax)
         guard shifts.isEmpty else { return [.prefer(shifts)] }
         let hasVoters = view.voters?.sorted() == catalog.roster.voters.sorted()
         return hasVoters ? [.rest(catalog.roster.changedAt)] : []

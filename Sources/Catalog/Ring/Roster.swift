@@ -55,7 +55,7 @@ public struct Roster: Equatable, Sendable {
 
     public subscript(node: NodeID) -> Entry? { self.entries.first { $0.node == node } }
 
-    public func isOnRing(_ node: NodeID) -> Bool { self.ring.members.contains { $0.node == node } }
+    func isOnRing(_ node: NodeID) -> Bool { self.ring.members.contains { $0.node == node } }
 
     /// Of each partition, once all nodes are there that are to stay.
     var copiesWanted: Int {
@@ -197,11 +197,9 @@ extension Roster {
         self.isAtRest = try reader.bool()
         let founders = self.entries.map(\.node)
         self.entries = try reader.list { reader throws(DecodingError) in
-            let member = try RingMember(decoding: &reader)
-            let phase: NodePhase = try reader.choice()
-            return Entry(
-                member: member,
-                phase: phase,
+            Entry(
+                member: try RingMember(decoding: &reader),
+                phase: try reader.choice(),
                 hasSettled: try reader.bool(),
                 incarnation: try reader.u32(),
                 boot: try reader.varint(),

@@ -22,7 +22,6 @@ struct CapacityDesk {
     private(set) var scale: CapacityScale?
     private var microunitsPerHalfUnit: Int64 = 0
     private let own: NodeID
-    private let region: RegionID
     private let regionName: String
     private var accounts = Accounts()
     /// Of the catalog from which the accounts have their terms.
@@ -34,7 +33,6 @@ struct CapacityDesk {
 
     init(_ settings: NodeSettings) {
         self.own = settings.id
-        self.region = settings.region
         self.regionName = settings.regionName
         self.follow(settings.capacity)
     }
@@ -147,7 +145,7 @@ struct CapacityDesk {
         _ catalog: Catalog,
         _ now: Instant
     ) -> Account? {
-        guard let terms = catalog.terms(of: home, use, in: self.region) else { return nil }
+        guard let terms = catalog.terms(of: home, use) else { return nil }
         let account = Account(home, use, terms, now: now)
         self.accounts.open(account)
         return account
@@ -155,8 +153,8 @@ struct CapacityDesk {
 
     private mutating func follow(_ catalog: Catalog, _ now: Instant) {
         self.version = catalog.version
-        self.accounts.close { [region] account in
-            let terms = catalog.terms(of: account.table, account.use, in: region)
+        self.accounts.close { account in
+            let terms = catalog.terms(of: account.table, account.use)
             if let terms { account.follow(terms, now: now) }
             return terms == nil
         }
@@ -208,20 +206,14 @@ struct CapacityDesk {
 }
 
 extension Catalog {
-    fileprivate func terms(of home: TableID, _ use: CapacityUse, in region: RegionID) -> Terms? {
+    fileprivate func terms(of home: TableID, _ use: CapacityUse) -> Terms? {
         guard let table = self.table(home) ?? self.index(home)?.table,
-            let capacity = table.capacity(of: home, in: region)
+            let capacity = table.capacity(of: home, in: self.region)
         else { return nil }
-        let (provisioned, maximum, warm) =
-            use == .read
-            ? (
-                capacity.provisioned.readUnits, capacity.maxima.readUnitsMax,
-                capacity.warm.readUnits
-            )
-            : (
-                capacity.provisioned.writeUnits, capacity.maxima.writeUnitsMax,
-                capacity.warm.writeUnits
-            )
+        let isRead = use == .read
+        let provisioned = isRead ? capacity.provisioned.readUnits : capacity.provisioned.writeUnits
+        let maximum = isRead ? capacity.maxima.readUnitsMax : capacity.maxima.writeUnitsMax
+        let warm = isRead ? capacity.warm.readUnits : capacity.warm.writeUnits
         let mode: Terms.Mode =
             capacity.mode == .provisioned
             ? .provisioned(provisioned) : .onDemand(maximum: maximum.map { UInt64(clamping: $0) })

@@ -34,6 +34,6 @@ struct KeyWatch {
         }
         guard pauses != turn.peers.keylessTables else { return }
         turn.peers.keylessTables = pauses
-        for case let group? in groups.slots { group.followPauses(&turn) }
+        groups.followPauses(&turn)
     }
 }

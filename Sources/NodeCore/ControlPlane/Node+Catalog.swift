@@ -27,7 +27,7 @@ extension Node {
 
     /// The same for the table whose stream a partition keeps, which may be deleted.
     public func table(streamedBy partition: PartitionID) -> TableRecord? {
-        self.catalog.home(of: partition).flatMap { self.catalog.streamedTable($0) }
+        self.catalog.table(streamedBy: partition)
     }
 
     /// The catalog is known here and has a leader.
@@ -160,10 +160,7 @@ extension Node {
             guard let table = self.catalog.table(id) else { return }
             self.features.note(table)
             self.replicaMade(of: table)
-            self.foundPartitions(of: id)
-            for index in table.options.globals {
-                self.foundPartitions(of: index.id)
-            }
+            for id in [id] + table.options.globals.map(\.id) { self.foundPartitions(of: id) }
         case .changed(let change): self.follow(change)
         case .ring(let partitions):
             self.followRoster()

@@ -26,18 +26,10 @@ extension Node {
             return self.fail(caller.origin, self.silence(of: region))
         }
         let until = last ?? self.turn.now + NodeLimits.forwardPatience
-        let call = self.requests.calls.insert(
-            Call(
-                kind: .inquiry(caller, region, until: until),
-                node: node,
-                deadline: last ?? self.turn.now + NodeLimits.inquiryPatience
-            )
-        )
-        let notice = GlobalTableNotice.inquiry(
-            call: call,
-            from: self.settings.id,
-            table: caller.table
-        )
+        let deadline = last ?? self.turn.now + NodeLimits.inquiryPatience
+        let call = self.requests.call(node, .inquiry(caller, region, until: until), until: deadline)
+        let own = self.settings.id
+        let notice = GlobalTableNotice.inquiry(call: call, from: own, table: caller.table)
         self.outbox.send(.globalTable(notice), to: node)
     }
 
@@ -138,9 +130,7 @@ extension Node {
             let sponsor = self.turn.peers.reachable(in: asked, &self.turn.random)
         else { return }
         let deadline = self.turn.now + NodeLimits.forwardPatience
-        let call = self.requests.calls.insert(
-            Call(kind: .question(global.id), node: sponsor, deadline: deadline)
-        )
+        let call = self.requests.call(sponsor, .question(global.id), until: deadline)
         let question = GlobalTableNotice.question(
             call: call,
             from: self.settings.id,
@@ -224,7 +214,8 @@ extension Node {
             self.askLogsForSurvivors()
         }
         guard self.leadsCatalog(now: self.turn.now) else { return }
-        for command in self.successions.round(self.catalog, self.turn) {
+        let (now, wall) = (self.turn.now, self.turn.wall)
+        for command in self.successions.round(self.catalog, now: now, wall: wall) {
             self.proposeToCatalog(.lineage(command), .internalChange)
         }
         self.rounds.exact = self.turn.clocks.exact
@@ -271,7 +262,8 @@ extension Node {
 }
 
 extension TableRecord {
-    fileprivate init?(_ bytes: [UInt8]) {
+    /// As another region sent it.
+    init?(_ bytes: [UInt8]) {
         var reader = ByteReader(bytes)
         guard let record = try? TableRecord(decoding: &reader) else { return nil }
         self = record

@@ -51,25 +51,16 @@ extension Node {
             case .describe(let table):
                 self.succeed(origin, .table(self.description(of: table)))
             case .propose(let command, let table, let answer):
-                let caller = CatalogRequest(
-                    operation,
-                    origin,
-                    retryUntil: retryUntil,
-                    table: table,
-                    answer: answer
-                )
+                var caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: table)
+                caller.answer = answer
                 guard self.requests.changes.begin(caller) else { return }
                 self.proposeToCatalog(command, .client(caller))
             case .inquire(let region):
                 guard case .update(let request) = operation else {
                     preconditionFailure("only an UpdateTable adds replicas")
                 }
-                var caller = CatalogRequest(
-                    operation,
-                    origin,
-                    retryUntil: retryUntil,
-                    table: request.table
-                )
+                let name = request.table
+                var caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: name)
                 caller.free = free
                 self.inquire(caller, in: region)
             case .dissolve(let id):
@@ -118,7 +109,6 @@ extension Node {
     /// The table as `DescribeTable` shows it, with the items that this node holds of it.
     func description(of table: TableRecord) -> TableDescription {
         var description = self.controlPlane.description(of: table)
-        description.accountID = self.settings.account
         if table.options.encryption != nil { self.keyDesk.describe(table, in: &description) }
         // For those who wait: it keeps no other change out.
         if table.openingStream != nil, description.status == .active {

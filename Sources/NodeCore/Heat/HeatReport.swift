@@ -47,9 +47,9 @@ public struct HeatReport: Equatable, Sendable {
         self.entries = []
         for _ in 0..<(try reader.count()) {
             let partition = try reader.partition()
-            let heat = Heat(reads: try Self.amount(&reader), writes: try Self.amount(&reader))
+            let heat = Heat(reads: UInt64(try reader.amount()), writes: UInt64(try reader.amount()))
             var entry = Entry(partition, heat)
-            if try reader.bool() { entry.bytes = try Self.amount(&reader) }
+            if try reader.bool() { entry.bytes = UInt64(try reader.amount()) }
             if try reader.bool() {
                 entry.middle = KeyBoundary(key: try Self.key(&reader, bytesMin: 8))
             }
@@ -64,13 +64,6 @@ public struct HeatReport: Equatable, Sendable {
         guard Set(self.entries.map(\.partition)).count == self.entries.count else {
             throw DecodingError(offset: reader.offset)
         }
-    }
-
-    /// Far more than there can be, and little enough to be added up.
-    private static func amount(_ reader: inout ByteReader) throws(DecodingError) -> UInt64 {
-        let amount = try reader.varint()
-        guard amount < 1 << 48 else { throw DecodingError(offset: reader.offset) }
-        return amount
     }
 
     private static func key(

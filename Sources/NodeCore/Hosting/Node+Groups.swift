@@ -184,7 +184,10 @@ extension Node {
         }
         if self.rhythm.isDue(every: 25) { self.groups.tickRegions(&self.turn) }
         if self.features.hasStrongTables, self.rhythm.isDue(every: 2) {
-            self.strong.tick(self.groups, &self.turn)
+            // Voters look at their timers.
+            for case let group? in self.groups.slots where group.sharesLog {
+                self.turn.schedule.markDirty(group)
+            }
         }
         guard self.rhythm.isDue(every: 5) else { return }
         if self.rhythm.isDue(every: 25) {

@@ -138,15 +138,6 @@ extension Node {
         }
     }
 
-    /// Groups that the catalog places here and that are not hosted yet.
-    private mutating func foundMissingPartitions() {
-        for table in self.catalog.hosted {
-            for partition in self.catalog.groups(of: table) {
-                _ = self.foundPartition(partition)
-            }
-        }
-    }
-
     /// Removes a group and all that the store holds of it.
     mutating func drop(_ id: PartitionID) {
         guard self.turn.storage.journal.facts(of: id) != nil || self.groups[id] != nil else {
@@ -202,7 +193,10 @@ extension Node {
             }
         }
         if installed.contains(.catalog) { self.catalogJumped = true }
-        self.foundMissingPartitions()
+        // What the catalog places here and is not hosted yet.
+        for partition in self.catalog.hosted.flatMap(self.catalog.groups(of:)) {
+            _ = self.foundPartition(partition)
+        }
     }
 
     /// A catalog that jumped ahead has passed the end of tables, and changes of others.

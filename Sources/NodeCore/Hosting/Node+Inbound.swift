@@ -236,17 +236,6 @@ extension Node {
         )
     }
 
-    /// Sends nothing to exactly these regions; what is committed meanwhile stays in the log.
-    mutating func pauseReplication(to regions: [RegionID]) {
-        self.turn.peers.pausedRegions = regions
-        for case let group? in self.groups.slots { group.followPauses(&self.turn) }
-    }
-
-    /// The same for single tables.
-    mutating func pauseTables(_ pauses: [TablePause]) {
-        self.turn.peers.pausedTables = pauses
-        for case let group? in self.groups.slots { group.followPauses(&self.turn) }
-    }
 }
 
 extension ReplicationBatch {
@@ -259,5 +248,12 @@ extension ReplicationBatch {
         var share = self
         (share.keys, share.batch) = (keys, writer.bytes)
         return share
+    }
+}
+
+extension GroupTable {
+    /// Nothing is sent on a way that is paused; what is committed meanwhile stays in the log.
+    func followPauses(_ turn: inout Turn) {
+        for case let group? in self.slots { group.followPauses(&turn) }
     }
 }

@@ -53,21 +53,14 @@ extension Node {
             self.perform(work, on: id, for: .feed(origin))
         } else if let node = self.workNode(for: partition) {
             group.partDeparts(origin)
-            let call = self.requests.calls.insert(
-                Call(
-                    kind: .feed(origin),
-                    node: node,
-                    deadline: self.turn.now + NodeLimits.forwardPatience,
-                    partition: id
-                )
-            )
+            let deadline = self.turn.now + NodeLimits.forwardPatience
+            let call = self.requests.call(node, .feed(origin), in: id, until: deadline)
             self.outbox.send(.work(call: call, id, work), to: node)
         }
     }
 
     mutating func feedPartDone(_ origin: FeedOrigin, _ result: WorkResult) {
-        var isIn = false
-        if case .written = result { isIn = true }
+        let isIn = if case .written = result { true } else { false }
         guard let group = self.groups[origin.source] else { return }
         group.partDone(origin, isIn: isIn, &self.turn)
         self.carryOut(group)
@@ -136,31 +129,25 @@ extension Node {
     public func indexLag(lastSeconds seconds: Int, now: Instant) -> [IndexLag] {
         var found: [IndexLag] = []
         for table in self.catalog.visibleTables where !table.options.globals.isEmpty {
-            let sources =
-                self.catalog.partitions(of: table.id).map(\.id)
-                + self.catalog.lineage.retired.filter { $0.home == table.id && $0.owesIndexes }.map(
-                    \.id
-                )
+            let owing = self.catalog.lineage.retired.filter {
+                $0.home == table.id && $0.owesIndexes
+            }
+            let sources = self.catalog.partitions(of: table.id).map(\.id) + owing.map(\.id)
             for index in table.options.globals {
                 let meter = self.turn.indexLag.entries.first { $0.id == index.id }?.meter
                 // A leader that is cut off does not know what its successor has to send.
                 let progress = sources.compactMap { self.groups[$0] }
                     .filter { $0.leads(self.turn.peers, now: now) }
                     .compactMap { $0.indexProgress.first { $0.id == index.id } }
-                var lag = IndexLag(
+                let lag = IndexLag(
                     table: table.name,
                     index: index.name,
-                    windowSeconds: seconds,
                     histogram: meter?.lags.window(seconds: seconds, now: now) ?? Histogram(),
                     backlogEntries: progress.reduce(0) { $0 + $1.backlogEntries },
-                    oldest: 0,
-                    isBackfilling: progress.contains(where: \.isBackfilling),
+                    oldest: progress.compactMap(\.oldest).map(now.since).max() ?? 0,
                     partitionsLed: progress.count,
                     partitions: sources.count
                 )
-                for case let oldest? in progress.map(\.oldest) {
-                    lag.oldest = max(lag.oldest, now.since(oldest))
-                }
                 found.append(lag)
             }
         }
@@ -172,13 +159,11 @@ extension Node {
 public struct IndexLag: Sendable {
     public var table: String
     public var index: String
-    public var windowSeconds: Int
     public var histogram: Histogram
     /// Log entries not yet read for the index, over all partitions led here.
     public var backlogEntries: UInt64
     /// How long the oldest batch under way has been committed.
     public var oldest: Nanoseconds
-    public var isBackfilling: Bool
     /// Of the table: those of which the backlog tells, and all.
     public var partitionsLed: Int
     public var partitions: Int

@@ -121,12 +121,10 @@ private struct MessageCheck {
             guard case .change(let source, _, _, let key) = mark.subject else { break }
             try self.node(source)
             try self.key(key)
-        case .clockReading: break
         case .greeting, .greetingAcknowledged, .join, .welcome, .operation, .operationAnswer,
             .ask, .workDone, .catalogFence, .catalogFenced, .partitionReady, .partitionLost,
             .partitionEnded, .survive, .moveReport, .lineage, .heat, .capacity, .probe,
-            .probeAnswer,
-            .probeLoad:
+            .probeAnswer, .probeLoad, .clockReading:
             break
         }
     }
@@ -222,8 +220,7 @@ private struct MessageCheck {
     }
 
     private func record(_ bytes: [UInt8]) throws(MessageFault) {
-        var reader = ByteReader(bytes)
-        guard let record = try? TableRecord(decoding: &reader) else { throw .unreadable }
+        guard let record = TableRecord(bytes) else { throw .unreadable }
         guard let global = record.global else { return }
         try self.region(global.id.region)
         try self.version(global.version)

@@ -64,8 +64,8 @@ extension Message {
         case .operation, .operationAnswer, .work, .workDone, .catalogFence, .catalogFenced, .ask:
             self.encodeWork(into: &writer)
         case .partitionReady, .partitionReport, .partitionLost, .partitionEnded, .moveReport,
-            .replicate,
-            .replicated, .globalTable, .globalTableAnswer, .probe, .probeAnswer, .probeLoad:
+            .replicate, .replicated, .globalTable, .globalTableAnswer, .probe, .probeAnswer,
+            .probeLoad:
             self.encodeReplication(into: &writer)
         }
     }
@@ -163,13 +163,9 @@ extension Message {
         var reader = ByteReader(bytes, in: range)
         let kind = try reader.u8()
         switch kind {
-        case 1:
-            let sentAt = Instant(nanoseconds: try reader.u64())
-            self = .greeting(sentAt: sentAt, boot: try reader.u64())
-        case 2: self = .greetingAcknowledged(sentAt: Instant(nanoseconds: try reader.u64()))
-        case 100:
-            let at = Instant(nanoseconds: try reader.u64())
-            self = .clockReading(at: at, wall: WallTime(nanoseconds: try reader.u64()))
+        case 1: self = .greeting(sentAt: try reader.instant(), boot: try reader.u64())
+        case 2: self = .greetingAcknowledged(sentAt: try reader.instant())
+        case 100: self = .clockReading(at: try reader.instant(), wall: try reader.time())
         case 3:
             let group = try reader.partition()
             let from = try reader.replica()
@@ -209,9 +205,7 @@ extension Message {
         case 11: self = .workDone(call: call, try WorkResult(decoding: &reader))
         case 12: self = .catalogFence(call: call)
         case 24: self = .ask(call: call, request: try reader.block())
-        default:
-            let index = try reader.bool() ? try reader.varint() : nil
-            self = .catalogFenced(call: call, index: index)
+        default: self = .catalogFenced(call: call, index: try reader.optionalVarint())
         }
     }
 
@@ -232,18 +226,17 @@ extension Message {
             let partition = try reader.partition()
             self = .moveReport(partition, since: try reader.varint(), isDone: try reader.bool())
         case 25: self = .partitionEnded(try reader.partition())
-        case 20:
-            self = .probe(id: try reader.u64(), sentAt: Instant(nanoseconds: try reader.u64()))
+        case 20: self = .probe(id: try reader.u64(), sentAt: try reader.instant())
         case 21:
             self = .probeAnswer(
                 id: try reader.u64(),
-                sentAt: Instant(nanoseconds: try reader.u64()),
-                arrivedAt: Instant(nanoseconds: try reader.u64())
+                sentAt: try reader.instant(),
+                arrivedAt: try reader.instant()
             )
         default:
             self = .probeLoad(
                 id: try reader.u64(),
-                sentAt: Instant(nanoseconds: try reader.u64()),
+                sentAt: try reader.instant(),
                 padding: try reader.block()
             )
         }

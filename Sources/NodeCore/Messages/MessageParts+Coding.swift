@@ -74,8 +74,7 @@ extension PartitionWork {
         case .read(let keys, let isConsistent):
             writer.u8(1)
             writer.bool(isConsistent)
-            writer.varint(UInt64(keys.count))
-            for key in keys { writer.block(key) }
+            writer.blocks(keys)
         case .write(let table, let writes, let isCounted):
             writer.u8(2)
             writer.varint(table.number)
@@ -106,9 +105,7 @@ extension PartitionWork {
         switch try reader.u8() {
         case 1:
             let isConsistent = try reader.bool()
-            var keys: [[UInt8]] = []
-            for _ in 0..<(try reader.count()) { keys.append(try reader.block()) }
-            self = .read(keys: keys, isConsistent: isConsistent)
+            self = .read(keys: try reader.blocks(), isConsistent: isConsistent)
         case 2:
             let table = TableID(try reader.varint())
             let isCounted = try reader.bool()
@@ -143,18 +140,12 @@ extension ScanRange {
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let keys = try KeyRange(from: &reader)
-        let after = try reader.optionalBlock()
-        let items = Int(clamping: try reader.varint())
-        let bytes = Int(clamping: try reader.varint())
-        self.init(
-            keys: keys,
-            after: after,
-            itemsMax: items,
-            bytesMax: bytes,
-            local: try reader.u8(),
-            fetchesItems: try reader.bool()
-        )
+        self.keys = try KeyRange(from: &reader)
+        self.after = try reader.optionalBlock()
+        self.itemsMax = Int(clamping: try reader.varint())
+        self.bytesMax = Int(clamping: try reader.varint())
+        self.local = try reader.u8()
+        self.fetchesItems = try reader.bool()
         self.isBackward = try reader.bool()
     }
 }
@@ -168,8 +159,7 @@ extension WorkResult {
             for item in items { writer.optional(item) { $0.block($1) } }
         case .page(let items, let next, let bytes):
             writer.u8(2)
-            writer.varint(UInt64(items.count))
-            for item in items { writer.block(item) }
+            writer.blocks(items)
             writer.optional(next) { $0.block($1) }
             writer.varint(UInt64(bytes))
         case .written(let count, let costs):
@@ -203,8 +193,7 @@ extension WorkResult {
             for _ in 0..<(try reader.count()) { items.append(try reader.optionalBlock()) }
             self = .items(items)
         case 2:
-            var items: [[UInt8]] = []
-            for _ in 0..<(try reader.count()) { items.append(try reader.block()) }
+            let items = try reader.blocks()
             let next = try reader.optionalBlock()
             self = .page(items: items, next: next, bytes: Int(clamping: try reader.varint()))
         case 3:
@@ -261,7 +250,7 @@ extension WriteCost {
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(units: try reader.units())
-        if try reader.bool() { self.collection = try reader.varint() }
+        self.collection = try reader.optionalVarint()
         for _ in 0..<(try reader.count()) {
             self.indexes.append(
                 IndexUnits(
@@ -283,12 +272,12 @@ extension PartitionReport {
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        guard let progress = Progress(rawValue: try reader.u8()) else {
-            throw DecodingError(offset: reader.offset)
-        }
-        let partition = try reader.partition()
-        let destination = RegionID(try reader.u8())
-        self.init(progress, partition, to: destination, since: try Stamp(from: &reader))
+        self.init(
+            try reader.choice(),
+            try reader.partition(),
+            to: RegionID(try reader.u8()),
+            since: try Stamp(from: &reader)
+        )
     }
 }
 
@@ -346,34 +335,23 @@ extension ReplicationAnswer {
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let epoch = try reader.partition()
-        let destination = RegionID(try reader.u8())
-        let joined = try Stamp(from: &reader)
-        let keys = try KeyRange(from: &reader)
-        let leader = NodeID(try reader.u16())
-        let outcome: ShipmentOutcome
+        self.epoch = try reader.partition()
+        self.destination = RegionID(try reader.u8())
+        self.joined = try Stamp(from: &reader)
+        self.keys = try KeyRange(from: &reader)
+        self.leader = NodeID(try reader.u16())
         switch try reader.u8() {
-        case 1: outcome = .applied(upTo: try reader.varint())
-        case 2: outcome = .appliedChunk(try reader.varint())
-        case 3:
-            let have = try reader.varint()
-            outcome = .gap(have: have, sentAt: Instant(nanoseconds: try reader.u64()))
-        case 4: outcome = .untaken
+        case 1: self.outcome = .applied(upTo: try reader.varint())
+        case 2: self.outcome = .appliedChunk(try reader.varint())
+        case 3: self.outcome = .gap(have: try reader.varint(), sentAt: try reader.instant())
+        case 4: self.outcome = .untaken
         case 5:
-            outcome = .made(
+            self.outcome = .made(
                 question: try reader.varint(),
                 by: try reader.partition(),
                 changes: try reader.varint()
             )
         default: throw DecodingError(offset: reader.offset)
         }
-        self.init(
-            epoch: epoch,
-            destination: destination,
-            joined: joined,
-            keys: keys,
-            leader: leader,
-            outcome: outcome
-        )
     }
 }

@@ -22,9 +22,8 @@ extension Operation {
         case .table, .stream, .load: true
         // The node that was asked gives out parts of these.
         case .scan, .batchGetItem, .batchWriteItem, .transactGetItems, .transactWriteItems,
-            .statement:
+            .statement, .answered:
             false
-        case .answered: false
         }
     }
 
@@ -75,8 +74,7 @@ extension GetItemRequest {
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let table = try reader.string()
-        self.init(table: table, key: try Item(validating: try reader.block()))
+        self.init(table: try reader.string(), key: try reader.item())
         self.consistentRead = try reader.bool()
         self.projection = try reader.optionalBlock()
         self.bindings = try ExpressionBindings(decoding: &reader)
@@ -117,8 +115,7 @@ extension QueryRequest {
         self.select = try reader.bool() ? try reader.choice() : nil
         self.limit = try reader.bool() ? Int(clamping: try reader.varint()) : nil
         self.scansForward = try reader.bool()
-        self.exclusiveStartKey =
-            try reader.bool() ? try Item(validating: try reader.block()) : nil
+        self.exclusiveStartKey = try reader.optionalItem()
         self.consistentRead = try reader.bool()
         self.returnConsumedCapacity = try reader.choice()
     }
@@ -194,7 +191,7 @@ extension ItemWrite {
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         let table = try reader.string()
         let kind = try reader.u8()
-        let item = try Item(validating: try reader.block())
+        let item = try reader.item()
         switch kind {
         case 1: self.init(table: table, action: .put(item))
         case 2: self.init(table: table, action: .update(key: item, try reader.optionalBlock()))
@@ -230,11 +227,8 @@ extension WriteTerms {
         self.init()
         self.condition = try reader.optionalBlock()
         self.bindings = try ExpressionBindings(decoding: &reader)
-        guard let values = ReturnValues(rawValue: try reader.u8()),
-            let capacity = ReturnConsumedCapacity(rawValue: try reader.u8())
-        else { throw DecodingError(offset: reader.offset) }
-        self.returnValues = values
-        self.returnConsumedCapacity = capacity
+        self.returnValues = try reader.choice()
+        self.returnConsumedCapacity = try reader.choice()
         let options = try reader.u8()
         self.returnsItemOnConditionFailure = options & Self.returnsItem != 0
         self.returnsCollectionSize = options & Self.returnsSize != 0
@@ -274,7 +268,7 @@ extension ExpressionBindings {
             self.names = names
         }
         if try reader.bool() {
-            let values = try Item(validating: try reader.block()).unpacked()
+            let values = try reader.item().unpacked()
             self.values = values.entries.map {
                 ValueBinding(placeholder: $0.name, value: $0.value)
             }

@@ -64,9 +64,7 @@ extension OperationResponse {
             )
         case 3:
             var items: [Item] = []
-            for _ in 0..<(try reader.count()) {
-                items.append(try Item(validating: try reader.block()))
-            }
+            for _ in 0..<(try reader.count()) { items.append(try reader.item()) }
             let (scannedCount, scannedBytes) = (try reader.amount(), try reader.amount())
             var page = PageResponse(
                 items: items,
@@ -91,22 +89,7 @@ extension ServiceError {
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let kind: Kind = try reader.choice()
-        let message = try reader.string()
-        self.init(kind, message, item: try reader.optionalItem())
-    }
-}
-
-extension ByteReader {
-    /// A number that can be added to others.
-    fileprivate mutating func amount() throws(DecodingError) -> Int {
-        let value = try self.varint()
-        guard value < 1 << 48 else { throw DecodingError(offset: self.offset) }
-        return Int(value)
-    }
-
-    fileprivate mutating func optionalItem() throws(DecodingError) -> Item? {
-        try self.bool() ? try Item(validating: try self.block()) : nil
+        self.init(try reader.choice(), try reader.string(), item: try reader.optionalItem())
     }
 }
 
@@ -132,11 +115,9 @@ extension ConsumedCapacity? {
             self = nil
             return
         }
-        let table = try reader.string()
-        let halfUnits = try reader.amount()
         var consumed = ConsumedCapacity(
-            table: table,
-            halfUnits: halfUnits,
+            table: try reader.string(),
+            halfUnits: try reader.amount(),
             tellsTableApart: try reader.bool()
         )
         if try reader.bool() { consumed.tableHalfUnits = try reader.amount() }
@@ -150,10 +131,7 @@ extension ConsumedCapacity? {
     ) throws(DecodingError) -> [IndexCapacity] {
         var shares: [IndexCapacity] = []
         for _ in 0..<(try reader.count()) {
-            let index = try reader.string()
-            shares.append(
-                IndexCapacity(index: index, halfUnits: try reader.amount())
-            )
+            shares.append(IndexCapacity(index: try reader.string(), halfUnits: try reader.amount()))
         }
         return shares
     }

@@ -9,7 +9,7 @@ import Primitives
 /// The catalog's leader plans them (`RingRounds`). The leader of each moving group changes its
 /// members (``MemberWish``), fills the new ones at a pace (``MoveTraffic``) and reports.
 struct MoveDesk {
-    private var rounds = RingRounds()
+    var rounds = RingRounds()
     var traffic = MoveTraffic()
 
     /// What the leader of a group tells the catalog's now, if anything: soon when it is done, else
@@ -17,10 +17,6 @@ struct MoveDesk {
     static func report(on move: Move, isDone: Bool, _ rhythm: Rhythm) -> Message? {
         guard rhythm.isDue(every: isDone ? 2 : 25) else { return nil }
         return .moveReport(move.partition, since: move.since, isDone: isDone)
-    }
-
-    mutating func heard(of move: Move, isDone: Bool, now: Instant) {
-        self.rounds.heard(of: move, isDone: isDone, now: now)
     }
 
     /// What is to be proposed to the catalog, if its replica here leads alone.

@@ -95,13 +95,12 @@ extension Node {
     public func changeReport(now: Instant) -> ChangeReport {
         ChangeReport(
             isReady: self.isReady,
-            leading: self.partitionsLed(now: now),
+            leading: self.groups.slots.count { group in
+                guard let group, group.partition != nil, !group.isSealed else { return false }
+                return group.leads(self.turn.peers, now: now)
+            },
             arrivals: self.turn.inboundLag.recent.map { source, arrivals in
-                .init(
-                    source: source,
-                    count: arrivals.count,
-                    longest: arrivals.longest(now: now)
-                )
+                .init(source: source, count: arrivals.count, longest: arrivals.longest(now: now))
             },
             catalogVersion: self.catalog.version,
             tables: self.catalog.visibleTables.map { table in
@@ -147,15 +146,6 @@ extension Node {
             index: index?.index.name,
             notation: KeyNotation(table.schema, index: index?.index.definition)
         )
-    }
-
-    private func partitionsLed(now: Instant) -> Int {
-        var count = 0
-        for case let group? in self.groups.slots
-        where group.partition != nil && !group.isSealed && group.leads(self.turn.peers, now: now) {
-            count += 1
-        }
-        return count
     }
 
     private static func lead(of group: GroupReplica, _ ledger: LedgerCounts) -> ChangeReport.Lead {

@@ -41,9 +41,6 @@ extension Node {
         [.catalog] + self.catalog.homes.flatMap { self.catalog.groups(of: $0).map(\.id) }
     }
 
-    /// How many groups the catalog places on a node, itself among them.
-    public func groupCount(of node: NodeID) -> Int { self.catalog.map.replicaCount(of: node) + 1 }
-
     /// What a group is for people: `the catalog`; `music 3` and `music/by-year 3`, the third
     /// partition of a table and of an index.
     public func name(of group: PartitionID) -> String {
@@ -81,7 +78,8 @@ extension Node {
     /// How the nodes of the region stand in the groups that are led here.
     public func refills(_ led: [GroupCopies]) -> [Refill] {
         var refills = self.catalog.replicas.map {
-            Refill(replica: $0, placed: self.groupCount(of: $0.node))
+            // The catalog's own group is one of them.
+            Refill(replica: $0, placed: self.catalog.map.replicaCount(of: $0.node) + 1)
         }
         for group in led {
             let partition = self.catalog.place(of: group.id)

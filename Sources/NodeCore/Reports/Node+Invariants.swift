@@ -36,16 +36,6 @@ extension Node {
         return broken.list
     }
 
-    /// As ``checkInvariants(sampleDigests:sample:)`` of one group of many, another one each time,
-    /// for checks after each of millions of steps.
-    public func checkSample(_ sample: UInt64) -> [String] {
-        guard !self.groups.slots.isEmpty else { return [] }
-        var broken = BrokenInvariants()
-        let slot = Int(sample % UInt64(self.groups.slots.count))
-        if let group = self.groups.slots[slot] { self.check(group, &broken) }
-        return broken.list
-    }
-
     /// What does not hold of what the disk holds of all groups; costs a scan of everything.
     public func checkStored() -> [String] {
         var broken = BrokenInvariants()

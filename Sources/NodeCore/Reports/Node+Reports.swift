@@ -11,7 +11,6 @@ public import Tables
 public struct InboundLag: Sendable {
     public var table: String
     public var source: RegionID
-    public var windowSeconds: Int
     public var histogram: Histogram
     /// The part that passed before the changes were sent.
     public var untilSent: Histogram
@@ -21,9 +20,9 @@ public struct InboundLag: Sendable {
 public struct OutboundLag: Sendable {
     public var table: String
     public var destination: RegionID
-    public var backlogChanges: UInt64
-    public var backlogBytes: UInt64
-    public var watermarkAge: Nanoseconds
+    public var backlogChanges: UInt64 = 0
+    public var backlogBytes: UInt64 = 0
+    public var watermarkAge: Nanoseconds = 0
 }
 
 /// The digest of one partition, at its leader.
@@ -72,7 +71,7 @@ extension Node {
     }
 
     public func resourceReports() -> [ResourceReport] {
-        self.catalog.resourceReports(in: self.settings.region)
+        self.catalog.resourceReports()
     }
 
     public func backfillShares(now: Instant) -> [BackfillShare] {
@@ -111,28 +110,15 @@ extension Node {
                 let names = (self.name(of: group.id), self.name(of: transaction.home))
                 let age = transaction.since > now ? nil : now.since(transaction.since)
                 let known = held.firstIndex { ($0.partition, $0.waitsFor) == names }
-                guard let known else {
-                    held.append(
-                        .init(
-                            partition: names.0,
-                            waitsFor: names.1,
-                            items: transaction.keyCount,
-                            age: age
-                        )
-                    )
-                    continue
+                let place = known ?? held.count
+                if known == nil {
+                    held.append(.init(partition: names.0, waitsFor: names.1, items: 0, age: age))
                 }
-                held[known].items += transaction.keyCount
-                held[known].age = age.flatMap { age in held[known].age.map { max($0, age) } }
+                held[place].items += transaction.keyCount
+                held[place].age = age.flatMap { age in held[place].age.map { max($0, age) } }
             }
         }
-        return TransactionReport(
-            self.requests.transactions,
-            self.turn.arrivals,
-            held,
-            self.catalog,
-            in: self.settings.region
-        )
+        return TransactionReport(self.requests.transactions, self.turn.arrivals, held, self.catalog)
     }
 
     public func inboundLag(lastSeconds seconds: Int, now: Instant) -> [InboundLag] {
@@ -141,7 +127,6 @@ extension Node {
             return InboundLag(
                 table: table.name,
                 source: entry.source,
-                windowSeconds: seconds,
                 histogram: entry.meter.lags.window(seconds: seconds, now: now),
                 untilSent: entry.meter.untilSent.window(seconds: seconds, now: now)
             )
@@ -155,28 +140,15 @@ extension Node {
             guard !ways.isEmpty, let table = group.home.flatMap({ self.catalog.table($0) })
             else { continue }
             for way in ways {
-                let backlog = way.backlog
-                let place = found.firstIndex {
+                let known = found.firstIndex {
                     $0.table == table.name && $0.destination == way.region
                 }
-                guard let place else {
-                    found.append(
-                        OutboundLag(
-                            table: table.name,
-                            destination: way.region,
-                            backlogChanges: backlog.backlogChanges,
-                            backlogBytes: backlog.backlogBytes,
-                            watermarkAge: backlog.watermarkAge(now: now)
-                        )
-                    )
-                    continue
-                }
-                found[place].backlogChanges += backlog.backlogChanges
-                found[place].backlogBytes += backlog.backlogBytes
-                found[place].watermarkAge = max(
-                    found[place].watermarkAge,
-                    backlog.watermarkAge(now: now)
-                )
+                let place = known ?? found.count
+                if known == nil { found.append(.init(table: table.name, destination: way.region)) }
+                found[place].backlogChanges += way.backlog.backlogChanges
+                found[place].backlogBytes += way.backlog.backlogBytes
+                let age = way.backlog.watermarkAge(now: now)
+                found[place].watermarkAge = max(found[place].watermarkAge, age)
             }
         }
         return found
@@ -214,9 +186,7 @@ extension Node {
         }
         return found
     }
-}
 
-extension Node {
     /// The first of some keys, and where to go on; nil unless they are a partition's that is led
     /// here and has not been succeeded.
     public func digestKeys(
@@ -243,7 +213,7 @@ extension Node {
     ///
     /// Nil unless its partition is led here and can be read.
     public func peek(at key: Item, of name: String, now: Instant) -> ItemRecord?? {
-        guard let table = self.catalog.layout(ofTable: name, servedIn: self.settings.region),
+        guard let table = self.catalog.layout(ofTable: name),
             let key = try? ItemKey(table.schema, keyAttributes: key),
             let placed = self.catalog.map.partition(of: table.id, holding: key.bytes),
             let group = self.groups[placed.id], group.holdsKeys,

@@ -15,7 +15,7 @@ public struct PartitionPlace: Sendable {
 extension Node {
     /// The key of the table that a partition belongs to, also of a sealed one.
     public func keySchema(of partition: PartitionID) -> KeySchema? {
-        self.catalog.home(of: partition).flatMap { self.catalog.streamedTable($0)?.schema }
+        self.catalog.table(streamedBy: partition)?.schema
     }
 
     /// The name of the table that a partition belongs to; nil when it is gone, or for an index's.
@@ -27,13 +27,8 @@ extension Node {
     public var partitionPlaces: [PartitionPlace] {
         self.catalog.tables.flatMap { table in
             self.catalog.partitions(of: table.id).compactMap { partition in
-                guard self.groups[partition.id]?.partition != nil
-                else { return nil }
-                return PartitionPlace(
-                    partition: partition.id,
-                    table: table.name,
-                    schema: table.schema
-                )
+                guard self.groups[partition.id]?.partition != nil else { return nil }
+                return .init(partition: partition.id, table: table.name, schema: table.schema)
             }
         }
     }

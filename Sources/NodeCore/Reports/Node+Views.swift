@@ -112,9 +112,6 @@ extension Node {
         self.catalog.position(named: name).map { self.catalog.tables[$0].version } ?? 0
     }
 
-    /// A table as this node's copy of the catalog has it.
-    public func record(of table: String) -> TableRecord? { self.catalog.table(named: table) }
-
     /// A table as regions compare it.
     public func sharedTable(_ name: String) -> SharedTable? {
         guard let table = self.catalog.table(named: name) else { return nil }

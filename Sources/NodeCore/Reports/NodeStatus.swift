@@ -27,12 +27,12 @@ public struct NodeStatus: Sendable {
     public struct Partition: Sendable {
         public var id: PartitionID
         public var leader: NodeID?
-        public var role: String
-        public var term: UInt64
-        public var commit: UInt64
-        public var applied: UInt64
-        public var items: Int
-        public var bytes: Int
+        public var role = "none"
+        public var term: UInt64 = 0
+        public var commit: UInt64 = 0
+        public var applied: UInt64 = 0
+        public var items = 0
+        public var bytes = 0
         public var members: [ReplicaID]
         public var tombstones = 0
     }
@@ -65,7 +65,6 @@ public struct NodeStatus: Sendable {
     public var tables: [Table]
     public var strongTables: [StrongReport]
     public var ring: [(node: NodeID, partsPerMillion: UInt32)]
-    public var membership: RingStatus
     /// The greatest time of all versions here; of a hybrid clock, too, which counts on from there.
     public var greatestStamp: UInt64
 }
@@ -96,12 +95,7 @@ extension Node {
             paused: self.turn.peers.pausedRegions,
             pausedTables: self.turn.peers.pausedTables,
             peers: self.turn.peers.liveness.peers.filter { self.outbox.lists($0.node) }.map {
-                peer in
-                .init(
-                    node: peer.node,
-                    isConnected: peer.isConnected,
-                    silence: now.since(peer.heardAt)
-                )
+                .init(node: $0.node, isConnected: $0.isConnected, silence: now.since($0.heardAt))
             },
             groups: groups,
             leading: leading,
@@ -109,7 +103,7 @@ extension Node {
                 let description = self.description(of: table)
                 return .init(
                     name: table.name,
-                    status: description.keyStatus ?? Self.name(description.status),
+                    status: description.keyStatus ?? "\(description.status)".uppercased(),
                     replicas: table.global?.replicas.map(\.region) ?? [self.settings.region],
                     awaited: self.awaited(by: table),
                     timeLeft: table.timeLeft(
@@ -118,16 +112,13 @@ extension Node {
                         self.settings.time
                     ),
                     isInaccessible: table.isInaccessible(in: self.settings.region),
-                    partitions: self.catalog.partitions(of: table.id).map { partition in
-                        self.status(of: partition.id)
-                    }
+                    partitions: self.catalog.partitions(of: table.id).map { self.status(of: $0.id) }
                 )
             },
             strongTables: self.catalog.tables.compactMap {
                 StrongReport($0, self.catalog, self.groups, self.turn.peers, now: now)
             },
             ring: self.catalog.ownership,
-            membership: self.ringStatus(now: now),
             greatestStamp: self.greatestStamp
         )
     }
@@ -167,17 +158,7 @@ extension Node {
 
     private func status(of id: PartitionID) -> NodeStatus.Partition {
         guard let group = self.groups[id] else {
-            return .init(
-                id: id,
-                leader: nil,
-                role: "none",
-                term: 0,
-                commit: 0,
-                applied: 0,
-                items: 0,
-                bytes: 0,
-                members: self.catalog.map.partition(id)?.replicas ?? []
-            )
+            return .init(id: id, members: self.catalog.map.partition(id)?.replicas ?? [])
         }
         let role: String
         if group.isInstalling {
@@ -204,12 +185,4 @@ extension Node {
         )
     }
 
-    private static func name(_ status: TableStatus) -> String {
-        switch status {
-        case .creating: "CREATING"
-        case .updating: "UPDATING"
-        case .deleting: "DELETING"
-        case .active: "ACTIVE"
-        }
-    }
 }

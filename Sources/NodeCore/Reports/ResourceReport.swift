@@ -30,17 +30,15 @@ public struct BackfillShare: Sendable {
 
 extension Catalog {
     /// Each table with its global indexes behind it.
-    func resourceReports(in region: RegionID) -> [ResourceReport] {
+    func resourceReports() -> [ResourceReport] {
         self.visibleTables.flatMap { table in
-            ([nil] + table.options.globals).compactMap { Self.report(table, $0, in: region) }
+            ([nil] + table.options.globals).compactMap { self.report(table, $0) }
         }
     }
 
-    private static func report(_ table: TableRecord, _ index: IndexRecord?, in region: RegionID)
-        -> ResourceReport?
-    {
+    private func report(_ table: TableRecord, _ index: IndexRecord?) -> ResourceReport? {
         let id = index?.id ?? table.id
-        guard let capacity = table.capacity(of: id, in: region) else { return nil }
+        guard let capacity = table.capacity(of: id, in: self.region) else { return nil }
         let keys = index?.definition.keys ?? IndexKeys(table.schema)
         let names = { (attributes: [KeyAttribute]) in
             attributes.map { String(decoding: $0.name, as: UTF8.self) }

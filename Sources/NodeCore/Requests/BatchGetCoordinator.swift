@@ -51,17 +51,9 @@ struct BatchGetCoordinator {
                 continue
             }
             let isConsistent = self.request.tables[part.table].consistentRead ?? false
-            work.append(
-                .init(
-                    part: index,
-                    partition: partition,
-                    work: .read(
-                        keys: Array(part.keys.dropFirst(part.readCount)),
-                        isConsistent: isConsistent
-                    ),
-                    deadline: self.deadline
-                )
-            )
+            let keys = Array(part.keys.dropFirst(part.readCount))
+            let read = PartitionWork.read(keys: keys, isConsistent: isConsistent)
+            work.append(.init(index, partition, read, until: self.deadline))
         }
         return work
     }

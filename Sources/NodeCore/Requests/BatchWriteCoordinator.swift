@@ -41,7 +41,6 @@ struct BatchWriteCoordinator {
     }
 
     let origin: Origin
-    private let region: RegionID
     let request: BatchWriteItemRequest
     /// Until then parts look for a leader.
     let deadline: Instant
@@ -57,15 +56,8 @@ struct BatchWriteCoordinator {
     /// One of its tables has ceased to serve since it began.
     private var hasLostTable = false
 
-    init(
-        origin: Origin,
-        region: RegionID,
-        request: BatchWriteItemRequest,
-        deadline: Instant,
-        parts: [Part]
-    ) {
+    init(origin: Origin, request: BatchWriteItemRequest, deadline: Instant, parts: [Part]) {
         self.origin = origin
-        self.region = region
         self.request = request
         self.deadline = deadline
         self.parts = parts
@@ -94,7 +86,7 @@ struct BatchWriteCoordinator {
             let index = (self.first + offset) % self.parts.count
             let part = self.parts[index]
             guard part.progress == .unsent else { continue }
-            let serves = catalog.serves(part.tableID, in: self.region)
+            let serves = catalog.serves(part.tableID)
             if !serves { self.hasLostTable = true }
             guard self.deadline > now, serves,
                 let partition = catalog.map.partition(part.partition)
@@ -114,7 +106,7 @@ struct BatchWriteCoordinator {
             )
             // As long as a single write that was handed over; the search for a leader is over.
             let deadline = now + NodeLimits.forwardPatience
-            work.append(.init(part: index, partition: partition, work: writes, deadline: deadline))
+            work.append(.init(index, partition, writes, until: deadline))
         }
         return work
     }
@@ -123,9 +115,7 @@ struct BatchWriteCoordinator {
     private mutating func regroup(_ catalog: Catalog) {
         for index in self.parts.indices where self.parts[index].progress == .unsent {
             let part = self.parts[index]
-            guard catalog.isSucceeded(part.partition, in: part.tableID) else {
-                continue
-            }
+            guard catalog.isSucceeded(part.partition, in: part.tableID) else { continue }
             var blank = part
             (blank.positions, blank.writes) = ([], [])
             var heirs: [Part] = []

@@ -27,6 +27,13 @@ enum Coordinator {
         var work: PartitionWork
         /// When whoever was asked has taken too long.
         var deadline: Instant
+
+        init(_ part: Int, _ partition: PlacedPartition, _ work: PartitionWork, until: Instant) {
+            self.part = part
+            self.partition = partition
+            self.work = work
+            self.deadline = until
+        }
     }
 
     /// Nil when nobody waits for an answer.
@@ -246,14 +253,8 @@ extension Node {
         }
         guard let node = self.workNode(for: part.partition) else { return }
         self.requests.coordinators.update(id) { $0.sent(part.part) }
-        let call = self.requests.calls.insert(
-            Call(
-                kind: .part(coordinator: id, part: part.part),
-                node: node,
-                deadline: part.deadline,
-                partition: partition
-            )
-        )
+        let kind = Call.Kind.part(coordinator: id, part: part.part)
+        let call = self.requests.call(node, kind, in: partition, until: part.deadline)
         self.outbox.send(.work(call: call, partition, part.work), to: node)
     }
 

@@ -137,9 +137,7 @@ extension ItemPlan {
         case .get, .update(nil), .delete: return
         }
     }
-}
 
-extension ItemPlan {
     var isRead: Bool {
         switch self.action {
         case .get: true

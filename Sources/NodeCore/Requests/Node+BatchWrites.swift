@@ -13,29 +13,21 @@ extension Node {
         _ operation: Operation,
         _ origin: Origin,
         _ retryUntil: Instant
-    ) {
-        do throws(ServiceError) {
-            var parts: [BatchWriteCoordinator.Part] = []
-            for (index, share) in request.tables.enumerated() {
-                guard let table = self.catalog.table(named: share.table),
-                    table.serves(in: self.settings.region)
-                else {
-                    return self.confirmMissing(operation, origin, retryUntil)
-                }
-                try Self.checkIndexKeys(share.writes, of: table)
-                parts += try self.parts(of: share.writes, table, index)
-            }
-            let batch = BatchWriteCoordinator(
-                origin: origin,
-                region: self.settings.region,
-                request: request,
-                deadline: retryUntil,
-                parts: parts
-            )
-            self.coordinate(.batchWrite(batch))
-        } catch {
-            self.fail(origin, error)
+    ) throws(ServiceError) {
+        var parts: [BatchWriteCoordinator.Part] = []
+        for (index, share) in request.tables.enumerated() {
+            guard let table = self.catalog.servingTable(named: share.table)
+            else { return self.confirmMissing(operation, origin, retryUntil) }
+            try Self.checkIndexKeys(share.writes, of: table)
+            parts += try self.parts(of: share.writes, table, index)
         }
+        let batch = BatchWriteCoordinator(
+            origin: origin,
+            request: request,
+            deadline: retryUntil,
+            parts: parts
+        )
+        self.coordinate(.batchWrite(batch))
     }
 
     /// Refuses an item that an index could not take, before anything is written.

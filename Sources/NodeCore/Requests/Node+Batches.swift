@@ -19,48 +19,41 @@ extension Node {
         _ operation: Operation,
         _ origin: Origin,
         _ retryUntil: Instant
-    ) {
-        do throws(ServiceError) {
-            var plans: [BatchGetPlan] = []
-            var parts: [BatchGetCoordinator.Part] = []
-            for (index, share) in request.tables.enumerated() {
-                let projection = try ProjectionExpression(
-                    share.projection,
-                    share.bindings,
-                    orAttributes: share.attributesToGet
-                )
-                guard let table = self.catalog.table(named: share.table),
-                    table.serves(in: self.settings.region)
-                else {
-                    return self.confirmMissing(operation, origin, retryUntil)
-                }
-                try table.schema.checkPaths(of: projection)
-                let keys = try Self.keys(of: share, table.schema)
-                plans.append(BatchGetPlan(projection: projection, keys: keys))
-                for (partition, positions) in try self.byPartition(keys, of: table.id) {
-                    parts.append(
-                        .init(
-                            table: index,
-                            tableID: table.id,
-                            partition: partition,
-                            positions: positions,
-                            keys: positions.map { keys[$0].bytes }
-                        )
-                    )
-                }
-            }
-            let batch = BatchGetCoordinator(
-                origin: origin,
-                request: request,
-                plans: plans,
-                deadline: retryUntil,
-                parts: parts,
-                found: plans.map { $0.keys.map { _ in nil } }
+    ) throws(ServiceError) {
+        var plans: [BatchGetPlan] = []
+        var parts: [BatchGetCoordinator.Part] = []
+        for (index, share) in request.tables.enumerated() {
+            let projection = try ProjectionExpression(
+                share.projection,
+                share.bindings,
+                orAttributes: share.attributesToGet
             )
-            self.coordinate(.batchGet(batch))
-        } catch {
-            self.fail(origin, error)
+            guard let table = self.catalog.servingTable(named: share.table)
+            else { return self.confirmMissing(operation, origin, retryUntil) }
+            try table.schema.checkPaths(of: projection)
+            let keys = try Self.keys(of: share, table.schema)
+            plans.append(BatchGetPlan(projection: projection, keys: keys))
+            for (partition, positions) in try self.byPartition(keys, of: table.id) {
+                parts.append(
+                    .init(
+                        table: index,
+                        tableID: table.id,
+                        partition: partition,
+                        positions: positions,
+                        keys: positions.map { keys[$0].bytes }
+                    )
+                )
+            }
         }
+        let batch = BatchGetCoordinator(
+            origin: origin,
+            request: request,
+            plans: plans,
+            deadline: retryUntil,
+            parts: parts,
+            found: plans.map { $0.keys.map { _ in nil } }
+        )
+        self.coordinate(.batchGet(batch))
     }
 
     private static func keys(

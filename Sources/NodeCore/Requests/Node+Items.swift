@@ -17,7 +17,7 @@ extension Node {
         do throws(ServiceError) {
             let plan = try ItemPlan(operation)
             guard
-                let table = self.catalog.layout(ofTable: plan.table, servedIn: self.settings.region)
+                let table = self.catalog.layout(ofTable: plan.table)
             else { return self.confirmMissing(operation, origin, retryUntil) }
             guard plan.tableID == nil || plan.tableID == table.id else {
                 throw .requestedResourceNotFound
@@ -219,36 +219,28 @@ extension Node {
         _ operation: Operation,
         _ origin: Origin,
         _ retryUntil: Instant
-    ) {
-        do throws(ServiceError) {
-            guard let table = self.catalog.table(named: request.table.name),
-                table.isBeingLoaded || self.settings.bug == .lateLoadOverwrites,
-                table.resourceID(in: self.settings.regionName).text == request.table.id,
-                let share = try LoadShare(request, table, self.catalog.map)
-            else { return self.confirmMissing(operation, origin, retryUntil) }
-            guard let group = self.writable(share.partition.id),
-                table.options.globals.allSatisfy({ group.partition?.maintains($0.id) == true })
-            else {
-                let node = self.workNode(for: share.partition)
-                return self.send(operation, origin, to: node, retryUntil: retryUntil)
-            }
-            let proposal: Proposal?
-            do throws(StoreError) {
-                proposal = try group.evaluate(loading: share.items, &self.turn)
-            } catch {
-                throw self.unreadable(error)
-            }
-            guard let proposal else { throw .requestedResourceNotFound }
-            let placing = self.catalog.placing(of: table.id)
-            let answer = OperationResponse.loaded(share.items.count, placing: placing)
-            self.wait(
-                for: try self.propose(proposal, group),
-                in: group,
-                .answer(origin, answer, nil)
-            )
-        } catch {
-            self.fail(origin, error)
+    ) throws(ServiceError) {
+        guard let table = self.catalog.table(named: request.table.name),
+            table.isBeingLoaded || self.settings.bug == .lateLoadOverwrites,
+            table.resourceID(in: self.settings.regionName).text == request.table.id,
+            let share = try LoadShare(request, table, self.catalog.map)
+        else { return self.confirmMissing(operation, origin, retryUntil) }
+        guard let group = self.writable(share.partition.id),
+            table.options.globals.allSatisfy({ group.partition?.maintains($0.id) == true })
+        else {
+            let node = self.workNode(for: share.partition)
+            return self.send(operation, origin, to: node, retryUntil: retryUntil)
         }
+        let proposal: Proposal?
+        do throws(StoreError) {
+            proposal = try group.evaluate(loading: share.items, &self.turn)
+        } catch {
+            throw self.unreadable(error)
+        }
+        guard let proposal else { throw .requestedResourceNotFound }
+        let placing = self.catalog.placing(of: table.id)
+        let answer = OperationResponse.loaded(share.items.count, placing: placing)
+        self.wait(for: try self.propose(proposal, group), in: group, .answer(origin, answer, nil))
     }
 
     /// Proposes what a replica decided.
@@ -305,9 +297,7 @@ extension ItemPlan {
         let part = update.updatedAttributes(of: item)
         return part.isEmpty ? nil : part
     }
-}
 
-extension ItemPlan {
     func response(to outcome: WriteOutcome) -> ItemChangedResponse {
         let attributes: Item?
         switch self.returnValues {

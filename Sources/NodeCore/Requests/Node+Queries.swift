@@ -15,53 +15,49 @@ extension Node {
         _ operation: Operation,
         _ origin: Origin,
         _ retryUntil: Instant
-    ) {
-        do throws(ServiceError) {
-            let plan = try QueryPlan(request)
-            guard let table = self.catalog.table(named: request.table),
-                table.serves(in: self.settings.region), !self.doubts(request.index, of: table)
-            else { return self.confirmMissing(operation, origin, retryUntil) }
-            let view = try ReadView(request.index, of: table)
-            let read = try RangeRead(plan, view)
-            try table.schema.checkPaths(of: plan.projection)
-            let first = view.localNumber > 0 ? Array(read.bounds.from[1...]) : read.bounds.from
-            guard let partition = self.catalog.map.partition(of: view.home, holding: first) else {
-                return self.confirmMissing(operation, origin, retryUntil)
-            }
-            if partition.range.end?.rest.isEmpty == false, let keys = KeyRange(read.bounds),
-                !partition.range.covers(keys)
-            {
-                let walk = ScanCoordinator(
-                    origin: origin,
-                    plan: .init(request, read),
-                    view: view,
-                    keys: keys,
-                    after: read.after?.bytes,
-                    deadline: retryUntil
-                )
-                return self.coordinate(.scan(walk))
-            }
-            guard let group = self.readable(partition.id, request.consistentRead) else {
-                let node = self.workNode(for: partition)
-                return self.send(operation, origin, to: node, retryUntil: retryUntil)
-            }
-            if request.consistentRead, self.strong.holdsBack(readOf: group, self.settings.bug) {
-                return self.submit(.operation(operation, origin, retryUntil: retryUntil), group)
-            }
-            // It counts for its partition key as a whole: a cut behind it would not part its heat.
-            let collection = ItemKey(trusted: ItemKey(trusted: first).partitionPrefix)
-            try self.gate.admit(.read, at: collection, group, self.catalog, now: self.turn.now)
-            let page = try self.readPage(read, group)
-            let halfUnits = Capacity.readHalfUnits(
-                bytes: page.scannedBytes,
-                fetchedBlocks: page.fetchedBlocks,
-                isConsistent: request.consistentRead
-            )
-            self.gate.charge(.read, halfUnits: halfUnits, at: collection, group, now: self.turn.now)
-            self.succeed(origin, .page(PageResponse(page, of: read, request, view)))
-        } catch {
-            self.fail(origin, error)
+    ) throws(ServiceError) {
+        let plan = try QueryPlan(request)
+        guard let table = self.catalog.servingTable(named: request.table),
+            !self.doubts(request.index, of: table)
+        else { return self.confirmMissing(operation, origin, retryUntil) }
+        let view = try ReadView(request.index, of: table)
+        let read = try RangeRead(plan, view)
+        try table.schema.checkPaths(of: plan.projection)
+        let first = view.localNumber > 0 ? Array(read.bounds.from[1...]) : read.bounds.from
+        guard let partition = self.catalog.map.partition(of: view.home, holding: first) else {
+            return self.confirmMissing(operation, origin, retryUntil)
         }
+        if partition.range.end?.rest.isEmpty == false, let keys = KeyRange(read.bounds),
+            !partition.range.covers(keys)
+        {
+            let walk = ScanCoordinator(
+                origin: origin,
+                plan: .init(request, read),
+                view: view,
+                keys: keys,
+                after: read.after?.bytes,
+                deadline: retryUntil
+            )
+            return self.coordinate(.scan(walk))
+        }
+        guard let group = self.readable(partition.id, request.consistentRead) else {
+            let node = self.workNode(for: partition)
+            return self.send(operation, origin, to: node, retryUntil: retryUntil)
+        }
+        if request.consistentRead, self.strong.holdsBack(readOf: group, self.settings.bug) {
+            return self.submit(.operation(operation, origin, retryUntil: retryUntil), group)
+        }
+        // It counts for its partition key as a whole: a cut behind it would not part its heat.
+        let collection = ItemKey(trusted: ItemKey(trusted: first).partitionPrefix)
+        try self.gate.admit(.read, at: collection, group, self.catalog, now: self.turn.now)
+        let page = try self.readPage(read, group)
+        let halfUnits = Capacity.readHalfUnits(
+            bytes: page.scannedBytes,
+            fetchedBlocks: page.fetchedBlocks,
+            isConsistent: request.consistentRead
+        )
+        self.gate.charge(.read, halfUnits: halfUnits, at: collection, group, now: self.turn.now)
+        self.succeed(origin, .page(PageResponse(page, of: read, request, view)))
     }
 }
 

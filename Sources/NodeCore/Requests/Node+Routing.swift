@@ -12,8 +12,7 @@ extension Node {
     mutating func begin(_ operation: Operation, _ origin: Origin) {
         if self.isReplaced { return self.fail(origin, .internalServer) }
         self.turn.askedAt = self.turn.now
-        guard !self.requests.isFull
-        else {
+        guard !self.requests.isFull else {
             let text = "Too many requests wait in this node"
             return self.fail(origin, ServiceError(.throttling, text))
         }
@@ -21,28 +20,33 @@ extension Node {
     }
 
     mutating func route(_ operation: Operation, _ origin: Origin, retryUntil: Instant) {
-        if self.keys.isWanting, let error = self.keyDesk.refusal(of: operation) {
-            return self.fail(origin, error)
+        do throws(ServiceError) {
+            try self.dispatch(operation, origin, retryUntil)
+        } catch {
+            self.fail(origin, error)
         }
-        if self.features.hasDenials, let error = self.catalog.denial(of: operation) {
-            return self.fail(origin, error)
-        }
+    }
+
+    /// - Throws: what refuses the operation at once.
+    private mutating func dispatch(_ operation: Operation, _ origin: Origin, _ retryUntil: Instant)
+        throws(ServiceError)
+    {
+        if self.keys.isWanting, let error = self.keyDesk.refusal(of: operation) { throw error }
+        if self.features.hasDenials, let error = self.catalog.denial(of: operation) { throw error }
         switch operation {
-        case .write, .getItem:
-            self.routeItemOperation(operation, origin, retryUntil: retryUntil)
-        case .query(let request): self.routeQuery(request, operation, origin, retryUntil)
-        case .scan(let request):
-            self.beginScan(request, operation, origin, retryUntil)
+        case .write, .getItem: self.routeItemOperation(operation, origin, retryUntil: retryUntil)
+        case .query(let request): try self.routeQuery(request, operation, origin, retryUntil)
+        case .scan(let request): try self.beginScan(request, operation, origin, retryUntil)
         case .batchGetItem(let request):
-            self.beginBatchGet(request, operation, origin, retryUntil)
+            try self.beginBatchGet(request, operation, origin, retryUntil)
         case .batchWriteItem(let request):
-            self.beginBatchWrite(request, operation, origin, retryUntil)
+            try self.beginBatchWrite(request, operation, origin, retryUntil)
         case .transactGetItems(let request):
             self.beginTransactGet(request, operation, origin, retryUntil)
         case .transactWriteItems(let request):
             self.beginTransactWrite(request, operation, origin, retryUntil)
         case .statement(let request):
-            self.beginStatement(request, operation, origin, retryUntil)
+            try self.beginStatement(request, operation, origin, retryUntil)
         case .table(let request):
             if self.leadsCatalog(now: self.turn.now), self.groups[.catalog]?.isHandingOver == false
             {
@@ -50,8 +54,8 @@ extension Node {
             } else {
                 self.send(operation, origin, to: self.catalogLeader, retryUntil: retryUntil)
             }
-        case .stream(let request): self.routeStream(request, operation, origin, retryUntil)
-        case .load(let request): self.routeLoad(request, operation, origin, retryUntil)
+        case .stream(let request): try self.routeStream(request, operation, origin, retryUntil)
+        case .load(let request): try self.routeLoad(request, operation, origin, retryUntil)
         case .answered(let response): self.succeed(origin, response)
         }
     }
@@ -70,17 +74,10 @@ extension Node {
         case .client, .statement:
             guard let node, node != self.settings.id,
                 self.turn.peers.isReachable(node, now: self.turn.now)
-            else {
-                self.park(operation, origin, retryUntil)
-                return
-            }
-            let call = self.requests.calls.insert(
-                Call(
-                    kind: .operation(origin, operation, retryUntil: retryUntil),
-                    node: node,
-                    deadline: self.turn.now + NodeLimits.forwardPatience
-                )
-            )
+            else { return self.park(operation, origin, retryUntil) }
+            let kind = Call.Kind.operation(origin, operation, retryUntil: retryUntil)
+            let deadline = self.turn.now + NodeLimits.forwardPatience
+            let call = self.requests.call(node, kind, until: deadline)
             if case .client(let request) = origin {
                 self.outbox.add(.handOver(request, operation, to: node, call: call))
             } else if let request = operation.encoded() {
@@ -205,8 +202,7 @@ extension Node {
     /// The replica here that leads a partition, or nil; it may not be open yet, or no more.
     func led(_ partition: PartitionID) -> GroupReplica? {
         guard let group = self.groups[partition], group.partition != nil, group.serves,
-            !group.isHandingOver,
-            !group.isSealed, !group.hasEnded
+            !group.isHandingOver, !group.isSealed, !group.hasEnded
         else { return nil }
         return group
     }
@@ -293,19 +289,14 @@ extension Node {
         _ operation: Operation,
         _ origin: Origin,
         _ retryUntil: Instant
-    ) {
+    ) throws(ServiceError) {
         if case .point(let point) = statement,
             let position = self.catalog.position(named: point.read.table),
             let get = point.get(self.catalog.tables[position].schema)
         {
             return self.route(.getItem(get), origin, retryUntil: retryUntil)
         }
-        let find = { [catalog, region = self.settings.region] (name: String) -> TableRecord? in
-            guard let table = catalog.table(named: name), table.serves(in: region) else {
-                return nil
-            }
-            return table
-        }
+        let find = { [catalog] (name: String) in catalog.servingTable(named: name) }
         if !self.knowsAllTables, statement.tables.contains(where: { find($0) == nil }) {
             return self.confirmMissing(operation, origin, retryUntil)
         }
@@ -314,13 +305,9 @@ extension Node {
         {
             return self.confirmMissing(operation, origin, retryUntil)
         }
-        do throws(ServiceError) {
-            var run = try StatementRun(statement, origin, deadline: retryUntil, find)
-            if let bug = self.settings.bug { run.forget(bug) }
-            self.advanceStatement(self.requests.statements.begin(run))
-        } catch {
-            self.fail(origin, error)
-        }
+        var run = try StatementRun(statement, origin, deadline: retryUntil, find)
+        if let bug = self.settings.bug { run.forget(bug) }
+        self.advanceStatement(self.requests.statements.begin(run))
     }
 
     /// Asks for what a statement needs next, or answers its client.
@@ -368,13 +355,8 @@ extension Node {
         guard let leader = self.catalogLeader, leader != self.settings.id,
             self.turn.peers.isReachable(leader, now: self.turn.now)
         else { return self.park(operation, origin, retryUntil) }
-        let call = self.requests.calls.insert(
-            Call(
-                kind: .fence(origin, operation, retryUntil: retryUntil),
-                node: leader,
-                deadline: retryUntil
-            )
-        )
+        let kind = Call.Kind.fence(origin, operation, retryUntil: retryUntil)
+        let call = self.requests.call(leader, kind, until: retryUntil)
         self.outbox.send(.catalogFence(call: call), to: leader)
     }
 

@@ -12,49 +12,43 @@ extension Node {
         _ operation: Operation,
         _ origin: Origin,
         _ retryUntil: Instant
-    ) {
-        do throws(ServiceError) {
-            let plan = try ScanPlan(request)
-            guard let table = self.catalog.table(named: request.table),
-                table.serves(in: self.settings.region), !self.doubts(request.index, of: table)
-            else {
-                return self.confirmMissing(operation, origin, retryUntil)
-            }
-            try table.schema.checkPaths(of: plan.projection, plan.filter)
-            let view = try ReadView(request.index, of: table)
-            let fetches = try view.fetches(
-                request.select,
-                plan.projection,
-                isConsistent: request.consistentRead
-            )
-            let tokens = request.segment?.tokens ?? (first: 0, last: .max)
-            let after = try request.exclusiveStartKey.map { (start) throws(ServiceError) in
-                try view.start(start).bytes
-            }
-            if let after, !(tokens.first...tokens.last).contains(view.token(after)) {
-                throw .wrongSegment(request.segment)
-            }
-            let scan = ScanCoordinator(
-                origin: origin,
-                plan: .init(
-                    table: request.table,
-                    filter: plan.filter,
-                    projection: plan.projection,
-                    countsOnly: request.select == .count,
-                    limit: request.limit,
-                    isConsistent: request.consistentRead,
-                    capacity: request.returnConsumedCapacity,
-                    fetchesItems: fetches
-                ),
-                view: view,
-                keys: KeyRange(first: tokens.first, last: tokens.last),
-                after: after,
-                deadline: retryUntil
-            )
-            self.coordinate(.scan(scan))
-        } catch {
-            self.fail(origin, error)
+    ) throws(ServiceError) {
+        let plan = try ScanPlan(request)
+        guard let table = self.catalog.servingTable(named: request.table),
+            !self.doubts(request.index, of: table)
+        else { return self.confirmMissing(operation, origin, retryUntil) }
+        try table.schema.checkPaths(of: plan.projection, plan.filter)
+        let view = try ReadView(request.index, of: table)
+        let fetches = try view.fetches(
+            request.select,
+            plan.projection,
+            isConsistent: request.consistentRead
+        )
+        let tokens = request.segment?.tokens ?? (first: 0, last: .max)
+        let after = try request.exclusiveStartKey.map { (start) throws(ServiceError) in
+            try view.start(start).bytes
         }
+        if let after, !(tokens.first...tokens.last).contains(view.token(after)) {
+            throw .wrongSegment(request.segment)
+        }
+        let scan = ScanCoordinator(
+            origin: origin,
+            plan: .init(
+                table: request.table,
+                filter: plan.filter,
+                projection: plan.projection,
+                countsOnly: request.select == .count,
+                limit: request.limit,
+                isConsistent: request.consistentRead,
+                capacity: request.returnConsumedCapacity,
+                fetchesItems: fetches
+            ),
+            view: view,
+            keys: KeyRange(first: tokens.first, last: tokens.last),
+            after: after,
+            deadline: retryUntil
+        )
+        self.coordinate(.scan(scan))
     }
 }
 

@@ -14,17 +14,13 @@ extension Node {
         _ operation: Operation,
         _ origin: Origin,
         _ retryUntil: Instant
-    ) {
+    ) throws(ServiceError) {
         switch stream {
         case .describe(let name, let after, let parent, let limit):
             guard let (table, stream) = self.stream(name) else {
                 return self.confirmMissing(operation, origin, retryUntil, .noStream(name.arn))
             }
-            let summary = StreamSummary(
-                region: self.settings.regionName,
-                table: table.name,
-                enabledAt: stream.enabledAt
-            )
+            let summary = table.summary(ofStream: stream.enabledAt, in: self.settings.regionName)
             let coordinator = StreamCoordinator(
                 origin,
                 StreamDetails(summary, .enabling, stream.view, table.schema),
@@ -43,7 +39,7 @@ extension Node {
             let partition = self.catalog.groups(of: table.id).first {
                 UInt32(truncatingIfNeeded: $0.id.number) == shard?.partition
             }
-            guard let shard else { return self.fail(origin, .shardAbsent) }
+            guard let shard else { throw .shardAbsent }
             guard let partition else {
                 // Another node may have told of a split that this one has not heard of.
                 return self.confirmMissing(operation, origin, retryUntil, .shardAbsent)
@@ -52,19 +48,15 @@ extension Node {
                 return
             }
             do throws(ServiceError) {
-                let response = try self.shardReader.iterator(
-                    shard,
-                    of: partition.id,
-                    from: start,
-                    group
-                )
+                let reader = self.shardReader
+                let response = try reader.iterator(shard, of: partition.id, from: start, group)
                 self.succeed(origin, .stream(response))
             } catch {
                 group.checkLog(&self.turn)
-                self.fail(origin, error)
+                throw error
             }
         case .records(let iterator, let limit):
-            self.readShard(iterator, limit, operation, origin, retryUntil)
+            try self.readShard(iterator, limit, operation, origin, retryUntil)
         }
     }
 
@@ -100,17 +92,17 @@ extension Node {
         _ operation: Operation,
         _ origin: Origin,
         _ retryUntil: Instant
-    ) {
+    ) throws(ServiceError) {
         guard iterator.region == self.settings.region.rank else {
-            return self.fail(origin, .validation("Invalid ShardIterator"))
+            throw .validation("Invalid ShardIterator")
         }
         guard iterator.isValid(at: self.turn.wall) else {
             let text = "Shard iterator has expired. Use GetShardIterator to get a new one."
-            return self.fail(origin, ServiceError(.expiredIterator, text))
+            throw ServiceError(.expiredIterator, text)
         }
         let id = PartitionID(iterator.partition)
         guard let partition = self.catalog.place(of: id),
-            let table = self.catalog.home(of: id).flatMap({ self.catalog.streamedTable($0) })
+            let table = self.catalog.table(streamedBy: id)
         else { return self.confirmMissing(operation, origin, retryUntil, .streamAbsent) }
         guard let group = self.leader(of: partition, operation, origin, retryUntil) else { return }
         do throws(ServiceError) {
@@ -122,7 +114,7 @@ extension Node {
             self.succeed(origin, .stream(response))
         } catch {
             group.checkLog(&self.turn)
-            self.fail(origin, error)
+            throw error
         }
     }
 

@@ -32,7 +32,7 @@ extension Node {
             // Of a table that leaves the region nothing more is taken in: it has told that all it
             // had is passed on.
             guard let group = self.writable(partition), group.home == table else { return nil }
-            return self.catalog.serves(table, in: self.settings.region) ? group : nil
+            return self.catalog.serves(table) ? group : nil
         case .shards: return self.answering(partition)
         case .index: return self.writable(partition)
         case .bequest:
@@ -81,7 +81,7 @@ extension Node {
     /// Does a transaction's work at the partition's leader.
     mutating func perform(_ work: TransactionWork, _ group: GroupReplica) -> WorkReply {
         if case .prepare(let work) = work,
-            group.isStrong || !self.catalog.serves(work.table, in: self.settings.region)
+            group.isStrong || !self.catalog.serves(work.table)
         {
             // This copy of the catalog may be behind.
             return .notLeader

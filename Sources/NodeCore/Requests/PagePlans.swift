@@ -41,12 +41,10 @@ extension QueryRequest {
 
 /// A Scan with its expressions parsed.
 struct ScanPlan {
-    var request: ScanRequest
     var filter: ConditionExpression?
     var projection: ProjectionExpression?
 
     init(_ request: ScanRequest) throws(ServiceError) {
-        self.request = request
         do throws(ExpressionError) {
             var names = try Substitutions(request.bindings)
             self.filter = try names.condition(request.filter, request.scanFilter, kind: .filter)

@@ -37,18 +37,11 @@ struct CatalogRequest {
     /// Nil: the table's description.
     var answer: OperationResponse?
 
-    init(
-        _ operation: TableOperation,
-        _ origin: Origin,
-        retryUntil: Instant,
-        table: String,
-        answer: OperationResponse? = nil
-    ) {
+    init(_ operation: TableOperation, _ origin: Origin, retryUntil: Instant, table: String) {
         self.operation = operation
         self.origin = origin
         self.retryUntil = retryUntil
         self.table = table
-        self.answer = answer
     }
 }
 

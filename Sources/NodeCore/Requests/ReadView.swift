@@ -73,7 +73,6 @@ struct ReadView {
         _ projection: ProjectionExpression?,
         isConsistent: Bool
     ) throws(ServiceError) -> Bool {
-        let invalid = "One or more parameter values were invalid: "
         guard let definition = self.index?.definition else { return false }
         if self.isGlobal, isConsistent {
             throw .validation("Consistent reads are not supported on global secondary indexes")
@@ -81,8 +80,8 @@ struct ReadView {
         guard let projected = definition.projectedNames(self.schema) else { return false }
         if select == .allAttributes {
             guard !self.isGlobal else {
-                throw .validation(
-                    invalid + "Select type ALL_ATTRIBUTES is not supported for global secondary "
+                throw .invalid(
+                    "Select type ALL_ATTRIBUTES is not supported for global secondary "
                         + "index \(definition.name) because its projection type is not ALL"
                 )
             }
@@ -91,8 +90,8 @@ struct ReadView {
         let missing = (projection?.attributes ?? []).filter { !projected.contains($0) }
         guard !missing.isEmpty else { return false }
         guard !self.isGlobal else {
-            throw .validation(
-                invalid + "Global secondary index \(definition.name) does not project "
+            throw .invalid(
+                "Global secondary index \(definition.name) does not project "
                     + "[\(Self.sorted(missing))]"
             )
         }

@@ -62,6 +62,16 @@ struct Requests {
             + self.changes.waitingCount >= NodeLimits.requestsMax
     }
 
+    /// Notes what a node is about to be asked; returns the number that its answer names.
+    mutating func call(
+        _ node: NodeID,
+        _ kind: Call.Kind,
+        in partition: PartitionID? = nil,
+        until deadline: Instant
+    ) -> UInt64 {
+        self.calls.insert(Call(kind: kind, node: node, deadline: deadline, partition: partition))
+    }
+
     mutating func park(_ operation: Operation, _ origin: Origin, until deadline: Instant) {
         self.parked.append(Parked(operation: operation, origin: origin, deadline: deadline))
     }

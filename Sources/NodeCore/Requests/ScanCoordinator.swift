@@ -117,15 +117,8 @@ struct ScanCoordinator {
             fetchesItems: self.plan.fetchesItems
         )
         range.isBackward = self.plan.isBackward
-        let isConsistent = self.plan.isConsistent
-        return [
-            .init(
-                part: 0,
-                partition: partition,
-                work: .page(range, isConsistent: isConsistent),
-                deadline: self.deadline
-            )
-        ]
+        let page = PartitionWork.page(range, isConsistent: self.plan.isConsistent)
+        return [.init(0, partition, page, until: self.deadline)]
     }
 
     /// Adds a page.

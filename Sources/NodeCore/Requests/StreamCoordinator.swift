@@ -63,9 +63,7 @@ struct StreamCoordinator {
                 continue
             }
             self.parts[index].isOpen = catalog.lineage.retirement(of: partition.id) == nil
-            work.append(
-                .init(part: index, partition: partition, work: .shards, deadline: self.deadline)
-            )
+            work.append(.init(index, partition, .shards, until: self.deadline))
         }
         return work
     }

@@ -4,7 +4,7 @@ public import Primitives
 import Replication
 import Tables
 
-/// Somebody began to wait for a log entry that was proposed for him, or waits no more.
+/// Somebody began to wait for a log entry, or waits no more.
 public enum WaitRecord: Sendable {
     public enum Party: Sendable {
         /// A client of this node, or another node.

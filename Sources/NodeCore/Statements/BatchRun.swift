@@ -25,10 +25,7 @@ struct BatchRun {
     private var isAsked = false
 
     /// - Throws: what refuses the whole call, though each statement may be good.
-    init(
-        _ batch: StatementBatch,
-        _ table: (String) -> TableRecord?
-    ) throws(ServiceError) {
+    init(_ batch: StatementBatch, _ table: (String) -> TableRecord?) throws(ServiceError) {
         var review = Review()
         for member in batch.members {
             self.members.append(
@@ -210,9 +207,9 @@ extension ServiceError {
     )
 
     static func keyChange(_ name: [UInt8]) -> ServiceError {
-        .validation(
-            "One or more parameter values were invalid: Cannot update attribute "
-                + "\(String(decoding: name, as: UTF8.self)). This attribute is part of the key"
+        .invalid(
+            "Cannot update attribute \(String(decoding: name, as: UTF8.self)). "
+                + "This attribute is part of the key"
         )
     }
 

@@ -60,19 +60,16 @@ struct StatementSource {
             return missing.map { String(decoding: $0, as: UTF8.self) }.joined(separator: ", ")
         }
         let name = self.selection.source.index ?? ""
-        let invalid = "One or more parameter values were invalid: "
         if self.plan.branches?.count == 1,
             let names = missing(self.selection.condition?.logic.names ?? [])
         {
-            throw .validation(
-                invalid + "Secondary index \(name) does not project one or more filter attributes: "
+            throw .invalid(
+                "Secondary index \(name) does not project one or more filter attributes: "
                     + "[\(names)]"
             )
         }
         if isGlobal, let names = missing(self.selection.attributes) {
-            throw .validation(
-                invalid + "Global secondary index \(name) does not project [\(names)]"
-            )
+            throw .invalid("Global secondary index \(name) does not project [\(names)]")
         }
     }
 

@@ -138,16 +138,14 @@ private struct TransactionReview {
             }
         case .update(let change), .delete(let change):
             guard change.returning != nil, isKnown else { return }
-            if case .delete = statement { try Self.understood(change.checkDeletion) }
+            do throws(StatementError) {
+                if case .delete = statement { try change.checkDeletion() }
+            } catch {
+                throw ServiceError(error)
+            }
             throw .validation("RETURNING clause is not supported in ExecuteTransaction.")
         case .insert: break
         }
-    }
-
-    private static func understood<Result>(
-        _ body: () throws(StatementError) -> Result
-    ) throws(ServiceError) -> Result {
-        do throws(StatementError) { return try body() } catch { throw ServiceError(error) }
     }
 
     /// - Returns: why the statement cancels the transaction; nil when it does not.
@@ -176,8 +174,7 @@ private struct TransactionReview {
             self.gets.append(TransactGet(table: selection.source.table, key: key))
             self.projections.append(try selection.list.map(ProjectionExpression.init(whole:)))
         case .exists(let selection):
-            guard let condition = selection.condition,
-                let key = try Self.conditionKey(condition, of: selection, schema)
+            guard let (key, isConditional) = try? selection.condition?.key(schema), isConditional
             else {
                 throw .validation(
                     "EXISTS() must contain a single item read with additional condition"
@@ -204,20 +201,6 @@ private struct TransactionReview {
             }
         }
         return nil
-    }
-
-    /// The key of a condition that says more than that.
-    private static func conditionKey(
-        _ condition: Condition,
-        of selection: Selection,
-        _ schema: KeySchema
-    ) throws(ServiceError) -> Item? {
-        do throws(StatementError) {
-            let (key, isConditional) = try condition.key(schema)
-            return isConditional ? key : nil
-        } catch {
-            return nil
-        }
     }
 
     /// What is wrong with a write's key cancels the transaction, in the words of transactions.

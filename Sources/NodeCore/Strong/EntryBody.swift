@@ -44,9 +44,7 @@ extension EntryBody {
             if try reader.bool() { write.terms.expected = try LegacyConditions(decoding: &reader) }
             for _ in 0..<(try reader.count()) {
                 let attribute = try reader.block()
-                guard let action = LegacyUpdate.Action(rawValue: try reader.u8()) else {
-                    throw DecodingError(offset: reader.offset)
-                }
+                let action: LegacyUpdate.Action = try reader.choice()
                 let value = try reader.values().first
                 write.attributeUpdates.append(
                     .init(attribute: attribute, action: action, value: value)
@@ -99,7 +97,7 @@ extension ByteReader {
     fileprivate mutating func values() throws(DecodingError) -> [AttributeValue] {
         var values: [AttributeValue] = []
         for _ in 0..<(try self.count()) {
-            values += try Item(validating: try self.block()).unpacked().entries.map(\.value)
+            values += try self.item().unpacked().entries.map(\.value)
         }
         return values
     }

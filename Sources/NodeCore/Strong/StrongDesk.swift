@@ -149,10 +149,6 @@ struct StrongDesk {
         return conclusions
     }
 
-    /// Voters look at their timers.
-    func tick(_ groups: GroupTable, _ turn: inout Turn) {
-        for case let group? in groups.slots where group.sharesLog { turn.schedule.markDirty(group) }
-    }
 }
 
 extension StrongDesk.Request {

@@ -5,34 +5,10 @@ import Primitives
 import Service
 import Tables
 
-/// One node's part in the splits and merges of its region.
+/// What the leaders of parents say again and again of how far their splits and merges are.
 ///
-/// The leaders of parents say again and again how far they are, and the catalog's leader makes
-/// commands of that (`LineageRounds`).
-struct SuccessionDesk {
-    private var rounds: LineageRounds
-
-    init(conflictsKeptFor: Nanoseconds) {
-        self.rounds = LineageRounds(conflictsKeptFor: conflictsKeptFor)
-    }
-
-    /// For so long a retired partition stays for the sake of its conflicts.
-    mutating func keepConflicts(for span: Nanoseconds) { self.rounds.conflictsKeptFor = span }
-
-    // MARK: At the catalog's leader
-
-    mutating func take(_ report: LineageReport, _ catalog: Catalog, _ turn: borrowing Turn)
-        -> LineageCommand?
-    {
-        self.rounds.take(report, catalog, now: turn.now, wall: turn.wall)
-    }
-
-    /// Gives up what gets nowhere.
-    mutating func round(_ catalog: Catalog, _ turn: borrowing Turn) -> [LineageCommand] {
-        self.rounds.round(catalog, now: turn.now, wall: turn.wall)
-    }
-
-    // MARK: At the leaders of parents
+/// The catalog's leader makes commands of that (`LineageRounds`).
+enum SuccessionDesk {
 
     /// Of all parents that are led here, retired ones too.
     static func reports(

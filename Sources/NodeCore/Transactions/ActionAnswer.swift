@@ -59,11 +59,12 @@ extension ActionAnswer {
             self.reason = .init(.validationError, ServiceError(error).message)
             // A value of a type that no index key has cancels; an empty one cannot be asked for.
             if case .empty = fault.fault { self.refusesAll = true }
-        case .expression(let mistake) where mistake != UpdateExpression.tooLarge:
+        case .expression(let mistake):
             self.reason = .init(.validationError, ServiceError(error).message)
+            if mistake == UpdateExpression.tooLarge { self.refusesAll = true }
         case .shareTooLarge, .store, .itemTooLarge:
             self.reason = .init(.validationError, ServiceError(error).message)
-        case .expression, .itemTooDeep:
+        case .itemTooDeep:
             self.reason = .init(.validationError, ServiceError(error).message)
             self.refusesAll = true
         }

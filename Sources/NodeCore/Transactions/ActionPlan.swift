@@ -30,7 +30,7 @@ public struct ActionPlan: Equatable, Sendable {
             do throws(ExpressionError) {
                 try update.check(schema: schema)
             } catch {
-                throw KeyFault(.validation(error.message), refusesAll: false)
+                throw KeyFault(error: .validation(error.message))
             }
         }
         let isPut = if case .put = self.plan.action { true } else { false }
@@ -40,8 +40,8 @@ public struct ActionPlan: Equatable, Sendable {
                 : try ItemKey(schema, keyAttributes: self.plan.key)
         } catch {
             let text = isPut ? ServiceError.itemKey(error) : ServiceError.key(error)
-            if case .empty = error { throw KeyFault(text, refusesAll: true) }
-            throw KeyFault(text, refusesAll: false)
+            if case .empty = error { throw KeyFault(error: text, refusesAll: true) }
+            throw KeyFault(error: text)
         }
     }
 
@@ -60,10 +60,6 @@ public struct ActionPlan: Equatable, Sendable {
 struct KeyFault: Error {
     let error: ServiceError
     /// It is no cancellation: the request cannot be.
-    let refusesAll: Bool
+    var refusesAll = false
 
-    init(_ error: ServiceError, refusesAll: Bool) {
-        self.error = error
-        self.refusesAll = refusesAll
-    }
 }

@@ -22,7 +22,7 @@ extension Node {
             }
             var actions: [ActionPlan] = []
             for action in request.actions { actions.append(try ActionPlan(action)) }
-            guard let plan = try TransactionPlan(actions, self.catalog, in: self.settings.region)
+            guard let plan = try TransactionPlan(actions, self.catalog)
             else { return self.confirmMissing(operation, origin, retryUntil) }
             // It would only mark keys elsewhere, and lift the marks again.
             if plan.parts.count > 1,
@@ -41,7 +41,6 @@ extension Node {
                 actions,
                 plan,
                 origin,
-                in: self.settings.region,
                 token: token,
                 tokenPartition: tokenPartition,
                 time: self.turn.clocks.issue().time,
@@ -75,12 +74,7 @@ extension Node {
                 }
                 projections.append(try ProjectionExpression(text, get.bindings))
             }
-            guard
-                let plan = try TransactionPlan(
-                    request.gets,
-                    self.catalog,
-                    in: self.settings.region
-                )
+            guard let plan = try TransactionPlan(request.gets, self.catalog)
             else { return self.confirmMissing(operation, origin, retryUntil) }
             let coordinator = TransactGetCoordinator(
                 request,

@@ -79,14 +79,7 @@ struct TransactGetCoordinator {
                 keys: self.parts[place].positions.map { self.keys[$0].bytes },
                 tellsItems: !self.isSecondLook
             )
-            work.append(
-                .init(
-                    part: place,
-                    partition: partition,
-                    work: .transaction(look),
-                    deadline: self.deadline
-                )
-            )
+            work.append(.init(place, partition, .transaction(look), until: self.deadline))
         }
         return work
     }

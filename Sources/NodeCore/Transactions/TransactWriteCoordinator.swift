@@ -64,7 +64,6 @@ struct TransactWriteCoordinator {
     let request: TransactWriteItemsRequest
     private let actions: [ActionPlan]
     private let keys: [ItemKey]
-    private let region: RegionID
     let token: TokenUse?
     /// Where uses of the token are found.
     let tokenPartition: PartitionID?
@@ -100,7 +99,6 @@ struct TransactWriteCoordinator {
         _ actions: [ActionPlan],
         _ plan: TransactionPlan,
         _ origin: Origin,
-        in region: RegionID,
         token: TokenUse?,
         tokenPartition: PartitionID?,
         time: UInt64,
@@ -109,7 +107,6 @@ struct TransactWriteCoordinator {
         deadline: Instant
     ) {
         self.origin = origin
-        self.region = region
         self.begin = now
         self.request = request
         self.actions = actions
@@ -123,10 +120,10 @@ struct TransactWriteCoordinator {
         }
         self.isWhole = plan.parts.count == 1
         self.answers = request.actions.map { _ in nil }
-        // The home partition looks by itself.
         self.tokenPartition = tokenPartition
         self.isShared = plan.isShared
         self.phase = .preparing
+        // The home partition looks by itself.
         if self.isTokenElsewhere { self.phase = .checkingToken }
     }
 
@@ -188,7 +185,7 @@ struct TransactWriteCoordinator {
             let isLate = self.phase == .preparing && self.isLate(place, now)
             // What is marked has to be written or lifted, also in a table that is going.
             let isWanted =
-                self.phase != .preparing || catalog.serves(self.parts[place].table, in: self.region)
+                self.phase != .preparing || catalog.serves(self.parts[place].table)
             guard !isLate, isWanted,
                 let partition = catalog.map.partition(self.parts[place].partition)
             else {
@@ -196,12 +193,7 @@ struct TransactWriteCoordinator {
                 continue
             }
             work.append(
-                .init(
-                    part: place,
-                    partition: partition,
-                    work: .transaction(self.work(of: place)),
-                    deadline: deadline
-                )
+                .init(place, partition, .transaction(self.work(of: place)), until: deadline)
             )
         }
         return work
@@ -240,14 +232,8 @@ struct TransactWriteCoordinator {
             self.phase = .preparing
             return []
         }
-        return [
-            .init(
-                part: self.parts.count,
-                partition: partition,
-                work: .transaction(.claimToken(token, self.id)),
-                deadline: deadline
-            )
-        ]
+        let claim = PartitionWork.transaction(.claimToken(token, self.id))
+        return [.init(self.parts.count, partition, claim, until: deadline)]
     }
 
     private func work(of place: Int) -> TransactionWork {

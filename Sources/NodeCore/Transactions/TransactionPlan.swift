@@ -24,14 +24,9 @@ struct TransactionPlan {
     private var faults: [(position: Int, fault: KeyFault)] = []
 
     /// Nil when the region has no such table, as far as this copy of the catalog goes.
-    init?(
-        _ actions: [ActionPlan],
-        _ catalog: Catalog,
-        in region: RegionID
-    ) throws(ServiceError) {
+    init?(_ actions: [ActionPlan], _ catalog: Catalog) throws(ServiceError) {
         for action in actions {
-            guard let table = catalog.table(named: action.write.table), table.serves(in: region)
-            else { return nil }
+            guard let table = catalog.servingTable(named: action.write.table) else { return nil }
             guard action.write.terms.table.map({ $0 == table.id }) ?? true else {
                 throw .requestedResourceNotFound
             }
@@ -45,15 +40,13 @@ struct TransactionPlan {
     }
 
     /// Nil when the region has no such table, as far as this copy of the catalog goes.
-    init?(_ gets: [TransactGet], _ catalog: Catalog, in region: RegionID) throws(ServiceError) {
+    init?(_ gets: [TransactGet], _ catalog: Catalog) throws(ServiceError) {
         for get in gets {
-            guard let table = catalog.table(named: get.table), table.serves(in: region) else {
-                return nil
-            }
+            guard let table = catalog.servingTable(named: get.table) else { return nil }
             do throws(KeyError) {
                 self.add(try ItemKey(table.schema, keyAttributes: get.key), of: table.id)
             } catch {
-                self.add(KeyFault(.key(error), refusesAll: false))
+                self.add(KeyFault(error: .key(error)))
             }
         }
         try self.place(in: catalog)

@@ -36,8 +36,7 @@ public struct TransactionReport: Sendable {
         _ counts: TransactionCounts,
         _ arrivals: TransactionArrivals,
         _ held: [Held],
-        _ catalog: Catalog,
-        in region: RegionID
+        _ catalog: Catalog
     ) {
         self.tables = counts.tables.compactMap { counts in
             catalog.table(counts.id).map {
@@ -54,9 +53,7 @@ public struct TransactionReport: Sendable {
         self.arrivals = arrivals
         // When a table's replica here last changed: what was there before came as one copy.
         let joined = catalog.tables.compactMap { table in
-            table.global.flatMap {
-                $0.replicas.count > 1 ? $0.stamp(of: .replica(region)).time : nil
-            }
+            table.isGlobal ? table.global?.stamp(of: .replica(catalog.region)).time : nil
         }
         self.completeSince = max(arrivals.forgottenUntil, joined.max() ?? 0)
     }

@@ -92,14 +92,8 @@ struct TransactionUpkeep {
                 self.parts[place].state = .done
                 continue
             }
-            work.append(
-                .init(
-                    part: place,
-                    partition: partition,
-                    work: .transaction(self.parts[place].work),
-                    deadline: self.deadline
-                )
-            )
+            let asked = PartitionWork.transaction(self.parts[place].work)
+            work.append(.init(place, partition, asked, until: self.deadline))
         }
         if work.isEmpty, self.moveOn() { return self.next(catalog, now: now) }
         return work

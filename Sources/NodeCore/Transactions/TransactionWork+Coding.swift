@@ -30,8 +30,7 @@ extension TransactionWork {
         case .look(let keys, let tellsItems):
             writer.u8(6)
             writer.bool(tellsItems)
-            writer.varint(UInt64(keys.count))
-            for key in keys { writer.block(key) }
+            writer.blocks(keys)
         case .claimToken(let use, let id):
             writer.u8(7)
             use.encode(into: &writer)
@@ -62,18 +61,13 @@ extension TransactionWork {
         case 5: self = .forget(try reader.transactions())
         case 6:
             let tellsItems = try reader.bool()
-            var keys: [[UInt8]] = []
-            for _ in 0..<(try reader.count()) { keys.append(try reader.block()) }
-            self = .look(keys: keys, tellsItems: tellsItems)
+            self = .look(keys: try reader.blocks(), tellsItems: tellsItems)
         case 7:
-            let use = try TokenUse(decoding: &reader)
-            self = .claimToken(use, try TransactionID(from: &reader))
+            self = .claimToken(try TokenUse(decoding: &reader), try TransactionID(from: &reader))
         case 8:
-            let use = try TokenUse(decoding: &reader)
-            self = .noteToken(use, try TransactionID(from: &reader))
+            self = .noteToken(try TokenUse(decoding: &reader), try TransactionID(from: &reader))
         case 9:
-            let use = try TokenUse(decoding: &reader)
-            self = .releaseToken(use, try TransactionID(from: &reader))
+            self = .releaseToken(try TokenUse(decoding: &reader), try TransactionID(from: &reader))
         case 10: self = .carryOut(try reader.decided())
         default: throw DecodingError(offset: reader.offset - 1)
         }
@@ -257,11 +251,11 @@ extension ActionAnswer {
             throw DecodingError(offset: start)
         }
         self.reason = CancellationReason(code, try reader.bool() ? try reader.string() : nil)
-        if try reader.bool() { self.reason.item = try Item(validating: try reader.block()) }
+        self.reason.item = try reader.optionalItem()
         self.refusesAll = try reader.bool()
         if try reader.bool() { self.holder = try TransactionID(from: &reader) }
         self.cost = try WriteCost(decoding: &reader)
-        if try reader.bool() { self.collectionKey = try Item(validating: try reader.block()) }
+        self.collectionKey = try reader.optionalItem()
         self.readUnits = try reader.units()
         self.isChange = try reader.bool()
         self.note = try reader.bool() ? try VersionNote(decoding: &reader) : nil
@@ -312,12 +306,6 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    /// Capacity units: sums of them must not overflow, whoever sent them.
-    mutating func units() throws(DecodingError) -> Int {
-        let units = try self.varint()
-        guard units < 1 << 32 else { throw DecodingError(offset: self.offset) }
-        return Int(units)
-    }
 
     fileprivate mutating func transactions() throws(DecodingError) -> [TransactionID] {
         var ids: [TransactionID] = []

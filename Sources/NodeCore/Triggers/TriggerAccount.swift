@@ -52,12 +52,7 @@ public struct TriggerReport: Sendable {
     /// Its leader holds the lease and hears the catalog's leader; else no call begins.
     public var isCurrent: Bool
 
-    init(
-        _ reader: TriggerReader,
-        id: ResourceID,
-        isBehind: Bool,
-        isCurrent: Bool
-    ) {
+    init(_ reader: TriggerReader, id: ResourceID, isBehind: Bool, isCurrent: Bool) {
         self.id = id
         self.partition = reader.partition
         self.account = reader.account

@@ -33,7 +33,7 @@ struct TriggerDesk {
         var partition: PartitionID
         var trigger: UInt64
         var began: Instant
-        var changes: Int
+        var changes = 0
         /// It only tells of what was given up.
         var isReport = false
     }
@@ -104,7 +104,7 @@ struct TriggerDesk {
             let done = catalog.lineage.retirement(of: partition.id)?.triggersDone ?? []
             for trigger in triggers where !done.contains(trigger.number) {
                 if var reader = self.reader(trigger.number, partition.id) {
-                    reader.update(trigger)
+                    reader.trigger = trigger
                     wanted.append(reader)
                     continue
                 }
@@ -149,7 +149,7 @@ struct TriggerDesk {
         for place in self.readers.indices {
             let partition = self.readers[place].partition
             guard let group = groups[partition], group.serves,
-                let table = catalog.home(of: partition).flatMap({ catalog.streamedTable($0) })
+                let table = catalog.table(streamedBy: partition)
             else { continue }
             do throws(StreamReadError) {
                 try self.readers[place].read(group, table, in: self.region, turn.clocks)
@@ -165,7 +165,8 @@ struct TriggerDesk {
                 !group.kin.holds(self.readers[place].trigger.number)
                     || bug == .heirOvertakesTrigger
             else { continue }
-            let source = self.source(of: self.readers[place].trigger, table)
+            let stream = self.readers[place].trigger.stream
+            let source = table.summary(ofStream: stream, in: self.region)
             for event in self.readers[place].abandoned(wall: turn.wall, now: turn.now, bug) {
                 // Told once: whoever is to hear of it may not be there.
                 outbox.add(.call(self.call(event, place, source, now: turn.now)))
@@ -204,10 +205,6 @@ struct TriggerDesk {
         return own.count >= TriggerLimits.reportsMax
     }
 
-    private func source(of trigger: Trigger, _ table: TableRecord) -> StreamSummary {
-        StreamSummary(region: self.region, table: table.name, enabledAt: trigger.stream)
-    }
-
     private mutating func call(
         _ event: FunctionEvent,
         _ place: Int,
@@ -215,12 +212,7 @@ struct TriggerDesk {
         now: Instant
     ) -> FunctionCall {
         let reader = self.readers[place]
-        var call = Call(
-            partition: reader.partition,
-            trigger: reader.trigger.number,
-            began: now,
-            changes: 0
-        )
+        var call = Call(partition: reader.partition, trigger: reader.trigger.number, began: now)
         let settings = reader.trigger.settings
         var function = settings.function
         switch event {
@@ -285,7 +277,7 @@ struct TriggerDesk {
             return []
         }
         guard let place = self.place(call.trigger, call.partition),
-            let table = catalog.home(of: call.partition).flatMap({ catalog.streamedTable($0) })
+            let table = catalog.table(streamedBy: call.partition)
         else { return [] }
         let outcome = self.readers[place].take(answer, of: id, now: now)
         let trigger = self.readers[place].trigger
@@ -305,7 +297,7 @@ struct TriggerDesk {
                 error: self.readers[place].account.lastError
             )
         )
-        let source = self.source(of: trigger, table)
+        let source = table.summary(ofStream: trigger.stream, in: self.region)
         return outcome.lost.map { self.call($0, place, source, now: now) }
     }
 
@@ -351,10 +343,7 @@ struct TriggerDesk {
         -> [TriggerReport]
     {
         self.readers.compactMap { reader in
-            guard
-                let table = catalog.home(of: reader.partition).flatMap({ catalog.streamedTable($0) }
-                )
-            else { return nil }
+            guard let table = catalog.table(streamedBy: reader.partition) else { return nil }
             let group = groups[reader.partition]
             return TriggerReport(
                 reader,

@@ -15,7 +15,8 @@ public import Tables
 /// and are never left out.
 public struct TriggerReader: Sendable {
     public let partition: PartitionID
-    public private(set) var trigger: Trigger
+    /// As clients last changed it; another number of lanes counts once these are empty.
+    public internal(set) var trigger: Trigger
     private(set) var lanes: [TriggerLane]
     /// All changes before this one are in the lanes, or done with.
     private(set) var read: StreamPosition
@@ -53,12 +54,6 @@ public struct TriggerReader: Sendable {
 
     private static func lanes(_ trigger: Trigger) -> [TriggerLane] {
         Array(repeating: TriggerLane(), count: max(1, trigger.settings.parallelization))
-    }
-
-    /// Takes over what a client changed; another number of lanes counts once these are empty.
-    mutating func update(_ trigger: Trigger) {
-        guard self.trigger != trigger else { return }
-        self.trigger = trigger
     }
 
     func isSame(as other: TriggerReader) -> Bool {
@@ -130,11 +125,15 @@ public struct TriggerReader: Sendable {
         return true
     }
 
-    /// The shard to read from; the next one only once all of this one is done with.
-    private mutating func nextShard(_ group: GroupReplica) -> StreamShard? {
-        let next = group.shards.first { shard in
+    private func firstUnread(of group: GroupReplica) -> StreamShard? {
+        group.shards.first { shard in
             self.trigger.reads(shard) && shard.end.map { self.read.entry < $0 } != false
         }
+    }
+
+    /// The shard to read from; the next one only once all of this one is done with.
+    private mutating func nextShard(_ group: GroupReplica) -> StreamShard? {
+        let next = self.firstUnread(of: group)
         guard let next, next.start != self.shard?.start else { return next }
         guard self.lanes.allSatisfy(\.isEmpty) else { return nil }
         // Between the two something was forgotten before it was read.
@@ -274,9 +273,7 @@ public struct TriggerReader: Sendable {
 
     private func strand(of change: StreamedChange, in shard: StreamShard) -> Int {
         guard shard.strands.count > 1, let schema, let key = try? ItemKey(schema, from: change.key)
-        else {
-            return 0
-        }
+        else { return 0 }
         return shard.strands.firstIndex { $0.keys.contains(key.bytes) } ?? 0
     }
 
@@ -289,9 +286,7 @@ public struct TriggerReader: Sendable {
 
     /// Whether all changes of a closed partition are done with, so that no leader tells any again.
     func isDone(_ group: GroupReplica) -> Bool {
-        let hasMore = group.shards.contains { shard in
-            self.trigger.reads(shard) && shard.end.map { self.read.entry < $0 } != false
-        }
+        let hasMore = self.firstUnread(of: group) != nil
         let isRecorded = self.passesOverUntil != nil || self.seen <= self.recorded.position
         return !hasMore && self.lanes.allSatisfy(\.isEmpty) && isRecorded
             && group.applied.value == group.lastProposed

@@ -52,21 +52,3 @@ extension PartitionWork {
         }
     }
 }
-
-extension Operation {
-    /// Of an operation on items.
-    var tableNames: [String] {
-        switch self {
-        case .write(let write): [write.table]
-        case .getItem(let request): [request.table]
-        case .query(let request): [request.table]
-        case .scan(let request): [request.table]
-        case .batchGetItem(let request): request.tables.map(\.table)
-        case .batchWriteItem(let request): request.tables.map(\.table)
-        case .transactGetItems(let request): request.gets.map(\.table)
-        case .transactWriteItems(let request): request.actions.map(\.table)
-        case .statement(let statement): statement.tables
-        case .table, .stream, .load, .answered: []
-        }
-    }
-}

@@ -166,7 +166,7 @@ final class Archivist {
     private func switchOn(_ number: Int, isContinuous: Bool) {
         let place = self.places[number]
         let known = self.errands.world.machines(in: place.region).lazy.compactMap {
-            $0.process?.loop.node.record(of: place.table)
+            $0.process?.loop.node.table(named: place.table)
         }
         guard let record = known.first else { return }
         let former = self.archives[number]

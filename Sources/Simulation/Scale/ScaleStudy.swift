@@ -119,7 +119,7 @@ public final class ScaleStudy {
     /// Of the table that is written to, as regions tell it each other.
     public var recordBytes: Int {
         let node = self.cluster.machines[0].process?.loop.node
-        return node?.record(of: RequestForms.table)?.shared.encoded.count ?? 0
+        return node?.table(named: RequestForms.table)?.shared.encoded.count ?? 0
     }
 
     /// Frees what the nodes hold, and nothing of disks and network: so it can be weighed.
