@@ -44,10 +44,8 @@ extension NodeHost {
     private static let probeBytes = 20
 
     /// Sends a burst and answers when all of it has left this process.
-    func load(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
-        guard let other = self.topology.node(named: body["to"]?.string ?? ""),
-            other.id != self.member.id
-        else { return self.refuse(request, 400, "'to' must name another node") }
+    func load(_ request: ClientFront.ControlRequest, _ body: JSONValue) throws(ControlFault) {
+        let other = try self.otherNode(named: body["to"])
         let frames = min(max(body["frames"]?.int ?? 1, 1), Self.framesMax)
         let padding = min(max(body["bytes"]?.int ?? 0, 0), Self.paddingMax)
         let span = UInt64(min(max(body["spanMs"]?.int ?? 0, 0), 5_000))
@@ -66,7 +64,7 @@ extension NodeHost {
     }
 
     private func sendLoad(_ run: UInt64, _ frames: Int, _ padding: Int, to node: NodeID) {
-        let now = Instant(nanoseconds: self.loop.now)
+        let now = self.now
         let id = run * UInt64(ProbeTable.probesMax)
         let bytes = [UInt8](repeating: 0, count: padding)
         for _ in 0..<frames {
@@ -95,21 +93,18 @@ extension NodeHost {
     }
 
     /// What arrived of a run of another node, and what of it was lost on a link of such a latency.
-    func tellArrivals(_ request: ClientFront.ControlRequest) {
-        let name = Self.parameter("from", of: request.query) ?? ""
+    func tellArrivals(_ request: ClientFront.ControlRequest) throws(ControlFault) -> JSONValue {
+        let name = request.parameter("from") ?? ""
         guard let other = self.topology.node(named: name),
-            let run = Self.parameter("run", of: request.query).flatMap(UInt64.init)
-        else { return self.refuse(request, 400, "'from' must name a node, 'run' one of its runs") }
+            let run = request.number("run")
+        else { throw ControlFault(400, "'from' must name a node, 'run' one of its runs") }
         let meter = self.arrivals.meter(of: run, from: other.id)
-        let latency = Self.parameter("latencyUs", of: request.query).flatMap(UInt64.init) ?? 0
+        let latency = request.number("latencyUs") ?? 0
         let losses = meter.losses(latency: .microseconds(min(latency, 1 << 32)))
-        self.reply(
-            request,
-            [
-                "arrived": .integer(meter.count), "lost": .integer(losses.lost),
-                "among": .integer(losses.among),
-                "bytesPerSecond": meter.throughput.map { .integer($0) } ?? .null,
-            ]
-        )
+        return [
+            "arrived": .integer(meter.count), "lost": .integer(losses.lost),
+            "among": .integer(losses.among),
+            "bytesPerSecond": meter.throughput.map { .integer($0) } ?? .null,
+        ]
     }
 }

@@ -5,6 +5,13 @@ public import Topology
 /// Why a node does not do what a control request asks.
 public struct ControlFault: Error, Equatable, Sendable {
     public var text: String
+    /// Of HTTP.
+    var status: Int
+
+    init(_ status: Int, _ text: String) {
+        self.status = status
+        self.text = text
+    }
 }
 
 /// What a control request may ask of a node: more than a topology or one fault may, because several
@@ -55,10 +62,8 @@ extension JSONValue {
     ) throws(ControlFault) -> Int64 {
         guard let value = self[name], value != .null else { return 0 }
         guard let text = value.numberText, let number = Int64(text), range.contains(number) else {
-            throw ControlFault(
-                text: "'\(name)' must be a whole number from \(range.lowerBound) to "
-                    + "\(range.upperBound)"
-            )
+            let bounds = "from \(range.lowerBound) to \(range.upperBound)"
+            throw ControlFault(400, "'\(name)' must be a whole number \(bounds)")
         }
         return number
     }

@@ -11,8 +11,8 @@ import Topology
 extension NodeHost {
     /// Answers `?table=NAME` and `?partition=ID`; whoever asks several nodes takes the latest.
     func access(_ request: ClientFront.ControlRequest) -> JSONValue {
-        let name = Self.parameter("table", of: request.query)
-        let partition = Self.parameter("partition", of: request.query).flatMap { UInt64($0) }
+        let name = request.parameter("table")
+        let partition = request.number("partition")
         let table =
             name.flatMap { self.turns.node.table(named: $0) }
             ?? partition.flatMap { self.turns.node.table(streamedBy: PartitionID($0)) }

@@ -13,7 +13,7 @@ extension NodeHost {
     private static let copyPoll: Nanoseconds = .milliseconds(5)
 
     private var vault: VaultWriter {
-        let region = self.topology.region(self.member.region).name
+        let region = self.region.name
         return VaultWriter(
             folder: self.options.vault.map { "\($0)/\(region)" },
             isSynced: self.isSynced,
@@ -28,41 +28,38 @@ extension NodeHost {
     }
 
     /// Has leaders here bring an archive up to a moment, and tells what a copy would have.
-    func tellArchive(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
+    func tellArchive(_ body: JSONValue) throws(ControlFault) -> JSONValue {
         guard let archive = body["archive"]?.uint64, let moment = body["moment"]?.uint64,
             let report = self.turns.report(onArchive: archive)
-        else { return self.refuse(request, 404, "no table here has that archive") }
+        else { throw ControlFault(404, "no table here has that archive") }
         self.take(.archive(.wanted(archive: archive, WallTime(nanoseconds: moment))))
         let held = report.partitions.filter { report.held[$0]?.nanoseconds ?? 0 >= moment }
-        self.reply(
-            request,
-            [
-                "node": .string(self.member.name),
-                "version": .integer(self.turns.node.catalogVersion),
-                "partitions": .array(report.partitions.map { .integer($0.number) }),
-                "held": .array(held.map { .integer($0.number) }),
-                "failure": report.failure.map { .string($0) } ?? .null,
-            ]
-        )
+        return [
+            "node": .string(self.member.name),
+            "version": .integer(self.turns.node.catalogVersion),
+            "partitions": .array(report.partitions.map { .integer($0.number) }),
+            "held": .array(held.map { .integer($0.number) }),
+            "failure": report.failure.map { .string($0) } ?? .null,
+        ]
     }
 
     /// Copies the store into the vault, and answers once that is done.
-    func copyStore(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
+    func copyStore(_ request: ClientFront.ControlRequest, _ body: JSONValue) throws(ControlFault) {
         guard let archive = body["archive"]?.uint64, let copy = body["copy"]?.uint64 else {
-            return self.refuse(request, 400, "'archive' and 'copy' are needed")
+            throw ControlFault(400, "'archive' and 'copy' are needed")
         }
         guard let path = self.vault.path(ofCopy: copy, of: archive, by: self.member.name) else {
-            return self.refuse(request, 500, VaultWriter.absent)
+            throw ControlFault(500, VaultWriter.absent)
         }
+        let busy = ControlFault(409, "the node has no store, or is copying it")
+        guard !self.isCopying, let store = self.disk.items else { throw busy }
         do throws(StoreError) {
-            guard !self.isCopying, let store = self.disk.items, try store.beginCopy(to: path) else {
-                return self.refuse(request, 409, "the node has no store, or is copying it")
-            }
-            self.isCopying = true
-            self.awaitCopy(request, store)
+            self.isCopying = try store.beginCopy(to: path)
         } catch {
-            self.refuse(request, 500, error.message)
+            throw ControlFault(500, error.message)
         }
+        guard self.isCopying else { throw busy }
+        self.awaitCopy(request, store)
     }
 
     private func awaitCopy(_ request: ClientFront.ControlRequest, _ store: RocksStore) {
@@ -83,15 +80,7 @@ extension NodeHost {
     func refusal(of operation: Service.Operation) -> ServiceError? {
         if case .table(.update(let request)) = operation { return self.refusal(ofStrong: request) }
         guard case .table(.archive(let order)) = operation, order != .list else { return nil }
-        let older = self.topology.presentNodes.first { node in
-            node.region == self.member.region
-                && self.network.format(with: node.id).map { $0 < Formats.backups } == true
-        }
-        return older.map {
-            .validation(
-                "Node \($0.name) runs an Atoll that has no backups; "
-                    + "finish with: atoll cluster upgrade"
-            )
-        }
+        let nodes = self.topology.presentNodes.filter { $0.region == self.member.region }
+        return self.refusal(below: Formats.backups, "has no backups", among: nodes)
     }
 }

@@ -11,10 +11,10 @@ import Topology
 /// What the supervisor counts backlogs from, as JSON.
 extension NodeHost {
     func changes() -> JSONValue {
-        let report = self.turns.node.changeReport(now: Instant(nanoseconds: self.loop.now))
+        let report = self.turns.node.changeReport(now: self.now)
         let arrivals = report.arrivals.map { entry -> JSONValue in
             [
-                "source": .string(self.topology.region(entry.source).name),
+                "source": self.name(ofRegion: entry.source),
                 "count": .integer(entry.count),
                 "longestUs": entry.longest.map { .integer($0 / 1_000) } ?? .null,
             ]
@@ -45,7 +45,7 @@ extension NodeHost {
         }
         let regions = holders.map { replica -> JSONValue in
             [
-                "region": .string(self.topology.region(replica.region).name),
+                "region": self.name(ofRegion: replica.region),
                 "joining": .bool(replica.status == .creating),
             ]
         }
@@ -68,7 +68,7 @@ extension NodeHost {
     private func json(_ replica: ChangeReport.Replica) -> JSONValue {
         let inbound = replica.inbound.map { entry -> JSONValue in
             [
-                "source": .string(self.topology.region(entry.source).name),
+                "source": self.name(ofRegion: entry.source),
                 "partition": .integer(entry.epoch), "upTo": .integer(entry.ordinal),
                 "partlyUpTo": .integer(max(entry.ordinal, entry.ahead.highest)),
             ]
@@ -83,7 +83,7 @@ extension NodeHost {
     private func json(_ lead: ChangeReport.Lead) -> JSONValue {
         let ways = lead.ways.map { way -> JSONValue in
             [
-                "destination": .string(self.topology.region(way.destination).name),
+                "destination": self.name(ofRegion: way.destination),
                 "acknowledged": .integer(way.acknowledged),
                 "backlogChanges": .integer(way.backlogChanges),
                 "backlogBytes": .integer(way.backlogBytes),

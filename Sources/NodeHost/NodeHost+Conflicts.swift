@@ -8,30 +8,22 @@ import Topology
 
 /// The ledger of one partition as JSON.
 extension NodeHost {
-    func conflicts(_ request: ClientFront.ControlRequest) {
-        let number = { (name: String) -> UInt64? in
-            Self.parameter(name, of: request.query).flatMap { UInt64($0) }
+    func conflicts(_ request: ClientFront.ControlRequest) throws(ControlFault) -> JSONValue {
+        guard let partition = request.number("partition") else {
+            throw ControlFault(400, "the query must name a partition: ?partition=N&after=N")
         }
-        guard let partition = number("partition") else {
-            return self.refuse(
-                request,
-                400,
-                "the query must name a partition: ?partition=N&after=N"
-            )
-        }
+        let entries: [LedgerEntry]?
         do throws(StoreError) {
-            let entries = try self.turns.node.conflicts(
+            entries = try self.turns.node.conflicts(
                 of: PartitionID(partition),
-                after: number("after") ?? 0,
+                after: request.number("after") ?? 0,
                 max: NodeLimits.conflictsMax
             )
-            guard let entries else {
-                return self.refuse(request, 404, "partition \(partition) is not led here")
-            }
-            self.reply(request, ["conflicts": .array(entries.map(self.json))])
         } catch {
-            self.refuse(request, 500, error.message)
+            throw ControlFault(500, error.message)
         }
+        guard let entries else { throw ControlFault(404, "partition \(partition) is not led here") }
+        return ["conflicts": .array(entries.map(self.json))]
     }
 
     private func json(_ entry: LedgerEntry) -> JSONValue {
@@ -71,7 +63,7 @@ extension NodeHost {
         return [
             // As text: a reader of numbers may round the last digits.
             "time": .string("\(stamp.time)"),
-            "region": .string(self.topology.region(stamp.region).name),
+            "region": self.name(ofRegion: stamp.region),
             "rank": .integer(stamp.region.rank), "leadNs": lead.map { .integer($0) } ?? .null,
             "kind": .string(kind), "item": item,
             "transaction": transaction.map {

@@ -14,29 +14,37 @@ import Topology
 extension NodeHost {
     func control(_ request: ClientFront.ControlRequest) {
         let name = String(request.path.dropFirst("/_atoll/".count))
-        if request.isPost, !request.hasControlHeader {
-            return self.refuse(request, 403, "a POST needs the header 'x-atoll-control: 1'")
+        do throws(ControlFault) {
+            let answer =
+                request.isPost ? try self.order(name, request) : try self.report(name, request)
+            if let answer { self.reply(request, answer) }
+        } catch {
+            self.refuse(request, error.status, error.text)
         }
-        switch (request.isPost, name) {
-        case (false, "status"): self.reply(request, self.status())
-        case (false, "lag"): self.reply(request, self.lag())
-        case (false, "changes"): self.reply(request, self.changes())
-        case (false, "conflicts"): self.conflicts(request)
-        case (false, "transactions"): self.reply(request, self.transactions())
-        case (false, "triggers"): self.reply(request, self.triggers())
-        case (false, "digest"): self.digest(request)
-        case (false, "arrivals"): self.tellArrivals(request)
-        case (false, "copies"): self.tellCopies(request)
-        case (false, "ring"): self.tellRing(request)
-        case (false, "partitions"): self.reply(request, self.partitions(request))
-        case (false, "streams"): self.reply(request, self.streams())
-        case (false, "usage"): self.tellUsage(request)
-        case (false, "resources"): self.reply(request, self.resources())
-        case (false, "access"): self.reply(request, self.access(request))
-        case (true, _): self.change(request, name)
+    }
+
+    /// Nil where it has answered by itself.
+    private func report(_ name: String, _ request: ClientFront.ControlRequest) throws(ControlFault)
+        -> JSONValue?
+    {
+        switch name {
+        case "status": return self.status()
+        case "lag": return self.lag()
+        case "changes": return self.changes()
+        case "conflicts": return try self.conflicts(request)
+        case "transactions": return self.transactions()
+        case "triggers": return self.triggers()
+        case "digest": return try self.digest(request)
+        case "arrivals": return try self.tellArrivals(request)
+        case "copies": return self.copies(request)
+        case "ring": return self.ring(request)
+        case "partitions": return self.partitions(request)
+        case "streams": return self.streams()
+        case "usage": self.tellUsage(request)
+        case "resources": return self.resources()
+        case "access": return self.access(request)
         default:
-            self.refuse(
-                request,
+            throw ControlFault(
                 404,
                 "no such page; there are status, lag, changes, conflicts, transactions, streams, "
                     + "triggers, digest, arrivals, copies, ring, links, clock, replication, "
@@ -44,128 +52,130 @@ extension NodeHost {
                     + "access, archive, copy, keys, peek, probe, load, heal and finals"
             )
         }
+        return nil
     }
 
-    private func change(_ request: ClientFront.ControlRequest, _ name: String) {
+    /// Nil where it answers by itself, once it is done.
+    private func order(_ name: String, _ request: ClientFront.ControlRequest) throws(ControlFault)
+        -> JSONValue?
+    {
+        guard request.hasControlHeader else {
+            throw ControlFault(403, "a POST needs the header 'x-atoll-control: 1'")
+        }
         guard let body = try? JSONValue(parsing: request.body) else {
-            return self.refuse(request, 400, "the body is not JSON")
+            throw ControlFault(400, "the body is not JSON")
         }
         switch name {
-        case "links": self.setLinks(request, body)
-        case "clock": self.setClock(request, body)
-        case "replication": self.setPaused(request, body)
-        case "heal": self.heal(request)
-        case "relief": self.relieve(request, body)
-        case "survey": self.survey(request, body)
-        case "peek": self.peek(request, body)
-        case "reshape": self.reshape(request, body)
-        case "shards": self.rollShards(request, body)
-        case "archive": self.tellArchive(request, body)
-        case "copy": self.copyStore(request, body)
-        case "reload": self.reload(request)
-        case "keys": self.readKeys(request)
-        case "probe": self.probe(request, body)
-        case "load": self.load(request, body)
-        case "finals": self.tellFinals(request)
-        default: self.refuse(request, 404, "no such control: \(name)")
+        case "clock": return try self.setClock(body)
+        case "replication": return try self.setPaused(body)
+        case "heal": return try self.heal()
+        case "relief": return try self.relieve(body)
+        case "peek": return try self.peek(body)
+        case "archive": return try self.tellArchive(body)
+        case "reload": return try self.reloaded()
+        case "links": try self.setLinks(body)
+        case "survey": try self.survey(body)
+        case "reshape": try self.reshape(body)
+        case "shards": try self.rollShards(body)
+        case "finals": try self.tellFinals()
+        case "keys": guard self.readKeys() else { throw ControlFault(500, "cannot read the keys") }
+        case "copy":
+            try self.copyStore(request, body)
+            return nil
+        case "probe":
+            try self.probe(request, body)
+            return nil
+        case "load":
+            try self.load(request, body)
+            return nil
+        default: throw ControlFault(404, "no such control: \(name)")
         }
+        return ["ok": true]
     }
 
-    private func reload(_ request: ClientFront.ControlRequest) {
+    private func reloaded() throws(ControlFault) -> JSONValue {
         do throws(NodeHostError) {
             try self.reload()
-            self.reply(request, ["version": .integer(self.charter.version)])
         } catch {
-            self.refuse(request, 409, error.description)
+            throw ControlFault(409, error.description)
         }
+        return ["version": .integer(self.charter.version)]
     }
 
     /// Writes what the replicas here hold into the apply log, as final states.
-    private func tellFinals(_ request: ClientFront.ControlRequest) {
+    private func tellFinals() throws(ControlFault) {
         guard let applyLog = self.applyLog, self.disk.memoryUsage != nil else {
-            return self.refuse(request, 409, "this node keeps no apply log")
+            throw ControlFault(409, "this node keeps no apply log")
         }
         do throws(StoreError) {
             try applyLog.appendFinals(self.turns.node, self.disk.storage.items)
-            self.reply(request, ["ok": true])
         } catch {
-            self.refuse(request, 500, error.message)
+            throw ControlFault(500, error.message)
         }
     }
 
-    private func setClock(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
-        let settings: ClockSettings
-        do throws(ControlFault) {
-            settings = try ClockSettings(control: body)
-        } catch {
-            return self.refuse(request, 400, error.text)
-        }
+    private func setClock(_ body: JSONValue) throws(ControlFault) -> JSONValue {
+        self.setClock(to: try ClockSettings(control: body))
+        return ["wallTimeNs": .integer(self.wallClock.now(self.loop.now).nanoseconds)]
+    }
+
+    private func setClock(to settings: ClockSettings) {
         // Told again what it is, a clock drifts on.
-        if settings != self.wallClock.settings {
-            self.wallClock.set(settings, monotonic: self.loop.now)
-        }
-        let wall = self.wallClock.now(self.loop.now)
-        self.reply(request, ["wallTimeNs": .integer(wall.nanoseconds)])
+        guard settings != self.wallClock.settings else { return }
+        self.wallClock.set(settings, monotonic: self.loop.now)
     }
 
     /// Sets all links that are told, or none.
-    private func setLinks(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
+    private func setLinks(_ body: JSONValue) throws(ControlFault) {
         var links: [(from: NodeID, settings: LinkSettings)] = []
         for link in body["links"]?.array ?? [] {
             guard let from = self.topology.node(named: link["from"]?.string ?? "") else {
-                return self.refuse(request, 400, "unknown node in 'from'")
+                throw ControlFault(400, "unknown node in 'from'")
             }
-            do throws(ControlFault) {
-                links.append((from.id, try LinkSettings(control: link)))
-            } catch {
-                return self.refuse(request, 400, error.text)
-            }
+            links.append((from.id, try LinkSettings(control: link)))
         }
         for link in links { self.network.setLink(from: link.from, link.settings) }
         if let cut = body["outboundCut"]?.array {
             let nodes = cut.compactMap { self.topology.node(named: $0.string ?? "")?.id }
             self.network.setOutboundCut(nodes)
         }
-        self.reply(request, ["ok": true])
     }
 
-    private func setPaused(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
+    private func setPaused(_ body: JSONValue) throws(ControlFault) -> JSONValue {
         let names = (body["paused"]?.array ?? []).compactMap(\.string)
         let regions = names.compactMap { self.topology.region(named: $0)?.id }
         guard regions.count == names.count else {
-            return self.refuse(request, 400, "unknown region in 'paused'")
+            throw ControlFault(400, "unknown region in 'paused'")
         }
         var tables: [TablePause] = []
         for pause in body["tables"]?.array ?? [] {
             guard let table = pause["table"]?.string,
                 let region = self.topology.region(named: pause["to"]?.string ?? "")
-            else { return self.refuse(request, 400, "each of 'tables' needs 'table' and 'to'") }
+            else { throw ControlFault(400, "each of 'tables' needs 'table' and 'to'") }
             tables.append(TablePause(of: table, to: region.id))
         }
         self.take(.pauseReplication(to: regions))
         self.take(.pauseTables(tables))
         let denied = (body["denied"]?.array ?? []).compactMap(\.string)
         self.take(.deny(body["denied"] == "all" ? .all : .named(denied)))
-        self.reply(request, ["paused": .array(names.map { .string($0) })])
+        return ["paused": .array(names.map { .string($0) })]
     }
 
     /// Undoes all that faults have set, for an agent whose supervisor is gone.
-    private func heal(_ request: ClientFront.ControlRequest) {
+    private func heal() throws(ControlFault) -> JSONValue {
         for other in self.topology.nodes {
             let settings = self.topology.linkSettings(from: other.id, to: self.member.id)
             self.network.setLink(from: other.id, settings)
         }
         self.network.setOutboundCut([])
-        if self.wallClock.settings != self.member.clock {
-            self.wallClock.set(self.member.clock, monotonic: self.loop.now)
-        }
-        self.setPaused(request, [:])
+        self.setClock(to: self.member.clock)
+        return try self.setPaused([:])
     }
 
     // MARK: Reports
 
     private func status() -> JSONValue {
-        let report = self.turns.node.status(now: Instant(nanoseconds: self.loop.now))
+        let report = self.turns.node.status(now: self.now)
         let usage = ProcessUsage.current()
         // Read one right after the other: their difference is what a clock is measured by.
         let now = self.loop.now
@@ -180,7 +190,7 @@ extension NodeHost {
         ]
         return [
             "node": .string(self.member.name),
-            "region": .string(self.topology.region(self.member.region).name),
+            "region": .string(self.region.name),
             "zone": .string(self.member.zone),
             "pid": .integer(getpid()),
             "incarnation": .integer(report.incarnation),
@@ -201,7 +211,7 @@ extension NodeHost {
             "clock": clock,
             "greatestStampNs": .integer(report.greatestStamp),
             "pausedReplication": .array(
-                report.paused.map { .string(self.topology.region($0).name) }
+                report.paused.map { self.name(ofRegion: $0) }
                     + report.pausedTables.map {
                         .string("\(self.topology.region($0.region).name) of \($0.table)")
                     }
@@ -250,7 +260,7 @@ extension NodeHost {
     }
 
     private func json(_ peer: NodeStatus.Peer) -> JSONValue {
-        let offset = self.peerClocks.offset(of: peer.node, now: Instant(nanoseconds: self.loop.now))
+        let offset = self.peerClocks.offset(of: peer.node, now: self.now)
         return [
             "node": self.name(peer.node), "connected": .bool(peer.isConnected),
             "clockOffsetNs": offset.map { .integer($0) } ?? .null,
@@ -261,8 +271,8 @@ extension NodeHost {
     private func json(_ table: NodeStatus.Table) -> JSONValue {
         var json: JSONValue = [
             "name": .string(table.name), "status": .string(table.status),
-            "replicas": .array(table.replicas.map { .string(self.topology.region($0).name) }),
-            "waitsFor": .array(table.awaited.map { .string(self.topology.region($0).name) }),
+            "replicas": self.names(table.replicas),
+            "waitsFor": self.names(table.awaited),
             "partitions": .array(
                 table.partitions.enumerated().map { self.json($0.element, place: $0.offset + 1) }
             ),
@@ -285,7 +295,7 @@ extension NodeHost {
             "commit": .integer(partition.commit), "applied": .integer(partition.applied),
             "items": .integer(partition.items), "bytes": .integer(partition.bytes),
             "tombstones": .integer(partition.tombstones),
-            "members": .array(partition.members.map { .string(self.topology.node($0.node).name) }),
+            "members": .array(partition.members.map { self.name($0.node) }),
         ]
     }
 
@@ -293,7 +303,13 @@ extension NodeHost {
         node.map { .string(self.topology.node($0).name) } ?? .null
     }
 
-    static func fraction(_ partsPerMillion: UInt32) -> String {
+    func name(ofRegion region: RegionID?) -> JSONValue {
+        region.map { .string(self.topology.region($0).name) } ?? .null
+    }
+
+    func names(_ regions: [RegionID]) -> JSONValue { .array(regions.map(self.name(ofRegion:))) }
+
+    private static func fraction(_ partsPerMillion: UInt32) -> String {
         let digits = String(partsPerMillion + 10_000_000).dropFirst(2)
         return partsPerMillion >= 1_000_000 ? "1" : "0.\(digits)"
     }
@@ -309,9 +325,14 @@ extension NodeHost {
         self.front.answer(request.id, status: status, .json, body.serialized())
     }
 
-    /// The value of one parameter of a query string, with %XX decoded.
-    static func parameter(_ name: String, of query: String) -> String? {
-        for pair in query.split(separator: "&") {
+}
+
+extension ClientFront.ControlRequest {
+    func number(_ name: String) -> UInt64? { self.parameter(name).flatMap { UInt64($0) } }
+
+    /// The value of one parameter of the query, with %XX decoded.
+    func parameter(_ name: String) -> String? {
+        for pair in self.query.split(separator: "&") {
             let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard parts.count == 2, parts[0] == name else { continue }
             return PercentCoding.decoded(Array(parts[1].utf8)[...])

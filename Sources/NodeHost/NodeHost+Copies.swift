@@ -15,8 +15,8 @@ extension NodeHost {
     /// - `losing=NODE,…&alive=NODE:INCARNATION,…` adds the groups led here that would be lost with
     ///   these disks, when no other nodes answer than those that are alive;
     /// - `groups=ID,…` adds what is known here of these groups.
-    func tellCopies(_ request: ClientFront.ControlRequest) {
-        let now = Instant(nanoseconds: self.loop.now)
+    func copies(_ request: ClientFront.ControlRequest) -> JSONValue {
+        let now = self.now
         let led = self.turns.node.groupCopies(now: now)
         var answer: JSONValue = [
             "incarnation": .integer(self.turns.node.incarnation),
@@ -25,9 +25,9 @@ extension NodeHost {
             "led": .array(led.map { .integer($0.id.number) }),
             "refills": .array(self.turns.node.refills(led).map(self.json)),
         ]
-        if let losing = Self.parameter("losing", of: request.query) {
+        if let losing = request.parameter("losing") {
             let nodes = losing.split(separator: ",").compactMap(self.id)
-            let alive = Self.parameter("alive", of: request.query) ?? ""
+            let alive = request.parameter("alive") ?? ""
             let lives = alive.split(separator: ",").compactMap(self.replica)
             let endangered = led.map { $0.corrected(by: lives) }.filter {
                 !$0.survives(losing: nodes)
@@ -39,13 +39,13 @@ extension NodeHost {
                 ),
             ]
         }
-        if let groups = Self.parameter("groups", of: request.query) {
+        if let groups = request.parameter("groups") {
             let ids = groups.split(separator: ",").compactMap { UInt64($0).map(PartitionID.init) }
             answer["accounts"] = .array(
                 ids.compactMap { self.turns.node.account(of: $0, now: now) }.map(self.json)
             )
         }
-        self.reply(request, answer)
+        return answer
     }
 
     private func id(_ name: Substring) -> NodeID? { self.topology.node(named: String(name))?.id }

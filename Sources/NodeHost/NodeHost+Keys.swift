@@ -1,3 +1,4 @@
+import EventLoop
 import Glibc
 import HTTP
 import KeyService
@@ -21,23 +22,12 @@ extension NodeHost {
         return true
     }
 
-    func readKeys(_ request: ClientFront.ControlRequest) {
-        guard self.readKeys() else { return self.refuse(request, 500, "cannot read the keys") }
-        self.reply(request, ["ok": true])
-    }
-
     /// It is found beside the charter: an option would be one that earlier binaries refuse.
     private var savedKeys: JSONValue? {
         guard let charter = self.options.charter else { return [:] }
         let folder = charter.lastIndex(of: "/").map { charter[...$0] } ?? ""
-        guard let file = fopen("\(folder)services/\(RegionKeys.shelfName).json", "re") else {
+        guard let bytes = fileBytes("\(folder)services/\(RegionKeys.shelfName).json") else {
             return errno == ENOENT ? [:] : nil
-        }
-        defer { fclose(file) }
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 16_384)
-        while case let count = fread(&chunk, 1, 16_384, file), count > 0 {
-            bytes += chunk[..<count]
         }
         return try? JSONValue(parsing: bytes)
     }

@@ -12,11 +12,8 @@ import Topology
 extension NodeHost {
     /// `?table=T` for one table; with `&key=K` each of its indexes too tells where that key lies.
     func partitions(_ request: ClientFront.ControlRequest) -> JSONValue {
-        let reports = self.turns.node.cutReports(
-            of: Self.parameter("table", of: request.query),
-            now: Instant(nanoseconds: self.loop.now)
-        )
-        let key = Self.parameter("key", of: request.query)
+        let reports = self.turns.node.cutReports(of: request.parameter("table"), now: self.now)
+        let key = request.parameter("key")
         let limits = self.turns.node.settings.splits ?? SplitLimits()
         return [
             "catalogVersion": .integer(self.turns.node.catalogVersion),
@@ -38,16 +35,15 @@ extension NodeHost {
     }
 
     /// `{"partition": N}`: its leader looks for the middle of its bytes.
-    func survey(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
+    func survey(_ body: JSONValue) throws(ControlFault) {
         guard let partition = body["partition"]?.uint64 else {
-            return self.refuse(request, 400, "'partition' is missing")
+            throw ControlFault(400, "'partition' is missing")
         }
         self.take(.survey(PartitionID(partition)))
-        self.reply(request, ["ok": true])
     }
 
     /// `{"parents": [N], "at": HEX}` proposes a split, `{"parents": [N, M]}` a merge.
-    func reshape(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
+    func reshape(_ body: JSONValue) throws(ControlFault) {
         let parents = (body["parents"]?.array ?? []).compactMap(\.uint64).map(PartitionID.init)
         let at = body["at"]?.string.flatMap(Self.boundary)
         let reshaping: Reshaping
@@ -56,24 +52,20 @@ extension NodeHost {
         } else if parents.count == 2 {
             reshaping = .merge(parents[0], parents[1])
         } else {
-            return self.refuse(request, 400, "needed are two 'parents', or one and a place 'at'")
+            throw ControlFault(400, "needed are two 'parents', or one and a place 'at'")
         }
         guard self.turns.node.catalogLeader == self.member.id else {
-            return self.refuse(request, 503, "this node does not lead the catalog")
+            throw ControlFault(503, "this node does not lead the catalog")
         }
         if let refusal = self.turns.node.refusal(of: reshaping) {
-            return self.refuse(request, 409, refusal.rawValue)
+            throw ControlFault(409, refusal.rawValue)
         }
         self.take(.reshape(reshaping))
-        self.reply(request, ["ok": true])
     }
 
     /// `from` and `to` in hexadecimal; `to` is null at the end of the table.
     static func span(_ range: KeyRange) -> JSONValue {
-        [
-            "from": Self.place(range.start),
-            "to": range.end.map(Self.place) ?? .null,
-        ]
+        ["from": Self.place(range.start), "to": range.end.map(Self.place) ?? .null]
     }
 
     private func json(_ report: CutReport, key: String?) -> JSONValue {
@@ -108,14 +100,14 @@ extension NodeHost {
         json["id"] = .integer(partition.id.number)
         json["nodes"] = .array(partition.replicas.map { self.name($0.node) })
         guard let hot = self.turns.node.hot(partition.id) else { return json }
-        json["hotForNs"] = .integer(Instant(nanoseconds: self.loop.now).since(hot.since))
+        json["hotForNs"] = .integer(self.now.since(hot.since))
         json["obstacle"] = hot.obstacle.map { .string($0.rawValue) } ?? .null
         return json
     }
 
     static func json(_ succession: Succession, _ notation: KeyNotation) -> JSONValue {
         var json = Self.span(succession.range, notation)
-        json["kind"] = succession.parents.count == 1 ? "split" : "merge"
+        json["kind"] = succession.isMerge ? "merge" : "split"
         json["parents"] = .array(succession.parents.map { .integer($0.number) })
         json["heirs"] = .array(succession.heirs.map { .integer($0.number) })
         json["at"] = Self.place(succession.boundary)

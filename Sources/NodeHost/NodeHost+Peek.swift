@@ -15,15 +15,15 @@ extension NodeHost {
     private static let peekedBytesMax = 16 << 10
 
     /// Answers `{"items": [{"table", "key", "stamp"}]}` with null for each that is not led here.
-    func peek(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
+    func peek(_ body: JSONValue) throws(ControlFault) -> JSONValue {
         guard let asked = body["items"]?.array, asked.count <= Self.peekedMax else {
-            return self.refuse(request, 400, "'items' must be a list of up to \(Self.peekedMax)")
+            throw ControlFault(400, "'items' must be a list of up to \(Self.peekedMax)")
         }
-        self.reply(request, ["items": .array(asked.map { self.peek(at: $0) })])
+        return ["items": .array(asked.map { self.peek(at: $0) })]
     }
 
     private func peek(at asked: JSONValue) -> JSONValue {
-        let now = Instant(nanoseconds: self.loop.now)
+        let now = self.now
         guard let table = asked["table"]?.string,
             let key = try? ItemJSON.read(asked["key"]?.serialized() ?? []),
             let led = self.turns.node.peek(at: key, of: table, now: now)
@@ -31,7 +31,7 @@ extension NodeHost {
         guard let record = led else { return ["item": .null] }
         let stamp = JSONValue.string("\(record.stamp.time).\(record.stamp.region.rank)")
         var told: JSONValue = [
-            "stamp": stamp, "region": .string(self.topology.region(record.stamp.region).name),
+            "stamp": stamp, "region": self.name(ofRegion: record.stamp.region),
         ]
         if stamp != asked["stamp"], record.size <= Self.peekedBytesMax {
             told["item"] = record.item.map(Self.json) ?? .null

@@ -8,14 +8,14 @@ import Service
 import Tables
 import Topology
 
-/// Lag, conflicts and digests as JSON.
+/// Lag and digests as JSON.
 extension NodeHost {
     /// Windows of lag that are reported, in seconds.
     static let lagWindows = [10, 60]
 
     func lag() -> JSONValue {
-        let now = Instant(nanoseconds: self.loop.now)
-        let own = self.topology.region(self.member.region).name
+        let now = self.now
+        let own = self.region.name
         var inbound: [JSONValue] = []
         for seconds in Self.lagWindows {
             for lag in self.turns.node.inboundLag(lastSeconds: seconds, now: now) {
@@ -28,7 +28,7 @@ extension NodeHost {
         let outbound = self.turns.node.outboundLag(now: now).map { lag -> JSONValue in
             [
                 "table": .string(lag.table), "source": .string(own),
-                "destination": .string(self.topology.region(lag.destination).name),
+                "destination": self.name(ofRegion: lag.destination),
                 "backlogChanges": .integer(lag.backlogChanges),
                 "backlogBytes": .integer(lag.backlogBytes),
                 "watermarkAgeUs": .integer(lag.watermarkAge / 1_000),
@@ -65,7 +65,7 @@ extension NodeHost {
 
     /// The way from tables to their global indexes, in the form of the way between regions.
     private func indexLag(_ now: Instant) -> JSONValue {
-        let own = self.topology.region(self.member.region).name
+        let own = self.region.name
         var inbound: [JSONValue] = []
         var outbound: [JSONValue] = []
         for seconds in Self.lagWindows {
@@ -84,37 +84,31 @@ extension NodeHost {
         return ["inbound": .array(inbound), "outbound": .array(outbound)]
     }
 
-    func digest(_ request: ClientFront.ControlRequest) {
-        guard let table = Self.parameter("table", of: request.query) else {
-            return self.refuse(request, 400, "the query must name a table: ?table=T")
+    func digest(_ request: ClientFront.ControlRequest) throws(ControlFault) -> JSONValue {
+        guard let table = request.parameter("table") else {
+            throw ControlFault(400, "the query must name a table: ?table=T")
         }
-        guard let partition = Self.parameter("partition", of: request.query).flatMap({ UInt64($0) })
-        else {
-            let now = Instant(nanoseconds: self.loop.now)
+        guard let partition = request.number("partition") else {
+            let now = self.now
             guard let digests = self.turns.node.digests(of: table, now: now) else {
-                return self.refuse(request, 404, "no table '\(table)' in this region")
+                throw ControlFault(404, "no table '\(table)' in this region")
             }
-            return self.reply(request, ["partitions": .array(digests.map(self.json))])
+            return ["partitions": .array(digests.map(self.json))]
         }
-        let ends = ["from", "to"].map { name in
-            Self.parameter(name, of: request.query).flatMap(Self.boundary)
-        }
+        let ends = ["from", "to"].map { request.parameter($0).flatMap(Self.boundary) }
         guard let keys = ends[0].flatMap({ KeyRange(start: $0, end: ends[1]) }) else {
-            return self.refuse(request, 400, "the query must name keys: &from=HEX&to=HEX")
+            throw ControlFault(400, "the query must name keys: &from=HEX&to=HEX")
         }
+        let slice: (keys: [DigestKey], next: KeyBoundary?)?
         do throws(StoreError) {
-            guard let slice = try self.turns.node.digestKeys(keys, of: PartitionID(partition))
-            else { return self.refuse(request, 404, "no partition with these keys is led here") }
-            self.reply(
-                request,
-                [
-                    "keys": .array(slice.keys.map(self.json)),
-                    "next": slice.next.map(Self.place) ?? .null,
-                ]
-            )
+            slice = try self.turns.node.digestKeys(keys, of: PartitionID(partition))
         } catch {
-            self.refuse(request, 500, error.message)
+            throw ControlFault(500, error.message)
         }
+        guard let slice else { throw ControlFault(404, "no partition with these keys is led here") }
+        return [
+            "keys": .array(slice.keys.map(self.json)), "next": slice.next.map(Self.place) ?? .null,
+        ]
     }
 
     private func json(_ digest: PartitionDigest) -> JSONValue {
@@ -132,7 +126,7 @@ extension NodeHost {
         [
             "key": Self.json(key.key), "time": .integer(key.stamp.time),
             "rank": .integer(key.stamp.region.rank),
-            "region": .string(self.topology.region(key.stamp.region).name),
+            "region": self.name(ofRegion: key.stamp.region),
             "deleted": .bool(key.isDeleted), "hash": .string(Self.hex(key.hash)),
         ]
     }

@@ -8,8 +8,8 @@ import Primitives
 /// How far the replicas of the region are from where its ring wants them, as this node knows.
 extension NodeHost {
     /// Answers `GET /_atoll/ring`; `groups=all` adds where each group lies.
-    func tellRing(_ request: ClientFront.ControlRequest) {
-        let now = Instant(nanoseconds: self.loop.now)
+    func ring(_ request: ClientFront.ControlRequest) -> JSONValue {
+        let now = self.now
         let ring = self.turns.node.ringStatus(now: now)
         var answer: JSONValue = [
             "pid": .integer(getpid()), "adoptedVersion": .integer(ring.adoptedVersion),
@@ -23,7 +23,7 @@ extension NodeHost {
             "waitsFor": .array(ring.waitsFor.map(self.name)),
             "members": .array(ring.members.map(Self.json)),
         ]
-        if Self.parameter("groups", of: request.query) != nil {
+        if request.parameter("groups") != nil {
             answer["groups"] = .array(
                 self.turns.node.placedGroups.map { group in
                     [
@@ -33,7 +33,7 @@ extension NodeHost {
                 }
             )
         }
-        self.reply(request, answer)
+        return answer
     }
 
     private static func json(_ member: RingStatus.Member) -> JSONValue {

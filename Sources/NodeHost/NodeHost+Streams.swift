@@ -9,7 +9,7 @@ import Topology
 /// The streams of the region, as far as this node leads their partitions.
 extension NodeHost {
     func streams() -> JSONValue {
-        let reports = self.turns.node.streamReports(now: Instant(nanoseconds: self.loop.now))
+        let reports = self.turns.node.streamReports(now: self.now)
         return [
             "catalogVersion": .integer(self.turns.node.catalogVersion),
             "streams": .array(reports.map(Self.json)),
@@ -17,17 +17,16 @@ extension NodeHost {
     }
 
     /// `{"roll": [[partition, entry], …]}`: open shards, by the entries that opened them.
-    func rollShards(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
+    func rollShards(_ body: JSONValue) throws(ControlFault) {
         let shards = (body["roll"]?.array ?? []).compactMap { shard -> OpenShard? in
             let numbers = (shard.array ?? []).compactMap(\.uint64)
             guard numbers.count == 2 else { return nil }
             return OpenShard(PartitionID(numbers[0]), start: numbers[1])
         }
         guard !shards.isEmpty else {
-            return self.refuse(request, 400, "'roll' names no shard as [partition, entry]")
+            throw ControlFault(400, "'roll' names no shard as [partition, entry]")
         }
         self.take(.rollShards(shards))
-        self.reply(request, ["ok": true])
     }
 
     private static func json(_ report: StreamReport) -> JSONValue {

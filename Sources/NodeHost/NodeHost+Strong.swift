@@ -8,27 +8,20 @@ import Topology
 /// Strong tables: how they stand, and when there can be none.
 extension NodeHost {
     func json(_ report: StrongReport) -> JSONValue {
-        let name = { (region: RegionID?) -> JSONValue in
-            region.map { .string(self.topology.region($0).name) } ?? .null
-        }
         let logs = report.logs.map { log -> JSONValue in
             guard let log else { return .null }
             guard case .shared(let log) = log else { return ["over": true] }
             return [
-                "leader": name(log.leader), "term": .integer(log.term),
+                "leader": self.name(ofRegion: log.leader), "term": .integer(log.term),
                 "commit": .integer(log.commit), "applied": .integer(log.applied),
                 "heard": self.names(log.heard), "level": .bool(log.isLevel),
             ]
         }
         return [
             "name": .string(report.name), "voters": self.names(report.voters),
-            "witness": name(report.witness), "gone": self.names(report.gone),
+            "witness": self.name(ofRegion: report.witness), "gone": self.names(report.gone),
             "leaving": self.names(report.leaving), "logs": .array(logs),
         ]
-    }
-
-    func names(_ regions: [RegionID]) -> JSONValue {
-        .array(regions.map { .string(self.topology.region($0).name) })
     }
 
     /// Why a table cannot be made strong, or dissolved, yet: a node could not read of it.
@@ -42,9 +35,14 @@ extension NodeHost {
             request.isStrong
             ? (Formats.strongTables, "has no strong tables")
             : (Formats.survivors, "cannot dissolve strong tables safely")
-        let older = self.topology.presentNodes.first { node in
-            self.network.format(with: node.id).map { $0 < format } == true
-        }
+        return self.refusal(below: format, lack, among: self.topology.presentNodes)
+    }
+
+    /// Names the first of some nodes that has agreed on an earlier format, and what it lacks.
+    func refusal(below format: UInt16, _ lack: String, among nodes: [Topology.Node])
+        -> ServiceError?
+    {
+        let older = nodes.first { self.network.format(with: $0.id) ?? format < format }
         return older.map {
             .validation(
                 "Node \($0.name) runs an Atoll that \(lack); finish with: atoll cluster upgrade"

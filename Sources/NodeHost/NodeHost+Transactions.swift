@@ -9,10 +9,10 @@ import Topology
 /// What the node knows of transactions, as JSON.
 extension NodeHost {
     func transactions() -> JSONValue {
-        let report = self.turns.node.transactionReport(now: Instant(nanoseconds: self.loop.now))
+        let report = self.turns.node.transactionReport(now: self.now)
         let startedAt = SkewedClock.exactZero(origin: self.loop.origin) &+ self.startedAt
         return [
-            "region": .string(self.topology.region(self.member.region).name),
+            "region": .string(self.region.name),
             "startedAtNs": .integer(startedAt),
             "completeSinceNs": .integer(max(startedAt, report.completeSince)),
             "tables": .array(
@@ -46,7 +46,7 @@ extension NodeHost {
         return [
             "id": .string(entry.transaction.id.text),
             "beganNs": .integer(began ?? entry.transaction.id.time),
-            "source": .string(self.topology.region(entry.source).name),
+            "source": self.name(ofRegion: entry.source),
             "writes": .integer(entry.transaction.writes), "count": .integer(entry.count),
             "firstNs": entry.first.map { .integer($0.nanoseconds) } ?? .null,
             "lastNs": entry.last.map { .integer($0.nanoseconds) } ?? .null,

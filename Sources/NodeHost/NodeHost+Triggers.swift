@@ -9,7 +9,7 @@ import Topology
 extension NodeHost {
     func triggers() -> JSONValue {
         var json = self.triggerStanding
-        json["region"] = .string(self.topology.region(self.member.region).name)
+        json["region"] = .string(self.region.name)
         json["catalogVersion"] = .integer(self.turns.node.catalogVersion)
         json["calls"] = .array(self.turns.node.triggerJournal.entries.map(self.json))
         return json
@@ -31,11 +31,7 @@ extension NodeHost {
                     ]
                 }
             ),
-            "readers": .array(
-                self.turns.node.triggerReports(now: Instant(nanoseconds: self.loop.now)).map(
-                    self.json
-                )
-            ),
+            "readers": .array(self.turns.node.triggerReports(now: self.now).map(self.json)),
         ]
     }
 

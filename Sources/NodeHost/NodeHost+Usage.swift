@@ -9,13 +9,12 @@ import Topology
 extension NodeHost {
     /// `?boot=B&through=N` says which pages have arrived; `&keys=1` ends the count of keys too.
     func tellUsage(_ request: ClientFront.ControlRequest) {
-        let number = { Self.parameter($0, of: request.query).flatMap { UInt64($0) } }
-        if number("boot") == self.startedAt {
-            self.usagePages.drop(through: number("through") ?? 0)
+        if request.number("boot") == self.startedAt {
+            self.usagePages.drop(through: request.number("through") ?? 0)
         }
         if self.usagePages.hasRoom {
             self.usagePages.add(
-                self.turns.node.takeUsage(withKeys: number("keys") == 1),
+                self.turns.node.takeUsage(withKeys: request.number("keys") == 1),
                 self.front.takeRequests(),
                 regionName: { self.topology.region($0).name },
                 tableName: { self.turns.node.tableName(of: $0) }
@@ -25,7 +24,7 @@ extension NodeHost {
         writer.beginObject()
         writer.member("boot", self.startedAt)
         writer.member("catalogVersion", self.turns.node.catalogVersion)
-        let shares = self.turns.node.backfillShares(now: Instant(nanoseconds: self.loop.now))
+        let shares = self.turns.node.backfillShares(now: self.now)
         writer.objects("backfills", shares) { writer, share in
             writer.member("table", share.table)
             writer.member("index", share.index)

@@ -30,15 +30,15 @@ extension NodeHost {
     /// nothing.
     ///
     /// The answer tells how many groups this one leads still.
-    func relieve(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
+    func relieve(_ body: JSONValue) throws(ControlFault) -> JSONValue {
         guard let node = self.topology.node(named: body["node"]?.string ?? ""),
             let span = body["ms"]?.uint64, span <= Self.reliefMillisecondsMax
         else {
             let form = "the body must be {\"node\", \"ms\"}, for ten minutes at most"
-            return self.refuse(request, 400, form)
+            throw ControlFault(400, form)
         }
-        let until = Instant(nanoseconds: self.loop.now) + .milliseconds(span)
+        let until = self.now + .milliseconds(span)
         self.take(.relieve(node.id, until: until))
-        self.reply(request, ["leading": .integer(self.turns.node.transferableCount)])
+        return ["leading": .integer(self.turns.node.transferableCount)]
     }
 }

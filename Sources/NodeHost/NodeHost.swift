@@ -239,13 +239,11 @@ public final class NodeHost {
             loop: self.loop,
             seed: processSeed() ^ UInt64(self.member.id.index),
             endpoint: ServiceEndpoint(
-                region: self.topology.region(self.member.region).name,
-                address: "127.0.0.1:\(self.port(self.topology.region(self.member.region).port))"
+                region: self.region.name,
+                address: "127.0.0.1:\(self.port(self.region.port))"
             ),
             bytesRead: { [unowned self] in self.disk.bytesRead },
-            hearing: { [unowned self] in
-                self.turns.node.hearing(now: Instant(nanoseconds: self.loop.now))
-            },
+            hearing: { [unowned self] in self.turns.node.hearing(now: self.now) },
             onOperation: { [unowned self] operation, id in
                 guard let refusal = self.refusal(of: operation) else {
                     return self.take(.operation(operation, .client(id)))
@@ -262,16 +260,14 @@ public final class NodeHost {
             kinesis: self.topology.tables.kinesisPort,
             directory: self.options.functions,
             environment: { [unowned self] in self.functionEnvironment },
-            mayBegin: { [unowned self] call in
-                self.turns.mayBegin(call: call, now: Instant(nanoseconds: self.loop.now))
-            },
+            mayBegin: { [unowned self] call in self.turns.mayBegin(call: call, now: self.now) },
             answered: { [unowned self] call, answer in self.take(.answered(call, answer)) }
         )
     }
 
     /// Made anew for each call: keys change while a node runs.
     private var functionEnvironment: [String] {
-        let region = self.topology.region(self.member.region)
+        let region = self.region
         // The folder of functions lies in the cluster's directory.
         let directory = (self.options.functions ?? "") + "/.."
         let door = Admittance(self.topology.security, directory: directory, read: fileBytes)
@@ -313,6 +309,10 @@ public final class NodeHost {
         )
     }
 
+    private func settings(incarnation: UInt32) -> NodeSettings {
+        NodeSettings(self.options, self.charter, self.topology, self.member, incarnation)
+    }
+
     private var peerPorts: [UInt16] {
         self.topology.nodes.map { $0.isGone ? 0 : self.port($0.peerPort) }
     }
@@ -331,11 +331,7 @@ public final class NodeHost {
         self.layout = self.charter.layout
         let incarnation = self.turns.node.incarnation
         self.take(.layout(self.layout))
-        self.take(
-            .settings(
-                NodeSettings(self.options, self.charter, self.topology, self.member, incarnation)
-            )
-        )
+        self.take(.settings(self.settings(incarnation: incarnation)))
         self.readKeys()
         self.peerLanes.grow(to: self.topology.nodes.count)
         self.network.follow(
@@ -345,6 +341,10 @@ public final class NodeHost {
         )
     }
 
+    var now: Instant { Instant(nanoseconds: self.loop.now) }
+
+    var region: Topology.Region { self.topology.region(self.member.region) }
+
     func port(_ base: UInt16) -> UInt16 { UInt16(clamping: Int(base) + self.options.portOffset) }
 
     // MARK: Events
@@ -352,7 +352,7 @@ public final class NodeHost {
     /// Passes one event to the core, with clocks read now: after the bytes that caused it were
     /// read, so that a pause of the process between reading and answering cannot make a lease
     /// look alive.
-    func take(_ event: Event) { self.take(event, now: Instant(nanoseconds: self.loop.now)) }
+    func take(_ event: Event) { self.take(event, now: self.now) }
 
     private func take(_ event: Event, now: Instant) {
         self.tracer?.take(event, at: now.nanoseconds)
@@ -381,7 +381,7 @@ public final class NodeHost {
         let origin = Origin.peer(sender, call: call)
         do throws(ServiceError) {
             let operation = try Service.Operation(handedOver: request)
-            self.takeInTurn(.operation(operation, origin), now: Instant(nanoseconds: self.loop.now))
+            self.takeInTurn(.operation(operation, origin), now: self.now)
         } catch {
             self.turns.add(.answer(origin, .failure(error)))
         }
@@ -445,7 +445,7 @@ public final class NodeHost {
         }
         var effects: [Effect] = []
         swap(&effects, &self.effects)
-        let sentAt = Instant(nanoseconds: self.loop.now)
+        let sentAt = self.now
         self.turns.committed(now: sentAt, into: &effects)
         self.tracer?.turnEnded(effects, &self.turns.node, at: sentAt.nanoseconds)
         for effect in effects { self.perform(effect, sentAt) }
@@ -476,7 +476,8 @@ public final class NodeHost {
             // Peers take this node for lost until it can keep its promises again.
             self.network.suspend()
         }
-        self.loop.timer(afterNanoseconds: Self.stallRetry) { [unowned self] in self.retryStalled()
+        self.loop.timer(afterNanoseconds: Self.stallRetry) { [unowned self] in
+            self.retryStalled()
         }
         for id in self.turns.commitFailed() { self.front.answer(id, .failure(.internalServer)) }
         guard self.stalledSince == nil else { return }
@@ -525,8 +526,9 @@ public final class NodeHost {
         case .adoptIncarnation(let incarnation):
             self.adopt(incarnation)
         case .complaint(let text): log(text)
-        case .probed(let node, let id, let sentAt, let arrivedAt, let returnedAt):
-            self.probeReturned(node, id, sentAt, arrivedAt, returnedAt)
+        case .probed(_, let id, let sentAt, let arrivedAt, let returnedAt):
+            let oneWay = arrivedAt.since(sentAt)
+            self.probeReturned(id, roundTrip: returnedAt.since(sentAt), oneWay: oneWay)
         }
     }
 
@@ -542,20 +544,8 @@ public final class NodeHost {
                 lastStart: self.options.lastStart
             )
             try disk.raise(to: self.disk.formats.written)
-            let settings = NodeSettings(
-                self.options,
-                self.charter,
-                self.topology,
-                self.member,
-                incarnation
-            )
-            self.turns.replace(
-                try Node(
-                    settings: settings,
-                    storage: disk.storage,
-                    now: Instant(nanoseconds: self.loop.now)
-                )
-            )
+            let settings = self.settings(incarnation: incarnation)
+            self.turns.replace(try Node(settings: settings, storage: disk.storage, now: self.now))
             self.disk = disk
         } catch {
             log("cannot begin incarnation \(incarnation)")

@@ -130,9 +130,7 @@ public final class PeerNetwork {
         ) { [unowned self] in
             for stream in self.incoming { stream.rest() }
         }
-        for index in self.ports.indices where index != Int(self.selfID.index) {
-            self.dial(NodeID(UInt16(index)))
-        }
+        self.dialAll()
     }
 
     /// Dials the nodes that have joined, and ends the streams of those that are gone.
@@ -197,6 +195,12 @@ public final class PeerNetwork {
             message = message.withoutItems(of: self.selfID)
         }
         stream.write { FrameFormat.append(message, sentAt: sentAt, to: &$0) }
+    }
+
+    private func dialAll() {
+        for index in self.ports.indices where index != Int(self.selfID.index) {
+            self.dial(NodeID(UInt16(index)))
+        }
     }
 
     private func dial(_ node: NodeID) {
@@ -424,9 +428,7 @@ public final class PeerNetwork {
 
     func resume() {
         self.isSuspended = false
-        for index in self.ports.indices where index != Int(self.selfID.index) {
-            self.dial(NodeID(UInt16(index)))
-        }
+        self.dialAll()
     }
 
     // MARK: Faults

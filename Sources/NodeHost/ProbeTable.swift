@@ -54,10 +54,14 @@ struct ProbeTable {
 extension NodeHost {
     static let probePauseMilliseconds: UInt64 = 5
 
-    func probe(_ request: ClientFront.ControlRequest, _ body: JSONValue) {
-        guard let other = self.topology.node(named: body["to"]?.string ?? ""),
-            other.id != self.member.id
-        else { return self.refuse(request, 400, "'to' must name another node") }
+    func otherNode(named name: JSONValue?) throws(ControlFault) -> Topology.Node {
+        guard let other = self.topology.node(named: name?.string ?? ""), other.id != self.member.id
+        else { throw ControlFault(400, "'to' must name another node") }
+        return other
+    }
+
+    func probe(_ request: ClientFront.ControlRequest, _ body: JSONValue) throws(ControlFault) {
+        let other = try self.otherNode(named: body["to"])
         let count = min(max(body["count"]?.int ?? 5, 1), ProbeTable.probesMax - 1)
         let patience = UInt64(min(max(body["timeoutMs"]?.int ?? 1_000, 10), 30_000))
         let run = self.probes.begin(.init(request: request, node: other.id, count: count))
@@ -74,18 +78,8 @@ extension NodeHost {
         }
     }
 
-    func probeReturned(
-        _ node: NodeID,
-        _ id: UInt64,
-        _ sentAt: Instant,
-        _ arrivedAt: Instant,
-        _ returnedAt: Instant
-    ) {
-        let run = self.probes.returned(
-            id,
-            roundTrip: returnedAt.since(sentAt),
-            oneWay: arrivedAt.since(sentAt)
-        )
+    func probeReturned(_ id: UInt64, roundTrip: Nanoseconds, oneWay: Nanoseconds) {
+        let run = self.probes.returned(id, roundTrip: roundTrip, oneWay: oneWay)
         if let run { self.answer(run) }
     }
 

@@ -15,11 +15,7 @@ extension NodeHost {
             on: self.loop,
             topology: { [unowned self] in self.topology },
             mark: { [unowned self] mark, node in
-                self.network.send(
-                    .trace(mark),
-                    to: node,
-                    sentAt: Instant(nanoseconds: self.loop.now)
-                )
+                self.network.send(.trace(mark), to: node, sentAt: self.now)
             }
         )
     }
