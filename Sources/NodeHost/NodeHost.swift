@@ -118,6 +118,8 @@ public final class NodeHost {
         self.isSynced = self.topology.durability == .disk
         self.wallClock = SkewedClock(member.clock)
         self.startedAt = self.loop.now
+        // A drift of the topology counts from the start.
+        self.wallClock.set(member.clock, monotonic: self.startedAt)
         self.probes = ProbeTable(startedAt: self.startedAt)
         self.secrets = try NodeKeys(options, self.topology)
         self.loop.hostBook = self.secrets.hosts
