@@ -555,6 +555,8 @@ public final class NodeHost {
             return self.loop.stop()
         }
         log("came back empty; now incarnation \(incarnation)")
+        // What the former core was told of them has gone with it.
+        self.readKeys()
         for other in self.topology.nodes where self.network.isConnected(to: other.id) {
             self.take(.connected(other.id))
         }
