@@ -21,7 +21,7 @@ let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))
 let offTheDataPath: Set = [
     "Protocols", "Monitoring", "FaultInjection", "Scaling", "Backups", "Pricing", "Topology",
     "Views", "DaxControl", "KeyService", "Audit", "Locksmith", "Manifests",
-    "Fleet", "Buckets", "Snapshots", "Terminal", "Shell", "Porter", "Laboratory",
+    "CommandKit", "Fleet", "Buckets", "Snapshots", "Terminal", "Shell", "Porter", "Laboratory",
 ]
 
 /// For what does little work each time: without Swift's own optimiser it is built in a third of
@@ -36,7 +36,7 @@ let plain =
 
 let cold: Set = [
     "FaultInjection", "Backups", "Pricing", "DaxControl", "Snapshots", "Terminal", "Shell",
-    "Locksmith", "KeyService", "Agent", "Manifests",
+    "Locksmith", "KeyService", "Agent", "Manifests", "Commands",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -243,47 +243,62 @@ let package = Package(
             ]
         ),
         module("Views", ["HTTP", "Primitives"], files: "Page"),
+        module("CommandKit", ["EventLoop", "HTTP", "Primitives", "Topology"]),
         module(
             "Fleet",
             [
-                "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views", "Ciphers",
+                "CommandKit", "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views",
+                "Ciphers",
                 "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
                 "Scaling", "FaultInjection", "Backups", "DaxControl", "KeyService", "Routing",
                 "TLS",
             ]
         ),
+        module(
+            "Commands",
+            [
+                "CommandKit", "Fleet", "EventLoop", "HTTP", "Primitives", "Protocols", "Routing",
+                "Topology",
+            ]
+        ),
 
         module(
             "Agent",
-            ["EventLoop", "Fleet", "HTTP", "KeyService", "Primitives", "TLS", "Topology"]
+            [
+                "EventLoop", "CommandKit", "Fleet", "HTTP", "KeyService", "Primitives", "TLS",
+                "Topology",
+            ]
         ),
-        module("Buckets", ["CCrypto", "Primitives", "EventLoop", "HTTP", "Fleet"]),
-        module("Snapshots", ["EventLoop", "HTTP", "Fleet", "Primitives", "Topology"]),
+        module("Buckets", ["CCrypto", "Primitives", "EventLoop", "HTTP", "CommandKit"]),
+        module(
+            "Snapshots",
+            ["EventLoop", "HTTP", "CommandKit", "Fleet", "Primitives", "Topology"]
+        ),
         module(
             "Jobs",
             [
                 "Primitives", "DataModel", "Tables", "Archive", "RocksStore", "EventLoop", "HTTP",
-                "Service", "Fleet", "Interchange", "Buckets", "Compression", "Ciphers",
+                "Service", "CommandKit", "Interchange", "Buckets", "Compression", "Ciphers",
             ]
         ),
         module(
             "Locksmith",
             [
-                "Access", "Audit", "Ciphers", "EventLoop", "Fleet", "HTTP", "Policies",
+                "Access", "Audit", "Ciphers", "EventLoop", "CommandKit", "HTTP", "Policies",
                 "Primitives", "Topology",
             ]
         ),
-        module("Manifests", ["Fleet", "Primitives", "Topology"]),
-        module("Terminal", ["EventLoop", "HTTP", "Views", "Fleet"]),
+        module("Manifests", ["CommandKit", "Primitives", "Topology"]),
+        module("Terminal", ["EventLoop", "HTTP", "Views", "CommandKit"]),
         module(
             "Shell",
-            ["CEdit", "EventLoop", "HTTP", "Fleet", "PartiQL", "Primitives", "Topology"]
+            ["CEdit", "EventLoop", "HTTP", "CommandKit", "PartiQL", "Primitives", "Topology"]
         ),
 
         module(
             "Porter",
             [
-                "CSQLite", "Buckets", "Compression", "DataModel", "EventLoop", "Fleet", "HTTP",
+                "CSQLite", "Buckets", "Compression", "DataModel", "EventLoop", "CommandKit", "HTTP",
                 "Interchange", "Primitives", "Service", "Topology",
             ]
         ),
@@ -292,20 +307,17 @@ let package = Package(
         module(
             "Laboratory",
             [
-                "Primitives", "History", "Checkers", "Measures", "Simulation", "EventLoop",
-                "HTTP", "Topology", "Fleet", "Service", "Views", "Protocols", "Monitoring",
-                "Pricing",
-                "Throttling", "Scaling", "FaultInjection", "Routing",
+                "Primitives", "History", "Checkers", "Measures", "Simulation", "EventLoop", "HTTP",
+                "Topology", "CommandKit", "Fleet", "Commands", "Service", "Views", "Protocols",
+                "Monitoring", "Pricing", "Throttling", "Scaling", "FaultInjection", "Routing",
             ],
             files: "Reports/Data"
         ),
         .executableTarget(
             name: "atoll",
             dependencies: [
-                "Snapshots", "Manifests",
-                "NodeHost", "Gateway", "Recorder", "Fleet", "Laboratory", "Terminal", "Shell",
-                "Porter",
-                "Topology", "Primitives",
+                "Snapshots", "Manifests", "NodeHost", "Gateway", "Recorder", "CommandKit", "Fleet",
+                "Commands", "Laboratory", "Terminal", "Shell", "Porter", "Topology", "Primitives",
                 "HTTP", "Tracing", "Jobs", "CacheHost", "Doorkeeper", "Locksmith", "Agent",
             ],
             exclude: ["README.md"],
@@ -397,7 +409,7 @@ let package = Package(
             ["HTTP", "NodeCore", "DataModel", "Primitives", "Replication", "Service"]
         ),
         tests("TidyTests", []),
-        tests("PorterTests", ["Porter", "DataModel", "Fleet", "HTTP"], fixtures: ["Dumps"]),
+        tests("PorterTests", ["Porter", "DataModel", "CommandKit", "HTTP"], fixtures: ["Dumps"]),
         tests("FaultInjectionTests", ["FaultInjection", "Protocols", "HTTP", "Primitives"]),
         tests("ViewsTests", ["Views", "HTTP"]),
         tests("TerminalTests", ["Terminal", "Views", "HTTP"], fixtures: ["Screens"]),
@@ -413,8 +425,8 @@ let package = Package(
         tests(
             "LaboratoryTests",
             [
-                "Laboratory", "Fleet", "Checkers", "History", "Measures", "Primitives",
-                "Simulation", "Topology", "Views", "HTTP", "Porter",
+                "Laboratory", "CommandKit", "Commands", "Checkers", "History", "Measures",
+                "Primitives", "Simulation", "Topology", "Views", "HTTP", "Porter",
             ]
         ),
         tests(
@@ -433,7 +445,10 @@ let package = Package(
         ),
         tests(
             "FleetTests",
-            ["TestSupport", "Fleet", "EventLoop", "Topology", "HTTP", "Primitives"]
+            [
+                "TestSupport", "CommandKit", "Fleet", "Commands", "EventLoop", "Topology", "HTTP",
+                "Primitives",
+            ]
         ),
     ]
 )
@@ -448,7 +463,7 @@ if Context.environment["ATOLL_FUZZ"] != nil {
     // Not at all where it is a tiny part, or where the target is only linked.
     let huge: Set = [
         "Fleet", "Laboratory", "Simulation", "Checkers", "Measures", "Views", "Pricing", "Backups",
-        "Porter", "EventLoop",
+        "Porter", "EventLoop", "CommandKit", "Commands",
     ]
     for target in package.targets where target.swiftSettings != nil {
         let name = target.name

@@ -1,5 +1,5 @@
+public import CommandKit
 import EventLoop
-public import Fleet
 import Glibc
 import TLS
 import Topology

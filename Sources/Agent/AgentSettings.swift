@@ -1,3 +1,4 @@
+import CommandKit
 import EventLoop
 import Fleet
 import Primitives
@@ -29,7 +30,7 @@ struct AgentSettings: Sendable {
         }
         self.text = text
         self.shape = AgentReport.shape(of: self.topology)
-        self.fileDigest = AgentReport.digest(text)
+        self.fileDigest = TopologyFiles.digest(text)
         self.node = try Self.node(command, self.topology)
         self.address = try Self.value("--listen", command, "0.0.0.0", ListenAddress.init)
         self.patience = try Self.value("--heal-after", command, "60s") { text in

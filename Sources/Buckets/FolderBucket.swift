@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Glibc
 
 /// A folder as a bucket: a key is the path of a file below it.

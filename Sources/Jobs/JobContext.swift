@@ -1,6 +1,6 @@
 import Ciphers
+import CommandKit
 import EventLoop
-import Fleet
 import Glibc
 import HTTP
 import Primitives

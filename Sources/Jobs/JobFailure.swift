@@ -1,5 +1,5 @@
 import Archive
-import Fleet
+import CommandKit
 import Primitives
 
 /// Why a job has ended without its result.

@@ -1,5 +1,5 @@
 import Checkers
-public import Fleet
+public import CommandKit
 import Glibc
 import HTTP
 import History

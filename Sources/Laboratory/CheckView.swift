@@ -1,5 +1,5 @@
 import Checkers
-import Fleet
+import CommandKit
 import HTTP
 import History
 

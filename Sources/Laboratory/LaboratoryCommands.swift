@@ -1,4 +1,4 @@
-public import Fleet
+public import CommandKit
 
 /// The commands that need no cluster: they judge histories, and make them.
 public enum LaboratoryCommands {

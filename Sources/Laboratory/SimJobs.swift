@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// Seeds shared out among child processes; their results printed in the order of the seeds.

@@ -1,5 +1,5 @@
+import CommandKit
 import EventLoop
-import Fleet
 import Glibc
 
 /// Another process of `atoll sim` or `atoll replay`, and the pipes to it.

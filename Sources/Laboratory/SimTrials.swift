@@ -1,5 +1,5 @@
 import Checkers
-import Fleet
+import CommandKit
 import Glibc
 import HTTP
 import Primitives

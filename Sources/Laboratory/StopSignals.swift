@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Glibc
 
 /// Holds back the signals that ask a process to end, so that it can finish what it is at.

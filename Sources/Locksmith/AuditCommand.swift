@@ -1,6 +1,6 @@
 import Audit
+import CommandKit
 import EventLoop
-import Fleet
 import HTTP
 import Primitives
 import Topology

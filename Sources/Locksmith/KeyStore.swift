@@ -1,5 +1,5 @@
 import Access
-import Fleet
+import CommandKit
 import Glibc
 import HTTP
 

@@ -1,6 +1,6 @@
 import Access
 import Ciphers
-import Fleet
+import CommandKit
 import HTTP
 import Policies
 import Primitives

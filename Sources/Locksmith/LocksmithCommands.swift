@@ -1,4 +1,4 @@
-public import Fleet
+public import CommandKit
 
 /// The commands that hand out keys, explain and suggest policies, and read the audit trail.
 public enum LocksmithCommands {

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Topology
 
 /// A cluster for Compose: a service a node, whose name is its host, and `atoll` attached to them.

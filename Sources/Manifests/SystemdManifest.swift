@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Topology
 
 /// A cluster for systemd on the topology's own hosts: a unit, and a script that works over ssh.

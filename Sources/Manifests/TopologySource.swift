@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Topology
 
 /// A topology with the text that it was read from.
@@ -7,7 +7,7 @@ struct TopologySource {
     let bytes: [UInt8]
 
     var text: String { String(decoding: self.bytes, as: UTF8.self) }
-    var digest: String { AgentReport.digest(self.bytes) }
+    var digest: String { TopologyFiles.digest(self.bytes) }
 }
 
 extension TopologySource {

@@ -1,4 +1,4 @@
-public import Fleet
+public import CommandKit
 import Glibc
 
 /// The commands that back tables up and bring them back, and carry items out and in.

@@ -1,4 +1,4 @@
-public import Fleet
+public import CommandKit
 import Glibc
 import PartiQL
 

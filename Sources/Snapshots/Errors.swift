@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 extension ClusterError {
     init(file error: FileError) { self.init(error.description, hint: "") }

@@ -1,4 +1,5 @@
-public import Fleet
+public import CommandKit
+import Fleet
 import Glibc
 import HTTP
 import Primitives

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Glibc
 
 /// A folder that is this process's own; what a killed one has left is deleted by the next.

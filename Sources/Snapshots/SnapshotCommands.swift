@@ -1,3 +1,4 @@
+public import CommandKit
 import EventLoop
 public import Fleet
 import Glibc

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Glibc
 
 /// One run of the program `tar` on an archive that zstd compresses.

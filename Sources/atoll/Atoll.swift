@@ -1,4 +1,6 @@
 import Agent
+import CommandKit
+import Commands
 import Fleet
 import Glibc
 import Jobs

@@ -1,5 +1,5 @@
 import CacheHost
-import Fleet
+import CommandKit
 
 /// `atoll dax-node`: one node of a cache, until it is told to stop.
 enum DaxNodeCommand {

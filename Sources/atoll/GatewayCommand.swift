@@ -1,3 +1,4 @@
+import CommandKit
 import Doorkeeper
 import EventLoop
 import Fleet

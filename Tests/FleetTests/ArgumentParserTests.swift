@@ -1,3 +1,5 @@
+import CommandKit
+import Commands
 import Fleet
 import Foundation
 import HTTP

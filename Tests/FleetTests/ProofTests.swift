@@ -1,3 +1,4 @@
+import CommandKit
 import Fleet
 import HTTP
 import Primitives

@@ -1,3 +1,5 @@
+import CommandKit
+import Commands
 import EventLoop
 import Fleet
 import Glibc

@@ -1,4 +1,4 @@
-import Fleet
+import Commands
 import Foundation
 import HTTP
 import Testing

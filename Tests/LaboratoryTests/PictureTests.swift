@@ -1,4 +1,5 @@
-import Fleet
+import CommandKit
+import Commands
 import HTTP
 import Laboratory
 import Porter

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Foundation
 import HTTP
 import Laboratory

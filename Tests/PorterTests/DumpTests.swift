@@ -1,5 +1,5 @@
+import CommandKit
 import DataModel
-import Fleet
 import Porter
 import Testing
 

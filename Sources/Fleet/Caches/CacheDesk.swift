@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 import Topology
 
@@ -24,7 +25,7 @@ import Topology
         }
         guard !reports.isEmpty else {
             let place = region.map { " in \($0)" } ?? ""
-            return .error(404, "there is no DAX\(place)", hint: CacheView.wayToOne)
+            return .error(404, "there is no DAX\(place)", hint: CacheReport.wayToOne)
         }
         if let table, let error = await self.unknown(table, reports) { return error }
         // A dead node comes back empty.

@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// How much the counters of caches have grown, although each begins anew with its process.

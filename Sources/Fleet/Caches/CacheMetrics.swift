@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// What `GET /metrics` tells of the clusters of DAX; counters begin with each node.

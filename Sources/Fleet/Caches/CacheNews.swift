@@ -1,3 +1,4 @@
+import CommandKit
 public import Views
 
 /// What is worth an event of one cache: another primary, and that it begins or ends to be stale.

@@ -1,31 +1,35 @@
+import CommandKit
 public import HTTP
 
 /// A cluster of DAX as `GET /v1/dax` tells it, and what its nodes have counted together.
 public struct CacheReport: Sendable {
     /// What nodes count for each table, since their start.
-    static let counters = [
+    public static let counters = [
         "itemHits", "itemMisses", "pageHits", "pageMisses", "passed", "writes", "savedHalfUnits",
     ]
+
+    public static let wayToOne =
+        "Put \"dax: {nodes: 3}\" into the topology, or start one that has it: atoll up cached"
 
     public let json: JSONValue
 
     public init(_ json: JSONValue) { self.json = json }
 
-    var name: String { self.json["name"]?.string ?? "" }
-    var region: String { self.json["region"]?.string ?? "" }
+    public var name: String { self.json["name"]?.string ?? "" }
+    public var region: String { self.json["region"]?.string ?? "" }
     /// Names are those of a region.
     var id: String { "\(self.region)/\(self.name)" }
     var primary: String? { self.json["primary"]?.string }
-    var nodes: [Node] { self.json.list("nodes").map { Node($0) } }
+    public var nodes: [Node] { self.json.list("nodes").map { Node($0) } }
 
-    struct Node {
-        let name: String
-        let port: UInt16
+    public struct Node {
+        public let name: String
+        public let port: UInt16
         let pid: Int?
         /// Nil when it does not answer.
-        let status: JSONValue?
+        public let status: JSONValue?
         /// Its role, or why it has none.
-        let state: String
+        public let state: String
 
         init(_ json: JSONValue) {
             self.name = json["name"]?.string ?? ""
@@ -38,9 +42,9 @@ public struct CacheReport: Sendable {
         var tables: [JSONValue] { self.status?.list("tables") ?? [] }
 
         /// With those of which it knows that there is none.
-        var items: UInt64? { self.status.map { $0.count("items") &+ $0.count("negative") } }
+        public var items: UInt64? { self.status.map { $0.count("items") &+ $0.count("negative") } }
 
-        func sum(_ counters: String...) -> UInt64 {
+        public func sum(_ counters: String...) -> UInt64 {
             self.tables.reduce(0) { sum, table in counters.reduce(sum) { $0 &+ table.count($1) } }
         }
     }

@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 
 /// Which of the items that a cache has used last are not what their tables hold now.

@@ -1,3 +1,4 @@
+public import CommandKit
 public import HTTP
 
 /// What one region has committed and another has not applied.

@@ -1,3 +1,5 @@
+import CommandKit
+
 /// The way of changes from one region to another.
 ///
 /// Each partition of the source counts its own changes, also when it is retired. They go to all

@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// What one node said of the changes that it holds.

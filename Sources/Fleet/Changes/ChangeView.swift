@@ -1,3 +1,4 @@
+public import CommandKit
 public import HTTP
 
 /// Plans and changes for people.
@@ -59,7 +60,7 @@ public struct ChangeView {
     }
 
     /// The lines of `atoll status`; none when no change is under way.
-    var status: String {
+    public var status: String {
         guard ["underWay", "proving"].contains(self.json["state"]?.string) else { return "" }
         return self.style.yellow("under way: ") + (self.json["title"]?.string ?? "")
             + "; \(self.progress)\n"

@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// Asks regions about tables at their nodes, past the faults of endpoints and the history.

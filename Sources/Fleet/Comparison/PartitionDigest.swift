@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// One partition of a table as its leader in one region digests it.

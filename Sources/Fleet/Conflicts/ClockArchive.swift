@@ -1,3 +1,4 @@
+public import CommandKit
 import Topology
 
 /// Keeps the log of wrong clocks, also for the next start: stamps outlive what gave them.

@@ -1,3 +1,4 @@
+public import CommandKit
 public import HTTP
 
 /// What the regions' ledgers hold together: reads them on, and keeps the numbers on disk, so that a

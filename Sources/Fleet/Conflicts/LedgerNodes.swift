@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 
 /// How the nodes are asked for the ledgers of conflicts.

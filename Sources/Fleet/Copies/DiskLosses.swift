@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 
 /// A partition, or a region's catalog, that would not outlive the loss of some disks.

@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 import Primitives
 
@@ -137,17 +138,5 @@ public struct LeaderlessGroups: Equatable, Sendable {
             "lost": .bool(self.isLost), "lostDisks": .array(self.lostDisks.map { .string($0) }),
             "text": .string(self.text), "hint": self.isLost ? .string(self.wayOut(renewal)) : .null,
         ]
-    }
-}
-
-/// Names in a sentence.
-enum NameList {
-    /// `a`, `a and b`, `a, b and 7 more`.
-    static func text(_ names: [String], max limit: Int) -> String {
-        guard names.count > 1 else { return names.first ?? "" }
-        guard names.count > limit else {
-            return names.dropLast().joined(separator: ", ") + " and " + names[names.count - 1]
-        }
-        return names.prefix(limit).joined(separator: ", ") + " and \(names.count - limit) more"
     }
 }

@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// The processes of one DAX cluster, and what they said at the latest look.

@@ -1,4 +1,4 @@
-import HTTP
+public import HTTP
 import Primitives
 public import Topology
 
@@ -71,7 +71,7 @@ public struct DaxPlan: Equatable, Sendable {
             + self.nodes.map { ($0.port, "node \($0.name)") }
     }
 
-    var json: JSONValue {
+    public var json: JSONValue {
         [
             "name": .string(self.name), "region": .string(self.region),
             "origin": .string(self.origin.rawValue), "port": .integer(self.port),
@@ -98,7 +98,7 @@ public struct DaxPlan: Equatable, Sendable {
 }
 
 extension DaxPlan.Node {
-    var json: JSONValue {
+    public var json: JSONValue {
         [
             "place": .integer(self.place), "name": .string(self.name), "zone": .string(self.zone),
             "port": .integer(self.port),

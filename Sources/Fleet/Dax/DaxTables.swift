@@ -1,12 +1,18 @@
-import HTTP
+public import CommandKit
+public import HTTP
 
 /// DAX clusters for people, from what `GET /v1/dax` tells of them.
-struct DaxTables {
+public struct DaxTables {
     let clusters: [JSONValue]
     let style: TextStyle
 
+    public init(clusters: [JSONValue], style: TextStyle) {
+        self.clusters = clusters
+        self.style = style
+    }
+
     /// For `atoll up` and `atoll topology show`; empty without clusters.
-    var endpoints: String {
+    public var endpoints: String {
         var table = ReportTable(
             indent: 2,
             headings: ["DAX", "for its clients", "for any SDK", "nodes"]
@@ -22,7 +28,7 @@ struct DaxTables {
     }
 
     /// For `atoll status`, with a line after it; empty without clusters.
-    var nodes: String {
+    public var nodes: String {
         var table = ReportTable(
             headings: ["DAX", "node", "state", "role", "pid", "port", "items", "up"],
             conceding: [.drop("up"), .drop("port"), .drop("pid")]

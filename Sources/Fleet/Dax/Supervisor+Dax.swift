@@ -1,3 +1,4 @@
+import CommandKit
 import Views
 
 /// What the keeper of DAX nodes is given of the cluster.

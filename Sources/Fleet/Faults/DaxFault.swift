@@ -1,3 +1,5 @@
+import CommandKit
+
 /// `kill`, `freeze` or `restart`, as `Kind` says, of nodes of one DAX cluster.
 ///
 /// A node that was killed comes back empty.

@@ -1,7 +1,8 @@
-import HTTP
+import CommandKit
+public import HTTP
 
 /// Disks that a fault erases, and what that would lose.
-struct DiskWipe: Sendable {
+public struct DiskWipe: Sendable {
     private let nodes: [Int]
     /// Erases them whatever is lost.
     private let isForced: Bool
@@ -55,7 +56,7 @@ struct DiskWipe: Sendable {
     private static let allowance = "as --force allows"
 
     /// Whether a fault's report tells of something that force has lost.
-    static func hasLost(_ fault: JSONValue) -> Bool {
+    public static func hasLost(_ fault: JSONValue) -> Bool {
         fault.list("measurements").contains { $0["expected"]?.string == self.allowance }
     }
 

@@ -1,3 +1,4 @@
+public import CommandKit
 import HTTP
 import Primitives
 import Topology

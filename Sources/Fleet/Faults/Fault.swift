@@ -1,3 +1,4 @@
+public import CommandKit
 public import HTTP
 import Primitives
 public import Topology

@@ -1,3 +1,4 @@
+import CommandKit
 import Primitives
 
 /// What the faults on links share: all of them change the plan, bring the nodes on both ends into

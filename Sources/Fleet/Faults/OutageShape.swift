@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 public import Primitives
 import Topology
@@ -113,10 +114,6 @@ extension EndpointEffect {
         if let error = self.error ?? self.partial.first(where: \.strikesAll)?.error {
             return "answers \(error)"
         }
-        return self.partial.isEmpty ? nil : Self.failsSome
+        return self.partial.isEmpty ? nil : OutageWords.failsSome
     }
-
-    /// The words for an endpoint that is not well, and serves all the same.
-    public static let failsSome = "fails some requests"
-    public static let answersLate = "answers late"
 }

@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// What the faults on processes share: all of them change the plan, bring the processes into that

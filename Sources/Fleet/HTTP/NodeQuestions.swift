@@ -1,3 +1,5 @@
+import CommandKit
+
 extension HTTPClient {
     /// Asks every node that runs for a page, all at once; nil for those that gave no answer.
     @FleetLoop func ask(

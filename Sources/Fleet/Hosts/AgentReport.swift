@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 import Primitives
 public import Topology
@@ -85,15 +86,11 @@ public struct AgentReport: Equatable, Sendable {
     /// Equal for topologies whose nodes can be one cluster: the same name, nodes and copies.
     public static func shape(of topology: Topology) -> String {
         let words = [topology.name, "\(topology.replicationFactor)"] + topology.nodes.map(\.name)
-        return self.digest(Array(words.joined(separator: " ").utf8))
+        return TopologyFiles.digest(Array(words.joined(separator: " ").utf8))
     }
 
     /// What is said of an agent whose shape is another.
     public static let otherShape = "has a topology with another name, other nodes or other copies"
     /// What is said before the name of the one that it obeys.
     public static let otherSupervisor = "obeys another supervisor: "
-
-    public static func digest(_ bytes: [UInt8]) -> String {
-        String(XXHash64.hash(bytes), radix: 16)
-    }
 }

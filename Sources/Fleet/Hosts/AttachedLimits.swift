@@ -1,8 +1,9 @@
+public import CommandKit
 import HTTP
 import Topology
 
 /// What takes one machine, and is refused where nodes run on others; each with what to do instead.
-enum AttachedLimits {
+public enum AttachedLimits {
     private static let elsewhere = "the nodes of this cluster run on other hosts"
 
     /// Holds `--attach` against the topology and the other options of a start.
@@ -58,13 +59,8 @@ enum AttachedLimits {
     }
 
     /// Of a trigger that runs a command or writes a file.
-    static let function = ClusterError(
+    public static let function = ClusterError(
         "\(elsewhere), and could neither run a command of this machine nor write its files",
         hint: "Read the table's stream with an SDK instead."
     )
-}
-
-extension ClusterState {
-    /// Its nodes are kept by agents, and go on without its supervisor.
-    public var isAttached: Bool { self.options.contains("--attach") }
 }

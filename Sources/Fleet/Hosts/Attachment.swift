@@ -1,3 +1,4 @@
+import CommandKit
 import EventLoop
 import HTTP
 import Primitives
@@ -40,7 +41,7 @@ import Topology
         await self.hosts.learnKeys()
         let warning = self.fleet.style.yellow("warning: ")
         for line in self.missing { self.fleet.say(warning + line) }
-        let file = AgentReport.digest(self.fleet.topologyText)
+        let file = TopologyFiles.digest(self.fleet.topologyText)
         let others = self.fleet.nodes.filter { $0.agent?.report.map { $0.file != file } ?? false }
         guard !others.isEmpty else { return }
         self.fleet.say(

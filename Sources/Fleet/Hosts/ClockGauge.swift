@@ -1,3 +1,4 @@
+import CommandKit
 public import Primitives
 
 /// By how much one clock is ahead of another, and by how much that may be wrong.

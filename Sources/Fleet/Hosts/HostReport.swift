@@ -1,5 +1,5 @@
 import EventLoop
-import HTTP
+public import HTTP
 import Primitives
 import Topology
 import Views
@@ -79,7 +79,7 @@ extension ClockOffset {
         .init(ahead: Int(self.nanoseconds / 1_000), error: Int(self.error / 1_000) + 2)
     }
 
-    init?(in json: JSONValue) {
+    public init?(in json: JSONValue) {
         guard let offset = json["clockOffsetNs"]?.int, let error = json["clockErrorNs"]?.uint64
         else { return nil }
         self.init(Int64(offset), error: error)

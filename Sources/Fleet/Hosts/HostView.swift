@@ -1,3 +1,4 @@
+public import CommandKit
 public import HTTP
 
 /// The hosts of an attached cluster for people; nothing for a cluster on one machine.
@@ -51,7 +52,7 @@ public struct HostView {
     }
 
     /// Stands out where the clocks differ for certain.
-    static func cell(_ offset: ClockOffset?) -> TableCell {
+    public static func cell(_ offset: ClockOffset?) -> TableCell {
         guard let offset else { return .number("unknown") }
         return offset.isCertain ? .warningNumber(offset.text) : .number(offset.text)
     }

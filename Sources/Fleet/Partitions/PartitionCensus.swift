@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 
 /// How one region has cut its tables, and how the partitions stand, by what its nodes say.

@@ -1,3 +1,4 @@
+public import CommandKit
 public import HTTP
 
 /// `atoll partitions` for people.
@@ -47,7 +48,7 @@ public struct PartitionView {
     }
 
     /// `music`, or `music/by-year` for a global index.
-    static func name(_ table: JSONValue) -> String {
+    public static func name(_ table: JSONValue) -> String {
         [table["table"]?.string, table["index"]?.string].compactMap { $0 }.joined(separator: "/")
     }
 
@@ -107,7 +108,7 @@ public struct PartitionView {
     }
 
     /// `split of 0.00% to 25.00% at 12.50%, for its size`.
-    static func story(_ succession: JSONValue) -> String {
+    public static func story(_ succession: JSONValue) -> String {
         let cause =
             switch succession["cause"]?.string {
             case "size": "for its size"
@@ -120,7 +121,7 @@ public struct PartitionView {
             + (succession["phase"] == "abandoned" ? ": given up" : "")
     }
 
-    static func progress(_ succession: JSONValue) -> String {
+    public static func progress(_ succession: JSONValue) -> String {
         let (copied, all) = (succession["bytesCopied"]?.uint64, succession["bytes"]?.uint64)
         let sizes = [copied, all].map { $0.map(Figures.bytes) ?? "?" }
         let isFilling = succession["phase"] != "closing"

@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 
 /// What an operator's split or merge comes to, by how the region stands.

@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 
 /// What `atoll status` calls a whole cluster.

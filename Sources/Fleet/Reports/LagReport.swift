@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 
 /// Replication lag of the whole cluster, merged from what its nodes measured.

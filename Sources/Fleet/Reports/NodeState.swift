@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 
 /// All that is known of a node, and what `atoll status` calls it for that.
@@ -46,5 +47,5 @@ public struct NodeState: Sendable {
     }
 
     /// What the disk of a node that says this has answered; nil while it takes writes.
-    static func stall(_ report: JSONValue?) -> String? { report?["diskError"]?.string }
+    public static func stall(_ report: JSONValue?) -> String? { report?["diskError"]?.string }
 }

@@ -1,3 +1,4 @@
+public import CommandKit
 public import HTTP
 import Views
 
@@ -158,7 +159,7 @@ public struct StrongTable: Sendable {
     }
 
     /// ``json`` of all, for people.
-    static func text(_ tables: [JSONValue], _ style: TextStyle) -> String {
+    public static func text(_ tables: [JSONValue], _ style: TextStyle) -> String {
         guard !tables.isEmpty else { return "" }
         var table = ReportTable(
             headings: ["strong table", "region", "role", "state", "logs led", "entries behind"]

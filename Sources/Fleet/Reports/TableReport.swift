@@ -1,3 +1,4 @@
+public import CommandKit
 public import HTTP
 
 /// One table of a region, put together from what its nodes say; of each partition its leader's word
@@ -17,7 +18,7 @@ public struct TableReport: Sendable {
     public let name: String
     private let status: String
     /// What nodes tell of it while it has no permission to replicate.
-    let denial: JSONValue?
+    public let denial: JSONValue?
     private var awaited: Set<String> = []
     public private(set) var partitions: [Partition]
 
@@ -81,7 +82,7 @@ public struct TableReport: Sendable {
     }
 
     /// Its key of KMS cannot be used; a replica is denied then, and no fault has done it.
-    var isKeyless: Bool { self.status == Self.keyless }
+    public var isKeyless: Bool { self.status == Self.keyless }
 
     static let keyless = "INACCESSIBLE_ENCRYPTION_CREDENTIALS"
 

@@ -1,16 +1,22 @@
-import HTTP
+public import CommandKit
+public import HTTP
 import Primitives
 import Routing
 
 /// What `GET /v1/route` answers, for people.
-struct RouteView {
+public struct RouteView {
     private static let eventsShown = 12
 
     let json: JSONValue
     let style: TextStyle
 
+    public init(json: JSONValue, style: TextStyle) {
+        self.json = json
+        self.style = style
+    }
+
     /// `atoll route`.
-    var text: String {
+    public var text: String {
         func time(_ name: String) -> String {
             Figures.duration(.milliseconds(self.json.count(name)))
         }
@@ -33,7 +39,7 @@ struct RouteView {
     }
 
     /// The line of `atoll status`; none without a global endpoint.
-    var summary: String {
+    public var summary: String {
         let regions = self.json.list("regions")
         guard !regions.isEmpty else { return "" }
         let answered = Set(self.json.list("answers").flatMap { $0.texts("regions") }).sorted()

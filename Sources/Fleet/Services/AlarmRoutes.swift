@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// Which address stands for an action such as an SNS topic, so that alarms can stay as they are.

@@ -1,3 +1,4 @@
+import CommandKit
 import DaxControl
 import EventLoop
 import HTTP

@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// Keeps what users have defined in the cluster's directory, a JSON file for each name.

@@ -1,4 +1,5 @@
 import Ciphers
+public import CommandKit
 import Glibc
 
 /// Copies of the files that make a cluster, as cheap as they can be.
@@ -111,12 +112,5 @@ public enum FileTree {
         }
         guard ftruncate(file, bytes) == 0 else { throw FileError("write", path) }
         return true
-    }
-}
-
-extension FileError {
-    /// Of the system call that has just failed.
-    public init(_ operation: String, _ path: String) {
-        self.init(operation: operation, path: path, code: errno)
     }
 }

@@ -1,3 +1,5 @@
+public import CommandKit
+
 /// Puts a snapshot's files in the place of a cluster's own: all of them, or none.
 ///
 /// One rename decides it. Whoever starts the cluster next finishes what was decided, and the former

@@ -1,3 +1,4 @@
+public import CommandKit
 public import Topology
 
 /// Whether a cluster's data can go on under a topology, and under which numbers.

@@ -1,3 +1,4 @@
+public import CommandKit
 import EventLoop
 import Primitives
 public import Topology

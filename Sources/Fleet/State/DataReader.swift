@@ -1,3 +1,4 @@
+public import CommandKit
 public import Topology
 
 /// Reads data directories of stopped nodes; the program knows how, and the supervisor need not.

@@ -1,4 +1,5 @@
 import Ciphers
+public import CommandKit
 
 /// What the first bytes of a cluster's files tell of their keys.
 extension ClusterDirectory {

@@ -1,3 +1,4 @@
+import CommandKit
 import Glibc
 
 /// Remembers a file of keys while its cluster runs.

@@ -1,24 +1,9 @@
 import Ciphers
+import CommandKit
 import EventLoop
 import Glibc
 import HTTP
 import Topology
-
-extension ClusterState {
-    /// Where clients can ask.
-    public var clientAddress: String {
-        let file = ClusterDirectory(path: self.directory).topologyFile
-        let tls = (try? Topology.load(nameOrPath: file, defaultName: "atoll"))?.security.tls
-        return "\(tls == .required ? "https" : "http")://127.0.0.1:\(self.gatewayPort)"
-    }
-
-    /// Before a command asks the cluster: where its inside is closed, no other user is talked to.
-    public func mindItsInside() {
-        // Each start leaves that file only there.
-        guard Files.exists(ClusterDirectory(path: self.directory).clusterKey) else { return }
-        Dialling.keepToOwnUser()
-    }
-}
 
 /// What a cluster's directory needs for the `security` of what lies behind its endpoints.
 struct Locks {

@@ -1,3 +1,5 @@
+import CommandKit
+
 /// The number of its last start, or stop, that each node's data were seen with: the file `starts`.
 ///
 /// A node refuses data with a smaller one. Only what was seen on a disk that served is entered, so

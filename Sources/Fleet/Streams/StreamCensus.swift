@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 
 /// The streams of all regions, put together from what the leaders of their partitions say.

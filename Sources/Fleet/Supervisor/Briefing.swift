@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// Has the processes of a cluster read its charter and its file again when these have changed.

@@ -1,3 +1,4 @@
+public import CommandKit
 public import EventLoop
 public import Primitives
 

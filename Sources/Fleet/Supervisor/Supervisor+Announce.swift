@@ -1,3 +1,4 @@
+import CommandKit
 import EventLoop
 import HTTP
 import Primitives
@@ -5,9 +6,9 @@ import Topology
 import Tracing
 
 /// How a region is given a table that another one has.
-enum ReplicaHint {
+public enum ReplicaHint {
     /// The region that is asked must have the table: others do not know it.
-    static func command(to region: String, from donor: String, table: String) -> String {
+    public static func command(to region: String, from donor: String, table: String) -> String {
         "aws dynamodb update-table --region \(donor) --table-name \(table) "
             + "--replica-updates 'Create={RegionName=\(region)}'"
     }

@@ -1,3 +1,4 @@
+public import CommandKit
 public import EventLoop
 import Glibc
 import HTTP
@@ -288,37 +289,31 @@ public struct SupervisorOptions: Sendable {
     /// What others can know of this cluster.
     var state: ClusterState {
         let pid = getpid()
-        return ClusterState(
-            name: self.options.cluster,
-            directory: Files.withoutLinks(self.directory.path),
-            phase: self.phase,
-            pid: pid,
-            pidStartTime: ProcessTable.startTime(of: pid),
-            controlPort: self.ports.control,
-            gatewayPort: self.ports.gateway,
-            gatewayPid: self.gateway.pid,
-            portOffset: self.options.portOffset,
-            topology: Files.withoutLinks(self.topology.path),
-            regions: self.topology.presentRegions.map {
-                ClusterState.Region(name: $0.name, port: self.ports.regions[Int($0.id.rank)])
-            },
-            nodes: self.members.map {
-                ClusterState.Node(
-                    name: $0.name,
-                    region: $0.region,
-                    zone: $0.node.zone,
-                    port: $0.port,
-                    pid: $0.localPid
-                )
-            },
-            failure: self.failure,
-            historyGap: self.historyGap,
-            inode: Files.inode(self.directory.path),
-            dax: self.dax.clusters.map(\.state),
-            globalPort: self.topology.routing == nil ? nil : self.ports.global,
-            dnsPort: self.topology.routing == nil ? nil : self.ports.dns,
-            options: self.options.start.settings
-        )
+        var state = ClusterState(self.options.cluster, in: self.directory, self.phase, pid: pid)
+        state.controlPort = self.ports.control
+        state.gatewayPort = self.ports.gateway
+        state.gatewayPid = self.gateway.pid
+        state.portOffset = self.options.portOffset
+        state.topology = Files.withoutLinks(self.topology.path)
+        state.regions = self.topology.presentRegions.map {
+            ClusterState.Region(name: $0.name, port: self.ports.regions[Int($0.id.rank)])
+        }
+        state.nodes = self.members.map {
+            ClusterState.Node(
+                name: $0.name,
+                region: $0.region,
+                zone: $0.node.zone,
+                port: $0.port,
+                pid: $0.localPid
+            )
+        }
+        state.failure = self.failure
+        state.historyGap = self.historyGap
+        state.dax = self.dax.clusters.map(\.state)
+        state.globalPort = self.topology.routing == nil ? nil : self.ports.global
+        state.dnsPort = self.topology.routing == nil ? nil : self.ports.dns
+        state.options = self.options.start.settings
+        return state
     }
 }
 

@@ -1,3 +1,4 @@
+public import CommandKit
 import Topology
 public import Tracing
 

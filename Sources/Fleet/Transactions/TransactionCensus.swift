@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 
 /// What all nodes together know of transactions.

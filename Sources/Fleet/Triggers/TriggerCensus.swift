@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// What all nodes together know of triggers.

@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// What is new among the errors that the gateway has answered with instead of a node.

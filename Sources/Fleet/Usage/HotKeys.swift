@@ -1,3 +1,4 @@
+import CommandKit
 public import HTTP
 
 /// What is known of the hottest keys of a table or an index, put together from nodes and times.

@@ -1,3 +1,4 @@
+import CommandKit
 import Throttling
 
 /// What helps a table or an index whose reads or writes were refused.

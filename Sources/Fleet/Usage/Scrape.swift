@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 import Primitives
 import Throttling
@@ -101,12 +102,12 @@ struct Scrape {
         }
         page.begin("region_outage", .gauge, "Whether a fault has its endpoint fail all requests.")
         for (region, text) in outages {
-            let isOut = text != nil && text != EndpointEffect.failsSome
+            let isOut = text != nil && text != OutageWords.failsSome
             page.sample([("region", region)], isOut ? 1 : 0)
         }
         page.begin("region_partial_outage", .gauge, "Whether a fault has it fail only some.")
         for (region, text) in outages {
-            page.sample([("region", region)], text == EndpointEffect.failsSome ? 1 : 0)
+            page.sample([("region", region)], text == OutageWords.failsSome ? 1 : 0)
         }
         let faults = self.status.list("faults")
         page.begin("faults", .gauge, "Faults in force.")

@@ -1,3 +1,4 @@
+import CommandKit
 import Monitoring
 import Primitives
 import Throttling

@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 import Throttling
 
@@ -205,9 +206,4 @@ struct UsageCounts: Equatable {
         self.receivedBytes.merge(other.receivedBytes, uniquingKeysWith: &+)
         for (source, lags) in other.lags { self.lags[source, default: Durations()].merge(lags) }
     }
-}
-
-extension JSONValue {
-    /// A member that nodes leave out while it is zero.
-    func count(_ name: String) -> UInt64 { self[name]?.uint64 ?? 0 }
 }

@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// What the nodes have counted since the round before.

@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 
 /// Which binary each node is started with, whoever starts it, for as long as the supervisor runs.

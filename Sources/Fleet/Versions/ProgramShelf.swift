@@ -1,4 +1,5 @@
-import EventLoop
+public import CommandKit
+public import EventLoop
 import Glibc
 
 /// The binaries that a cluster's nodes run, or ran last: `programs/<build>/atoll`.
@@ -6,11 +7,11 @@ import Glibc
 /// They are copies, because the next build overwrites the file that was named. A command puts them
 /// here, and names only their builds to the supervisor: who can reach its port cannot have it run
 /// a file.
-struct ProgramShelf {
+public struct ProgramShelf {
     private let path: String
     private static let bytesMax = 2 << 30
 
-    init(_ directory: ClusterDirectory) { self.path = directory.programs }
+    public init(_ directory: ClusterDirectory) { self.path = directory.programs }
 
     func file(of build: String) -> String { "\(self.path)/\(build)/atoll" }
 
@@ -19,7 +20,9 @@ struct ProgramShelf {
     }
 
     /// Copies a file here if it is Atoll; it is the copy that is asked, so that it cannot change.
-    @FleetLoop func add(_ file: String, on loop: EventLoop) async throws(ClusterError) -> Program {
+    @FleetLoop public func add(_ file: String, on loop: EventLoop) async throws(ClusterError)
+        -> Program
+    {
         let example = "Name a binary of Atoll, such as .build/release/atoll."
         guard (1...Self.bytesMax).contains(Files.size(file)) else {
             let what = Files.exists(file) ? "\(file) is no program" : "there is no file \(file)"

@@ -1,3 +1,4 @@
+import CommandKit
 import EventLoop
 import HTTP
 import Views
@@ -91,7 +92,7 @@ import Views
     /// What one side had written, in a word.
     private static func text(_ side: JSONValue?, _ value: JSONValue?) -> JSONValue {
         switch side?["kind"]?.string {
-        case "put": value.map { $0 == .null ? "nothing" : .string(ConflictView.value($0)) } ?? .null
+        case "put": value.map { $0 == .null ? "nothing" : .string(KeyText.value($0)) } ?? .null
         case "delete": "a deletion"
         default: "a large item"
         }

@@ -1,3 +1,4 @@
+import CommandKit
 import EventLoop
 import HTTP
 import Primitives
@@ -38,7 +39,7 @@ extension Supervisor {
                 outages: cast.regions.map { region in
                     let endpoint = self.plan.endpoint(of: region)
                     return endpoint.outage
-                        ?? (endpoint.latency > 0 ? EndpointEffect.answersLate : nil)
+                        ?? (endpoint.latency > 0 ? OutageWords.answersLate : nil)
                 },
                 links: self.plan.links(film, cast),
                 clocks: self.hosts?.clocks(of: film, self.nodes)

@@ -1,3 +1,4 @@
+import CommandKit
 import HTTP
 public import Views
 

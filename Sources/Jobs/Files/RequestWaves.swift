@@ -1,5 +1,5 @@
+import CommandKit
 import EventLoop
-import Fleet
 import HTTP
 
 /// Asks one node of a region many things at once, each on a connection of its own.

@@ -1,5 +1,5 @@
 import Archive
-import Fleet
+import CommandKit
 import HTTP
 import Interchange
 import Primitives

@@ -1,6 +1,6 @@
 import Archive
+import CommandKit
 import DataModel
-import Fleet
 import HTTP
 import Primitives
 import RocksStore

@@ -1,6 +1,6 @@
 import Archive
 import Ciphers
-import Fleet
+import CommandKit
 import Glibc
 import Primitives
 import RocksStore

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 import Pricing
 import Topology

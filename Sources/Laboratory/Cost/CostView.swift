@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Pricing
 
 /// `atoll cost` for people: the bill, what else each table could cost, and how far to believe it.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// Load, refusals and capacity over a stretch of a day, in characters.
 struct DayChart {

@@ -1,5 +1,5 @@
+import CommandKit
 import EventLoop
-import Fleet
 
 /// Who watches: presses a key when the next scene may begin, or is given the time to read.
 @FleetLoop final class Audience {

@@ -1,5 +1,5 @@
+import CommandKit
 import EventLoop
-import Fleet
 import HTTP
 
 /// A program in one region, which asks as any SDK would.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// A short story about two regions, told with a cluster of its own.
 ///

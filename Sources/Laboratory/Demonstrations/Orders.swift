@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// Orders of one ring each, which both regions take in turns.
 @FleetLoop final class Orders {

@@ -1,5 +1,5 @@
+import CommandKit
 import EventLoop
-import Fleet
 import Glibc
 
 /// One demonstration, from its first line to whatever ends it.

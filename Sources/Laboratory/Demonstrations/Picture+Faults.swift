@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 public import HTTP
 
 extension Picture {

@@ -1,4 +1,4 @@
-public import Fleet
+public import CommandKit
 
 /// Two regions side by side with the line between them, as text of 76 columns.
 ///

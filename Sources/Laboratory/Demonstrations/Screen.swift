@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Glibc
 
 /// What people see: text that stays, and beneath it a picture that changes while things happen.

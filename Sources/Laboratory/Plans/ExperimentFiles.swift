@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Glibc
 import HTTP
 import Measures
@@ -52,7 +52,7 @@ extension ExperimentPlan {
 
     /// What is done without a file: the region that the program uses most falls silent.
     static func standard() throws(TopologyError) -> ExperimentPlan {
-        let topology = try Topology.load(nameOrPath: UpCommand.defaultTopology)
+        let topology = try Topology.load(nameOrPath: StartCommand.defaultTopology)
         var plan = ExperimentPlan(
             name: "silent-region",
             title: "The region that is used most falls silent for 30 s",

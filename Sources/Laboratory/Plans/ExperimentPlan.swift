@@ -1,4 +1,3 @@
-import Fleet
 public import HTTP
 public import Measures
 public import Primitives

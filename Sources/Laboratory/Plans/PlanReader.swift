@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 import Measures
 public import Primitives
@@ -190,7 +190,7 @@ public struct PlanReader: FileReader {
         let allowed = "a topology's name or file"
         let word = self.text(fields["topology"], of: "topology", allowed: allowed)
         let near = word.map { directory + "/" + $0 }.flatMap { Files.exists($0) ? $0 : nil }
-        let topology = try Topology.load(nameOrPath: near ?? word ?? UpCommand.defaultTopology)
+        let topology = try Topology.load(nameOrPath: near ?? word ?? StartCommand.defaultTopology)
         guard let text = try? Files.read(topology.path) else { return nil }
         return (topology, text)
     }

@@ -1,5 +1,5 @@
+import CommandKit
 import FaultInjection
-import Fleet
 public import HTTP
 import Measures
 import Primitives
@@ -82,7 +82,7 @@ extension ExperimentPlan {
 
     /// Its own first, then those that it names, and as many more as it takes to have two.
     private static func regions(for file: TemplateFile) throws(TopologyError) -> [String] {
-        let usual = try Topology.load(nameOrPath: UpCommand.defaultTopology).regions.map(\.name)
+        let usual = try Topology.load(nameOrPath: StartCommand.defaultTopology).regions.map(\.name)
         let named = file.template.otherRegions
         let own = file.region ?? file.template.region ?? usual.first { !named.contains($0) }
         var regions: [String] = []

@@ -1,4 +1,3 @@
-import Fleet
 import HTTP
 import Primitives
 import Simulation

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// The same experiment in virtual time and on real processes, side by side.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Glibc
 public import HTTP
 import Primitives

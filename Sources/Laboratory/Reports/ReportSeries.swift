@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 public import HTTP
 
 /// Several runs of one experiment as one report: what is habit, and what was luck.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// The same experiment on an eventual and on a strong table, as one report.

@@ -1,5 +1,5 @@
+import CommandKit
 import EventLoop
-import Fleet
 import Synchronization
 
 /// Work that would hold up the loop, done on another thread.

@@ -1,5 +1,5 @@
+import CommandKit
 import EventLoop
-import Fleet
 import Glibc
 import HTTP
 import Measures

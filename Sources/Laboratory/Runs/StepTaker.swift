@@ -1,5 +1,5 @@
+import CommandKit
 import EventLoop
-import Fleet
 import HTTP
 import Primitives
 

@@ -1,6 +1,6 @@
+import CommandKit
 import EventLoop
 import FaultInjection
-import Fleet
 import HTTP
 import Primitives
 

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 public import HTTP
 
 /// A table to make: what `CreateTable` takes, where it is to have replicas, and what comes after.

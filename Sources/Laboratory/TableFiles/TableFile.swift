@@ -1,4 +1,4 @@
-public import Fleet
+public import CommandKit
 import Topology
 
 /// What a file says of tables.

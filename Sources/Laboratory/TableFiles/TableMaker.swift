@@ -1,5 +1,5 @@
+import CommandKit
 import EventLoop
-import Fleet
 import HTTP
 
 /// Makes tables in a running cluster, with their indexes and replicas, and waits until they serve.

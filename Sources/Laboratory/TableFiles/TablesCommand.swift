@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// `atoll table create`: a team's own tables, in the cluster that runs.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// `atoll backup` with `on`, `off` and `delete`, and `atoll backups`.

@@ -1,4 +1,4 @@
-public import Fleet
+public import CommandKit
 public import HTTP
 
 /// `atoll backups` for people.

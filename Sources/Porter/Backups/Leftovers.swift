@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// What a table has and its restored copy has not, as on the service; and how to give it that.

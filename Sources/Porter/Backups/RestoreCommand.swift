@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 import Primitives
 
@@ -125,7 +125,7 @@ struct RestoreCommand {
         let item = answer["Item"]
         let names = conflict.list("differences").map { $0.text("attribute") }
         let values = names.filter { key[$0] == nil }.prefix(6).map { name in
-            item?[name].map { "\(name)=\(ConflictView.value($0))" } ?? "no \(name)"
+            item?[name].map { "\(name)=\(KeyText.value($0))" } ?? "no \(name)"
         }
         var text = "  \(KeyText.key(key)) " + (item == nil ? "was not there yet" : "was there")
         if item != nil, !values.isEmpty { text += ", with " + values.joined(separator: " ") }

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// What a restore is made of: a backup, or a moment of one region's continuous backups.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// From when on one region can give a table as it was.

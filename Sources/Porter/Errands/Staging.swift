@@ -1,5 +1,5 @@
 import Buckets
-import Fleet
+import CommandKit
 import Glibc
 import HTTP
 

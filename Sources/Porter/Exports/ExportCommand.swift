@@ -1,5 +1,5 @@
+import CommandKit
 import DataModel
-import Fleet
 import HTTP
 
 /// `atoll table export`: ExportTableToPointInTime, and all that has to be done before and after it.

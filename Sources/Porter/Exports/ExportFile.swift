@@ -1,6 +1,6 @@
+import CommandKit
 import Compression
 import DataModel
-import Fleet
 import Glibc
 import HTTP
 

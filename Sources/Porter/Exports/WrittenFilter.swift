@@ -1,4 +1,4 @@
-public import Fleet
+public import CommandKit
 public import HTTP
 
 /// Makes an export's `FilterSpecification` of expressions whose names and values are written out.

@@ -1,5 +1,5 @@
+import CommandKit
 import DataModel
-import Fleet
 import Interchange
 
 /// Rows of fields, of which the first names the columns.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// Reads the tokens of one statement from the front.
 struct SQLCursor {

@@ -1,5 +1,5 @@
+import CommandKit
 import DataModel
-import Fleet
 
 /// What `pg_dump` and `mysqldump` write: tables, constraints, `INSERT` and `COPY`.
 ///

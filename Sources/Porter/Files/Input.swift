@@ -1,5 +1,5 @@
+public import CommandKit
 import Compression
-public import Fleet
 import Glibc
 import HTTP
 

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// One word, name, value or sign of SQL.
 enum SQLToken: Equatable {

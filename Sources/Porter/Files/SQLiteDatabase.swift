@@ -1,6 +1,6 @@
 import CSQLite
+import CommandKit
 import DataModel
-import Fleet
 
 /// A database of SQLite that anybody may have made, or may have written the statements for.
 final class SQLiteDatabase {

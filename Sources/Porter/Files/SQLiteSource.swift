@@ -1,5 +1,5 @@
+import CommandKit
 import DataModel
-import Fleet
 
 /// A database of SQLite, or the one that its dump makes.
 final class SQLiteSource: Source {

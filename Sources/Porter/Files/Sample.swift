@@ -1,5 +1,5 @@
+import CommandKit
 import DataModel
-import Fleet
 
 /// What the first rows of a plain file tell of its columns and of its key.
 struct Sample {

@@ -1,5 +1,5 @@
+public import CommandKit
 public import DataModel
-public import Fleet
 
 /// A table of a database, or the rows of a plain file.
 public struct Relation: Equatable, Sendable {

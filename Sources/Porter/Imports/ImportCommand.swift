@@ -1,5 +1,5 @@
+import CommandKit
 import DataModel
-import Fleet
 import Glibc
 import HTTP
 import Interchange

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// Has the cluster read staged items: into a new table by ImportTable, else by a bulk put.

@@ -1,5 +1,5 @@
+public import CommandKit
 import DataModel
-public import Fleet
 import Topology
 
 extension Mapping {

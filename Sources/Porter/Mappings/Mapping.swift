@@ -1,5 +1,5 @@
+import CommandKit
 public import DataModel
-import Fleet
 public import HTTP
 
 /// How the rows of a file become the items of one table.

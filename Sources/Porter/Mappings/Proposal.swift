@@ -1,5 +1,5 @@
+public import CommandKit
 import DataModel
-public import Fleet
 
 /// Proposes a mapping from primary keys and references.
 ///

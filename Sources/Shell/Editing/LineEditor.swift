@@ -1,5 +1,5 @@
 import CEdit
-import Fleet
+import CommandKit
 import Glibc
 
 /// Reads lines from a terminal, with history and completion, by libedit.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// How far each region is behind the others with one table, as the supervisor measures it.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// The regions' answers side by side.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// Items as a table that fits the screen, or one below the other.

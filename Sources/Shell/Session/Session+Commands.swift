@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// The commands of the shell itself, which begin with a backslash.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// What the shell has learnt of tables: their keys, indexes and attributes.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// What a terminal can show: all characters, or those of ASCII alone.
 public enum Charset: Sendable {

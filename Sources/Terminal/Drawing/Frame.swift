@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// How a cell looks; what it says never depends on that alone.
 public struct Look: Equatable, Sendable {

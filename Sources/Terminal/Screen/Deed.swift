@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 public import HTTP
 
 /// Something that a key asked the cluster for, and what came of it.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Views
 
 /// Where the columns of the lists of regions and ways stand.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Views
 
 /// The lag of one way over the last minutes, as bars that all ways have in common: a bar says how

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// What a probe saw before and after a fault came about, or healed.

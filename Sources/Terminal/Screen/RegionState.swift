@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Views
 
 /// How a region is; the live page says the same of it.
@@ -40,7 +40,7 @@ enum RegionState: Equatable {
         switch self {
         case .up, .partly: true
         case .failing(let outage):
-            outage == EndpointEffect.answersLate || outage == EndpointEffect.failsSome
+            outage == OutageWords.answersLate || outage == OutageWords.failsSome
         case .unknown, .starting, .minority, .down: false
         }
     }
@@ -54,8 +54,8 @@ enum RegionState: Equatable {
         case .partly(let ready, let count), .minority(let ready, let count): "\(ready) of \(count)"
         case .down: "down"
         case .failing("never answers"): "silent"
-        case .failing(EndpointEffect.answersLate): "late"
-        case .failing(EndpointEffect.failsSome): "partly"
+        case .failing(OutageWords.answersLate): "late"
+        case .failing(OutageWords.failsSome): "partly"
         case .failing(let outage): outage.hasPrefix("refuse") ? "refuse" : "errors"
         }
     }

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Views
 
 /// All that matters of a cluster in one sentence.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Views
 
 // Clusters of DAX: their nodes, how often they hit, and for how long they serve what is stale.

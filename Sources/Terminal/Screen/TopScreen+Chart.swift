@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Views
 
 // The lag of one way, large, where there is room: of the one that is selected, or the latest.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Views
 
 // The global endpoint and strong tables, a line each: where it leads, or who leads it; then the

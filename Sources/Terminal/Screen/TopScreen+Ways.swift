@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Views
 
 // The ways between regions: what passes, how late it is, and how late it was.

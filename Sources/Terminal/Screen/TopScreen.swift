@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 public import Views
 
 /// What is seen at one moment: a film, what is selected, and what was asked for.

@@ -1,5 +1,5 @@
+import CommandKit
 import EventLoop
-import Fleet
 import Glibc
 
 /// A small process that outlives the view and gives back the terminal when the view could not: it

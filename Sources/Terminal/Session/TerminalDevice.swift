@@ -1,5 +1,5 @@
+import CommandKit
 import EventLoop
-import Fleet
 import Glibc
 
 /// The terminal of this process: changed while the view is seen, and as it was found otherwise.

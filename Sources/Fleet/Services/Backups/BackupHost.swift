@@ -1,4 +1,5 @@
 import Backups
+import CommandKit
 import EventLoop
 import HTTP
 import Primitives

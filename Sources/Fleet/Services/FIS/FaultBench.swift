@@ -1,3 +1,4 @@
+import CommandKit
 import FaultInjection
 import HTTP
 import Primitives

@@ -1,4 +1,5 @@
 import Backups
+import CommandKit
 import HTTP
 import KeyService
 import Primitives

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// A bad write is in every region at once; a restore brings back what was, and not what came since.
 @FleetLoop final class BadDeploy: Demonstration {

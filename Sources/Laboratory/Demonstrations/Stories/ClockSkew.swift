@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// A clock runs ahead, and a newer write loses to an older one; with hybrid stamps it does not.
 @FleetLoop final class ClockSkew: Demonstration {

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// Two regions take orders while they are cut; each order is an item of its own, and none is lost.
 @FleetLoop final class CutAndHeal: Demonstration {

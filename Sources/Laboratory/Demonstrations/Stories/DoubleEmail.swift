@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// One order, a function in each of two regions, and the customer gets two e-mails.

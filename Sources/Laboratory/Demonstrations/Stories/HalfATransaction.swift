@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Primitives
 
 /// Money moves between two accounts at once; another region sees it gone and not yet arrived.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Primitives
 
 /// One item takes all writes and is throttled; spread over several, the same writes flow.

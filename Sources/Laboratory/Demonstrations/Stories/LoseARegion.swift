@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// A region falls silent with orders that nobody else has; they come when it returns.
 @FleetLoop final class LoseARegion: Demonstration {

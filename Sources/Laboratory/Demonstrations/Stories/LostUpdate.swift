@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// Two regions count in one item while they are cut; what one side counted is gone.
 @FleetLoop final class LostUpdate: Demonstration {

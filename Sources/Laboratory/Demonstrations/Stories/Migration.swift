@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 
 /// Orders move to another table while they keep coming, and back.
 @FleetLoop final class Migration: Demonstration {

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Primitives
 
 /// Customers fail over, and the cache there has an older price than they had set themselves.

@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import Primitives
 
 /// A price changes, and some still read the old one for a while.

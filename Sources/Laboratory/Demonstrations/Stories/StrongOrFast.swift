@@ -1,4 +1,4 @@
-import Fleet
+import CommandKit
 import HTTP
 
 /// One experiment on both kinds of global table.

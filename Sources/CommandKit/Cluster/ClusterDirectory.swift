@@ -1,0 +1,186 @@
+import Glibc
+
+/// Where a cluster keeps its files: `.atoll/<cluster>/` in the working directory, or in
+/// `$ATOLL_DIR/<cluster>/`.
+///
+/// ```
+/// cluster.json        who runs where; what commands look for
+/// charter             who is in the cluster, who joins and leaves, and under which numbers
+/// starts              how often each node's data were started and stopped
+/// topology.yaml       a copy of the file that was started or applied last
+/// conflicts           the numbers of conflicts
+/// clocks              whose clock was off, and when
+/// supervisor.log      what a detached supervisor printed
+/// gateway.log
+/// keys.json, audit.jsonl, tls/, cluster.key, storage.keys   what `security` asks for
+/// functions/          commands that triggers call by name, and what they printed
+/// services/           alarms, scaling policies, templates of experiments, what backups there are
+/// dax/                configurations and logs of DAX nodes
+/// vault/              backups and archives, by region
+/// buckets/            exports, and what is to be imported
+/// jobs/               orders and output of the jobs that run
+/// origin, snapshot.yaml, staging/, loading/, former/   see ``Replacement``
+/// programs/           copies of the binaries that `atoll cluster upgrade` met
+/// nodes/<name>/data/  nodes/<name>/node.log
+/// ```
+public struct ClusterDirectory: Equatable, Sendable {
+    public var path: String
+
+    public init(path: String) { self.path = path }
+
+    public init(cluster: String) { self.path = Self.root + "/" + cluster }
+
+    /// The directory that holds all clusters of this place.
+    public static var root: String {
+        guard let variable = getenv("ATOLL_DIR"), variable.pointee != 0 else {
+            return Files.currentDirectory + "/.atoll"
+        }
+        return Files.absolute(String(cString: variable))
+    }
+
+    public var stateFile: String { self.path + "/cluster.json" }
+    public var charterFile: String { self.path + "/charter" }
+    public var starts: String { self.path + "/starts" }
+    public var topologyFile: String { self.path + "/topology.yaml" }
+    /// Who may ask, by which keys and under which policies.
+    public var keysFile: String { self.path + "/keys.json" }
+    public var auditFile: String { self.path + "/audit.jsonl" }
+    /// By which nodes know each other; each start makes another.
+    public var clusterKey: String { self.path + "/cluster.key" }
+    /// What the data are encrypted with, and were.
+    public var storageKeys: String { self.path + "/storage.keys" }
+    /// The endpoints' certificate with its key, and `ca.pem` for clients.
+    public var certificates: String { self.path + "/tls" }
+    public var conflictNumbers: String { self.path + "/conflicts" }
+    public var wrongClocks: String { self.path + "/clocks" }
+    public var supervisorLog: String { self.path + "/supervisor.log" }
+    public var gatewayLog: String { self.path + "/gateway.log" }
+
+    public var functions: String { self.path + "/functions" }
+
+    public var services: String { self.path + "/services" }
+    public var dax: String { self.path + "/dax" }
+    public var vault: String { self.path + "/vault" }
+    public var buckets: String { self.path + "/buckets" }
+    public var jobs: String { self.path + "/jobs" }
+    public var programs: String { self.path + "/programs" }
+    public var nodesDirectory: String { self.path + "/nodes" }
+    public func nodeDirectory(_ node: String) -> String { self.nodesDirectory + "/" + node }
+    public func dataDirectory(_ node: String) -> String { self.nodeDirectory(node) + "/data" }
+    public func holdsData(of node: String) -> Bool {
+        !Files.names(in: self.dataDirectory(node)).isEmpty
+    }
+    public func nodeLog(_ node: String) -> String { self.nodeDirectory(node) + "/node.log" }
+
+    /// Refuses data that this user may not read: they would pass for lost, or for none.
+    public func checkAccess() throws(ClusterError) {
+        var paths = [self.charterFile, self.nodesDirectory]
+        for node in Files.names(in: self.nodesDirectory) {
+            let data = self.dataDirectory(node)
+            paths += [self.nodeDirectory(node), data]
+            paths += Files.names(in: data).map { data + "/" + $0 }
+        }
+        for path in paths {
+            let mode = Files.isDirectory(path) ? R_OK | W_OK | X_OK : R_OK
+            guard access(path, mode) != 0, errno == EACCES else { continue }
+            throw ClusterError(
+                FileError(operation: "use", path: path, code: EACCES).description,
+                hint: "Start it as the user who made it; or let this one have all of it: "
+                    + "sudo chown -R \"$USER\" \(StartCommand.quoted(self.path))"
+            )
+        }
+    }
+
+    /// Deletes a folder of this directory in one step: an interruption leaves no half of it.
+    public func discard(_ folder: String) throws(FileError) {
+        let discarded = self.path + "/discarded"
+        try Files.remove(discarded)
+        // What is not there, or on another file system, cannot be moved.
+        try? Files.move(folder, to: discarded)
+        try Files.remove(folder)
+        try Files.remove(discarded)
+    }
+
+    /// Deletes every node's data.
+    public func discardData() throws(FileError) {
+        // Without it the nodes' own data still tell what they are.
+        try Files.remove(self.charterFile)
+        try Files.remove(self.conflictNumbers)
+        try Files.remove(self.wrongClocks)
+        // Triggers go with their tables, and what these called by name.
+        try Files.remove(self.functions)
+        try Files.remove(self.services)
+        try Files.remove(self.dax)
+        // Buckets stay: they hold what people have put there, or want to keep.
+        try Files.remove(self.jobs)
+        try self.discard(self.vault)
+        try self.discard(self.nodesDirectory)
+    }
+}
+
+extension ClusterDirectory {
+    private static func checkStarted(_ names: [String]) throws(ClusterError) {
+        guard let name = names.first(where: { Self(cluster: $0).isStarting }) else { return }
+        throw ClusterError(
+            "cluster \(name) is just being started, or stopped",
+            hint: "Ask again in a moment."
+        )
+    }
+
+    /// All clusters that run here.
+    public static var running: [ClusterState] {
+        Files.names(in: self.root).compactMap { ClusterState.read(from: Self(cluster: $0)) }
+            .filter(\.isRunning)
+    }
+
+    /// The cluster that a command means: the named one, or the only one that runs here.
+    public static func running(named name: String?) throws(ClusterError) -> ClusterState {
+        let state = try self.find(named: name)
+        state.mindItsInside()
+        return state
+    }
+
+    private static func find(named name: String?) throws(ClusterError) -> ClusterState {
+        if let name {
+            try self.checkStarted([name])
+            guard let state = ClusterState.read(from: ClusterDirectory(cluster: name)) else {
+                throw ClusterError(
+                    "there is no cluster \(name) in \(self.root)",
+                    hint: "Start it: atoll up --cluster \(name)"
+                )
+            }
+            guard state.isRunning else {
+                throw ClusterError(
+                    "cluster \(name) is not running",
+                    hint: "Start it: \(state.start)"
+                )
+            }
+            return state
+        }
+        let states = self.running
+        guard let state = states.first else {
+            try self.checkStarted(Files.names(in: self.root))
+            let others = Neighbours.running.map {
+                "\($0.name) runs elsewhere: \($0.command("status")); "
+            }
+            throw ClusterError(
+                "no cluster is running in \(self.root)",
+                hint: others.isEmpty
+                    ? "Start one: atoll up" : others.joined() + "or start one here: atoll up"
+            )
+        }
+        guard states.count == 1 else {
+            let names = states.map(\.name).joined(separator: ", ")
+            throw ClusterError(
+                "several clusters are running here: \(names)",
+                hint: "Choose one: --cluster \(state.name)"
+            )
+        }
+        return state
+    }
+
+    /// What commands need so that they mean this cluster: nothing while no other runs here.
+    public static func choice(of name: String) -> String {
+        self.running.contains { $0.name != name } ? " --cluster \(name)" : ""
+    }
+}

@@ -1,0 +1,70 @@
+import EventLoop
+public import HTTP
+
+/// Asks a running supervisor one thing and waits for the answer.
+public struct ControlClient: Sendable {
+    public let cluster: ClusterState
+
+    public init(cluster: ClusterState) { self.cluster = cluster }
+
+    /// - Throws: ``ClusterError`` with what the supervisor said, or why it said nothing.
+    public func ask(
+        _ method: String,
+        _ target: String,
+        _ body: JSONValue? = nil,
+        timeoutMilliseconds: Int = 60_000
+    ) throws(ClusterError) -> JSONValue {
+        let answer = try self.send(method, target, body, timeoutMilliseconds: timeoutMilliseconds)
+        guard answer.status == 200 else { throw Self.error(answer.json, answer.status) }
+        return answer.json
+    }
+
+    /// As ``ask(_:_:_:timeoutMilliseconds:)``, for answers whose body matters whatever their
+    /// status.
+    public func send(
+        _ method: String,
+        _ target: String,
+        _ body: JSONValue? = nil,
+        timeoutMilliseconds: Int = 60_000
+    ) throws(ClusterError) -> (status: Int, json: JSONValue) {
+        if let standstill = self.cluster.standstill { throw standstill }
+        let port = self.cluster.controlPort
+        let request = HTTPRequestBuilder.control(method, target, host: "127.0.0.1:\(port)")
+            .bytes(body: body?.serialized() ?? [])
+        do throws(LoopError) {
+            let connection = try BlockingConnection(port: port)
+            if let answer = try connection.exchange(request, timeoutMilliseconds) { return answer }
+        } catch {
+            if let standstill = self.cluster.standstill { throw standstill }
+            throw ClusterError(
+                "the supervisor of \(self.cluster.name) (process \(self.cluster.pid)) does not "
+                    + "answer: \(error.description)",
+                hint: method == "GET"
+                    ? "Look at it: kill -0 \(self.cluster.pid); or start anew: atoll up"
+                    : "It may still do what was asked; see atoll faults, atoll status."
+            )
+        }
+        throw ClusterError(
+            "the supervisor of \(self.cluster.name) ended the connection without an answer",
+            hint: "See whether it still runs: atoll status"
+        )
+    }
+
+    public static func error(_ json: JSONValue, _ status: Int) -> ClusterError {
+        ClusterError(
+            json["error"]?.string ?? "the supervisor answered \(status)",
+            hint: json["hint"]?.string ?? ""
+        )
+    }
+}
+
+extension ClusterState {
+    /// Why the supervisor answers nothing although it runs; nil when it should.
+    public var standstill: ClusterError? {
+        guard ProcessTable.isStopped(self.pid) else { return nil }
+        return ClusterError(
+            "the supervisor of \(self.name) (process \(self.pid)) is stopped, as by Ctrl-Z",
+            hint: "Continue it: kill -CONT \(self.pid)"
+        )
+    }
+}

@@ -1,0 +1,230 @@
+public import EventLoop
+import Glibc
+
+/// A file operation that failed, with what the system said.
+public struct FileError: Error, Equatable, Sendable, CustomStringConvertible {
+    public var operation: String
+    public var path: String
+    public var code: Int32
+
+    /// Of the system call that has just failed.
+    public init(_ operation: String, _ path: String) {
+        self.init(operation: operation, path: path, code: errno)
+    }
+
+    public init(operation: String, path: String, code: Int32) {
+        self.operation = operation
+        self.path = path
+        self.code = code
+    }
+
+    public var description: String {
+        "cannot \(self.operation) \(self.path): \(String(cString: strerror(self.code)))"
+    }
+}
+
+/// The few file operations that commands need, without Foundation.
+public enum Files {
+    public static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
+
+    /// Whether there is nothing for certain, and not only nothing that this process can see now.
+    public static func isGone(_ path: String) -> Bool {
+        access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR)
+    }
+
+    /// When a file was last written, in nanoseconds since 1970; zero when there is none.
+    public static func modified(_ path: String) -> Int {
+        var information = stat()
+        guard stat(path, &information) == 0 else { return 0 }
+        return information.st_mtim.tv_sec * 1_000_000_000 + information.st_mtim.tv_nsec
+    }
+
+    /// The folder that a path's last part lies in.
+    public static func directory(of path: String) -> String {
+        guard let slash = path.lastIndex(of: "/") else { return "." }
+        return slash == path.startIndex ? "/" : String(path[..<slash])
+    }
+
+    public static func isDirectory(_ path: String) -> Bool {
+        var status = stat()
+        return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
+    }
+
+    /// Bytes of a file, behind links too; zero for a device, and where there is none.
+    public static func size(_ path: String) -> Int {
+        var status = stat()
+        return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
+            ? Int(status.st_size) : 0
+    }
+
+    /// Device and number, which stay when a file is renamed; nil where there is none.
+    public static func inode(_ path: String) -> String? {
+        var status = stat()
+        return stat(path, &status) == 0 ? "\(status.st_dev):\(status.st_ino)" : nil
+    }
+
+    /// The whole file.
+    public static func read(_ path: String) throws(FileError) -> [UInt8] {
+        guard let bytes = fileBytes(path) else { throw FileError("read", path) }
+        return bytes
+    }
+
+    /// At most the last `limit` bytes of a file; nothing when it cannot be read.
+    public static func tail(_ path: String, limit: Int) -> [UInt8] {
+        let file = open(path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return [] }
+        defer { close(file) }
+        let size = Int(lseek(file, 0, SEEK_END))
+        lseek(file, off_t(max(0, size - limit)), SEEK_SET)
+        var bytes = [UInt8](repeating: 0, count: min(limit, max(0, size)))
+        let count = Glibc.read(file, &bytes, bytes.count)
+        return Array(bytes.prefix(max(0, count)))
+    }
+
+    /// The last line that says anything, of what was written to a log since it had some size.
+    ///
+    /// What is indented goes on from a line before.
+    public static func lastLine(_ path: String, after size: Int = 0) -> String? {
+        let written = self.size(path) - size
+        guard written > 0 else { return nil }
+        let text = String(decoding: self.tail(path, limit: min(written, 4_096)), as: UTF8.self)
+        return text.split(separator: "\n").last { $0.first != " " }.map(String.init)
+    }
+
+    /// Replaces the file in one step, so that no reader sees half of it; writes into what is there
+    /// and is no file, such as a pipe.
+    public static func write(_ bytes: [UInt8], to path: String) throws(FileError) {
+        try self.replace(path, by: bytes, syncs: false)
+    }
+
+    /// Has the file hold this also after a power cut; if it does already, that needs no room.
+    public static func keep(_ bytes: [UInt8], in path: String) throws(FileError) {
+        guard (try? self.read(path)) != bytes else { return }
+        try self.replace(path, by: bytes, syncs: true)
+        let above = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
+        let folder = open(above, O_RDONLY | O_CLOEXEC)
+        defer { close(folder) }
+        guard fsync(folder) == 0 else { throw FileError("write", path) }
+    }
+
+    private static func replace(_ path: String, by bytes: [UInt8], syncs: Bool) throws(FileError) {
+        let path = self.withoutLinks(path)
+        var status = stat()
+        if stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG {
+            return try self.write(bytes, into: path)
+        }
+        let temporary = path + ".new"
+        let file = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        guard file >= 0 else { throw FileError("write", temporary) }
+        guard self.write(bytes, to: file), !syncs || fsync(file) == 0 else {
+            let error = FileError("write", temporary)
+            close(file)
+            unlink(temporary)
+            throw error
+        }
+        close(file)
+        guard rename(temporary, path) == 0 else {
+            let error = FileError("write", path)
+            unlink(temporary)
+            throw error
+        }
+    }
+
+    /// Makes a file that nobody sees half of.
+    ///
+    /// - Returns: false when there is one already, which stays.
+    public static func create(_ bytes: [UInt8], at path: String) throws(FileError) -> Bool {
+        let temporary = "\(path).\(getpid())"
+        try self.write(bytes, to: temporary)
+        defer { unlink(temporary) }
+        if link(temporary, path) == 0 { return true }
+        guard errno == EEXIST else { throw FileError("write", path) }
+        return false
+    }
+
+    private static func write(_ bytes: [UInt8], into path: String) throws(FileError) {
+        let file = open(path, O_WRONLY | O_CLOEXEC)
+        guard file >= 0 else { throw FileError("write", path) }
+        defer { close(file) }
+        guard self.write(bytes, to: file) else { throw FileError("write", path) }
+    }
+
+    /// Writes all to an open file; false when it takes no more, which `errno` explains.
+    @discardableResult
+    public static func write(_ bytes: [UInt8], to file: Int32) -> Bool {
+        var rest = bytes[...]
+        while !rest.isEmpty {
+            let count = rest.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
+            if count < 0 && errno == EINTR { continue }
+            if count < 0 && errno == EAGAIN {
+                // A pipe that its maker has told not to wait.
+                var wish = pollfd(fd: file, events: Int16(POLLOUT), revents: 0)
+                poll(&wish, 1, -1)
+                continue
+            }
+            guard count > 0 else { return false }
+            rest.removeFirst(count)
+        }
+        return true
+    }
+
+    public static func move(_ path: String, to target: String) throws(FileError) {
+        guard rename(path, target) == 0 else { throw FileError("move", path) }
+    }
+
+    /// Opens a file that a process is to append its output to.
+    public static func openLog(_ path: String) throws(LoopError) -> Int32 {
+        let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
+        guard file >= 0 else {
+            let reason = String(cString: strerror(errno))
+            throw LoopError(code: -errno, description: "cannot write \(path): \(reason)")
+        }
+        return file
+    }
+
+    /// Creates a directory and those above it.
+    public static func createDirectory(_ path: String) throws(FileError) {
+        if self.isDirectory(path) { return }
+        if let slash = path.lastIndex(of: "/"), slash > path.startIndex {
+            try self.createDirectory(String(path[..<slash]))
+        }
+        if mkdir(path, 0o755) != 0 && errno != EEXIST {
+            throw FileError("create directory", path)
+        }
+    }
+
+    /// Deletes a file, or a directory with all that is in it; nothing there is fine.
+    public static func remove(_ path: String) throws(FileError) {
+        var status = stat()
+        guard lstat(path, &status) == 0 else { return }
+        if status.st_mode & S_IFMT == S_IFDIR {
+            for name in self.names(in: path) { try self.remove(path + "/" + name) }
+            guard rmdir(path) == 0 else { throw FileError("delete", path) }
+        } else {
+            guard unlink(path) == 0 || errno == ENOENT else { throw FileError("delete", path) }
+        }
+    }
+
+    /// What a directory holds, sorted; nothing when it cannot be read.
+    public static func names(in directory: String) -> [String] {
+        directoryEntries(directory).sorted()
+    }
+
+    /// The one path of a file that is there, whatever links lead to it; else the path as given.
+    public static func withoutLinks(_ path: String) -> String {
+        guard let resolved = realpath(path, nil) else { return path }
+        defer { free(resolved) }
+        return String(cString: resolved)
+    }
+
+    public static var currentDirectory: String {
+        guard let path = getcwd(nil, 0) else { return "." }
+        defer { free(path) }
+        return String(cString: path)
+    }
+
+    /// The path from the root directory, for processes that may run elsewhere.
+    public static func absolute(_ path: String) -> String {
+        path.hasPrefix("/") ? path : self.currentDirectory + "/" + path
+    }
+}

@@ -1,0 +1,129 @@
+public import CommandKit
+import Fleet
+public import HTTP
+
+/// Faults for people.
+public struct FaultView {
+    let style: TextStyle
+    /// What the commands that are named need besides: ``ParsedCommand/choice``.
+    let choice: String
+
+    public init(_ style: TextStyle, choice: String) {
+        self.style = style
+        self.choice = choice
+    }
+
+    public func injected(_ json: JSONValue) -> String {
+        let id = json["id"]?.string ?? "?"
+        var text = "\(self.style.bold(id)) \(json["title"]?.string ?? "")\n"
+        text += self.measurements(json)
+        if let remaining = json["remainingMs"]?.uint64 {
+            text += "  heals by itself in \(Figures.duration(remaining * 1_000_000))\n"
+        } else if json["kind"]?.string != "restart" {
+            text += self.style.dim("  heal it: atoll heal \(id)\(self.choice)\n")
+        }
+        return text
+    }
+
+    public func healed(_ json: JSONValue, isAll: Bool) -> String {
+        var text = ""
+        let healed = json.list("healed")
+        for fault in healed {
+            let id = fault["id"]?.string ?? "?"
+            if let problem = fault["problem"]?.string {
+                text += self.style.red("not healed ") + "\(id): \(problem)\n"
+            } else {
+                let end = fault["endedBefore"]?.string.flatMap(FaultEnd.init(rawValue:))
+                text += Self.text(end) + "\(self.style.bold(id)) \(fault["title"]?.string ?? "")\n"
+            }
+            text += self.measurements(fault)
+        }
+        if isAll {
+            if healed.isEmpty { text += "no faults were in force\n" }
+            for node in json.texts("started") {
+                text += "started again \(node)\n"
+            }
+            let left = json.texts("left")
+            text +=
+                left.isEmpty
+                ? self.style.green("nothing is left: ")
+                    + "links, clocks, replication, processes and endpoints are as the topology "
+                    + "says\n"
+                : left.map { self.style.red("left: ") + $0 + "\n" }.joined()
+        }
+        return text
+    }
+
+    /// What became of a fault; nil for what this command did.
+    private static func text(_ end: FaultEnd?) -> String {
+        switch end {
+        case nil: "healed "
+        case .byItself: "had healed by itself: "
+        case .healed: "was healed by another command: "
+        case .restarted: "was over, since its nodes were started again: "
+        case .removed: "was over, as what it broke has left the cluster: "
+        case .withoutEffect: "did not take effect, and nothing is left of it: "
+        }
+    }
+
+    public func list(_ json: JSONValue) -> String {
+        let faults = json.list("faults")
+        guard !faults.isEmpty else { return "no faults are in force\n" }
+        var table = ReportTable(headings: ["id", "fault", "age", "heals in", "effect"])
+        for fault in faults {
+            table.row([
+                .plain(fault["id"]?.string ?? "?"), .plain(fault["title"]?.string ?? ""),
+                .number(Self.duration(fault["ageMs"])),
+                .number(Self.remaining(fault)), Self.effect(fault),
+            ])
+        }
+        return table.rendered(self.style)
+            + self.style.dim(
+                "heal one: atoll heal ID\(self.choice); all: atoll heal --all\(self.choice)\n"
+            )
+    }
+
+    /// The first thing that was measured, or why there is nothing.
+    private static func effect(_ fault: JSONValue) -> TableCell {
+        if let problem = fault["problem"]?.string { return .bad("not healed: " + problem) }
+        if fault["measuring"]?.bool == true { return .warning("being measured") }
+        guard let first = fault["measurements"]?.array?.first else { return .plain("") }
+        let (before, after) = (first["before"]?.string ?? "", first["after"]?.string ?? "")
+        let change = before == after ? after : "\(before) → \(after)"
+        return .plain("\(first["what"]?.string ?? ""): \(change)")
+    }
+
+    /// A table of what was measured before and after.
+    func measurements(_ json: JSONValue) -> String {
+        let measurements = json.list("measurements")
+        guard !measurements.isEmpty else { return "" }
+        var table = ReportTable(indent: 2, headings: ["measured", "before", "after", ""])
+        for measurement in measurements {
+            table.row([
+                .plain(measurement["what"]?.string ?? ""),
+                .plain(measurement["before"]?.string ?? ""),
+                .plain(measurement["after"]?.string ?? ""), Self.verdict(measurement),
+            ])
+        }
+        return table.rendered(self.style)
+    }
+
+    private static func verdict(_ measurement: JSONValue) -> TableCell {
+        let expected = measurement["expected"]?.string ?? ""
+        guard measurement["ok"]?.bool == true else { return .bad("✗ expected: \(expected)") }
+        if let reason = measurement["unproved"]?.string { return .warning("not proved: \(reason)") }
+        // What is told besides proves nothing.
+        return expected.isEmpty ? .plain("") : .good("✓")
+    }
+
+    private static func remaining(_ fault: JSONValue) -> String {
+        if fault["healing"]?.bool == true { return "now" }
+        guard fault["remainingMs"]?.uint64 != nil else { return "–" }
+        // Its time begins when it is measured.
+        return (fault["measuring"]?.bool == true ? "≥ " : "") + self.duration(fault["remainingMs"])
+    }
+
+    private static func duration(_ milliseconds: JSONValue?) -> String {
+        Figures.duration((milliseconds?.uint64 ?? 0) * 1_000_000)
+    }
+}
