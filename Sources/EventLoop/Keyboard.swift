@@ -1,11 +1,12 @@
+import CUV
 import Glibc
 
 /// The keys of a terminal, one by one and without an echo.
-final class Keyboard {
+public final class Keyboard {
     private var former = termios()
 
     /// Nil when nobody can press any: no terminal, or one that others use now.
-    init?() {
+    public init?() {
         guard isatty(STDIN_FILENO) == 1, tcgetpgrp(STDIN_FILENO) == getpgrp(),
             tcgetattr(STDIN_FILENO, &self.former) == 0
         else { return nil }
@@ -22,10 +23,10 @@ final class Keyboard {
     }
 
     /// Keys that were pressed until now count as not pressed.
-    func forget() { tcflush(STDIN_FILENO, TCIFLUSH) }
+    public func forget() { tcflush(STDIN_FILENO, TCIFLUSH) }
 
     /// Whether a key was pressed since the last look.
-    var wasPressed: Bool {
+    public var wasPressed: Bool {
         var entry = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
         guard poll(&entry, 1, 0) > 0 else { return false }
         // A key such as an arrow sends several bytes.
@@ -34,5 +35,5 @@ final class Keyboard {
     }
 
     /// The terminal is as it was before.
-    func restore() { tcsetattr(STDIN_FILENO, TCSAFLUSH, &self.former) }
+    public func restore() { tcsetattr(STDIN_FILENO, TCSAFLUSH, &self.former) }
 }

@@ -1,17 +1,18 @@
+import CUV
 import Glibc
 
 /// How a terminal treats keys, and how to have it back as it was.
-struct TerminalModes: Sendable {
+public struct TerminalModes: Sendable {
     /// As found.
     private var former: termios
 
     /// What a terminal is told besides: another screen, so that the one with the shell's lines
     /// stays, and no cursor.
-    static let enterText = "\u{1B}[?1049h\u{1B}[?25l"
-    static let leaveText = "\u{1B}[0m\u{1B}[?25h\u{1B}[?1049l"
+    public static let enterText = "\u{1B}[?1049h\u{1B}[?25l"
+    public static let leaveText = "\u{1B}[0m\u{1B}[?25h\u{1B}[?1049l"
 
     /// Nil for what is no terminal.
-    init?(of descriptor: Int32) {
+    public init?(of descriptor: Int32) {
         var modes = termios()
         guard tcgetattr(descriptor, &modes) == 0 else { return nil }
         self.former = modes
@@ -30,19 +31,19 @@ struct TerminalModes: Sendable {
         return modes
     }
 
-    func enter(_ descriptor: Int32) {
+    public func enter(_ descriptor: Int32) {
         var modes = self.quiet
         tcsetattr(descriptor, TCSAFLUSH, &modes)
     }
 
-    func leave(_ descriptor: Int32) {
+    public func leave(_ descriptor: Int32) {
         var modes = self.former
         tcsetattr(descriptor, TCSAFLUSH, &modes)
     }
 
     /// As ``leave(_:)``, unless somebody else has set modes since: a shell does as soon as the view
     /// has ended, and would lose its own.
-    func leaveIfEntered(_ descriptor: Int32) {
+    public func leaveIfEntered(_ descriptor: Int32) {
         guard let now = TerminalModes(of: descriptor) else { return }
         if now.text == TerminalModes(former: self.quiet).text { self.leave(descriptor) }
     }
@@ -52,13 +53,13 @@ struct TerminalModes: Sendable {
     private init(former: termios) { self.former = former }
 
     /// All of them, in digits.
-    var text: String {
+    public var text: String {
         withUnsafeBytes(of: self.former) { bytes in
             bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
         }
     }
 
-    init?(text: String) {
+    public init?(text: String) {
         let digits = Array(text)
         guard digits.count == MemoryLayout<termios>.size * 2 else { return nil }
         var modes = termios()
