@@ -20,8 +20,8 @@ let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))
 
 let offTheDataPath: Set = [
     "Protocols", "Monitoring", "FaultInjection", "Scaling", "Backups", "Pricing", "Topology",
-    "Views", "DaxControl", "KeyService", "Audit", "Locksmith", "Manifests",
-    "CommandKit", "Fleet", "Buckets", "Snapshots", "Terminal", "Shell", "Porter", "Laboratory",
+    "Views", "DaxControl", "KeyService", "Audit", "Locksmith", "Manifests", "CommandKit", "Fleet",
+    "Buckets", "Snapshots", "Terminal", "Shell", "Porter", "Laboratory", "Experiments", "Replays",
 ]
 
 /// For what does little work each time: without Swift's own optimiser it is built in a third of
@@ -36,7 +36,8 @@ let plain =
 
 let cold: Set = [
     "FaultInjection", "Backups", "Pricing", "DaxControl", "Snapshots", "Terminal", "Shell",
-    "Locksmith", "KeyService", "Agent", "Manifests", "Commands",
+    "Locksmith", "KeyService", "Agent", "Manifests", "Commands", "TableFiles", "Demonstrations",
+    "Costs",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -307,11 +308,41 @@ let package = Package(
         module(
             "Laboratory",
             [
-                "Primitives", "History", "Checkers", "Measures", "Simulation", "EventLoop", "HTTP",
-                "Topology", "CommandKit", "Fleet", "Commands", "Service", "Views", "Protocols",
-                "Monitoring", "Pricing", "Throttling", "Scaling", "FaultInjection", "Routing",
+                "Checkers", "CommandKit", "EventLoop", "HTTP", "History", "Measures", "Primitives",
+                "Simulation", "Topology",
+            ]
+        ),
+        module(
+            "TableFiles",
+            ["CommandKit", "EventLoop", "HTTP", "Primitives", "Service", "Topology"]
+        ),
+        module(
+            "Experiments",
+            [
+                "Checkers", "CommandKit", "Commands", "EventLoop", "FaultInjection", "Fleet",
+                "HTTP", "History", "Laboratory", "Measures", "Monitoring", "Primitives",
+                "Protocols", "Routing", "Scaling", "Service", "Simulation", "TableFiles",
+                "Throttling", "Topology", "Views",
             ],
             files: "Reports/Data"
+        ),
+        module(
+            "Replays",
+            [
+                "Checkers", "CommandKit", "EventLoop", "Experiments", "Fleet", "HTTP", "History",
+                "Laboratory", "Measures", "Primitives", "Simulation", "Views",
+            ]
+        ),
+        module(
+            "Demonstrations",
+            [
+                "CommandKit", "EventLoop", "Experiments", "Fleet", "HTTP", "Primitives",
+                "TableFiles", "Topology",
+            ]
+        ),
+        module(
+            "Costs",
+            ["CommandKit", "Experiments", "HTTP", "Pricing", "Topology"]
         ),
         .executableTarget(
             name: "atoll",
@@ -319,6 +350,7 @@ let package = Package(
                 "Snapshots", "Manifests", "NodeHost", "Gateway", "Recorder", "CommandKit", "Fleet",
                 "Commands", "Laboratory", "Terminal", "Shell", "Porter", "Topology", "Primitives",
                 "HTTP", "Tracing", "Jobs", "CacheHost", "Doorkeeper", "Locksmith", "Agent",
+                "TableFiles", "Experiments", "Replays", "Demonstrations", "Costs",
             ],
             exclude: ["README.md"],
             swiftSettings: settings
@@ -336,11 +368,11 @@ let package = Package(
             name: "Fuzzing",
             dependencies: [
                 "Primitives", "DataModel", "Expressions", "PartiQL", "HTTP", "Service", "NodeCore",
-                "Tables", "Journaling", "Protocols", "Monitoring", "Scaling",
-                "FaultInjection", "DaxControl", "DaxWire", "Caching", "Interchange", "Routing",
-                "Signatures", "Policies", "Access", "History", "Compression", "Topology",
-                "Catalog", "Placement", "Consensus", "KeyService", "Audit", "Tracing", "Fleet",
-                "Buckets", "Snapshots", "Porter", "Laboratory",
+                "Tables", "Journaling", "Protocols", "Monitoring", "Scaling", "FaultInjection",
+                "DaxControl", "DaxWire", "Caching", "Interchange", "Routing", "Signatures",
+                "Policies", "Access", "History", "Compression", "Topology", "Catalog", "Placement",
+                "Consensus", "KeyService", "Audit", "Tracing", "Fleet", "Buckets", "Snapshots",
+                "Porter", "Experiments", "TableFiles",
             ],
             path: "Tests/Fuzzing",
             exclude: ["Seeds", "Finds"],
@@ -425,8 +457,9 @@ let package = Package(
         tests(
             "LaboratoryTests",
             [
-                "Laboratory", "CommandKit", "Commands", "Checkers", "History", "Measures",
-                "Primitives", "Simulation", "Topology", "Views", "HTTP", "Porter",
+                "Checkers", "CommandKit", "Commands", "Demonstrations", "Experiments", "HTTP",
+                "History", "Laboratory", "Measures", "Porter", "Primitives", "Replays",
+                "Simulation", "TableFiles", "Topology", "Views",
             ]
         ),
         tests(
@@ -463,7 +496,7 @@ if Context.environment["ATOLL_FUZZ"] != nil {
     // Not at all where it is a tiny part, or where the target is only linked.
     let huge: Set = [
         "Fleet", "Laboratory", "Simulation", "Checkers", "Measures", "Views", "Pricing", "Backups",
-        "Porter", "EventLoop", "CommandKit", "Commands",
+        "Porter", "EventLoop", "CommandKit", "Commands", "Experiments", "TableFiles",
     ]
     for target in package.targets where target.swiftSettings != nil {
         let name = target.name

@@ -137,7 +137,7 @@ BEGIN("aws-rtt.csv")
 #embed "../Topology/Data/aws-rtt.csv"
 END
 BEGIN("report.html")
-#embed "../Laboratory/Reports/Data/report.html"
+#embed "../Experiments/Reports/Data/report.html"
 END
 BEGIN("strong-or-fast.yaml")
 #embed "../../scripts/experiments/strong-or-fast.yaml"

@@ -1,6 +1,9 @@
 import Agent
 import CommandKit
 import Commands
+import Costs
+import Demonstrations
+import Experiments
 import Fleet
 import Glibc
 import Jobs
@@ -9,8 +12,10 @@ import Locksmith
 import Manifests
 import NodeHost
 import Porter
+import Replays
 import Shell
 import Snapshots
+import TableFiles
 import Terminal
 
 /// The one binary: commands for people and programs, and the processes of a cluster.
@@ -28,7 +33,13 @@ import Terminal
             ),
             (TopCommand.all, TopCommand.run),
             (SQLCommand.all, SQLCommand.run),
-            (LaboratoryCommands.all, { try LaboratoryCommands.run($0, $1, version: self.version) }),
+            (ExperimentCommands.all, { try ExperimentCommands.run($0, $1, version: self.version) }),
+            (CostCommand.all, CostCommand.run),
+            (DemoCommand.all, DemoCommand.run),
+            (TablesCommand.all, TablesCommand.run),
+            (SimCommand.all, SimCommand.run),
+            (ReplayCommand.all, ReplayCommand.run),
+            (CheckCommand.all, CheckCommand.run),
             (SnapshotCommands.all, { try SnapshotCommands.run($0, $1, .stores) }),
             (PorterCommands.all, PorterCommands.run),
             (LocksmithCommands.all, LocksmithCommands.run),

@@ -1,11 +1,12 @@
 import Buckets
+import Experiments
 import Fleet
 import Foundation
 import HTTP
-import Laboratory
 import Porter
 import Primitives
 import Snapshots
+import TableFiles
 import Topology
 
 /// What commands and the supervisor read: files that may be a stranger's, orders, and answers.
@@ -40,12 +41,12 @@ extension Harness {
                 try Self.convert(source, by: Mapping(yaml: input, path: "some.yaml", for: source))
             }
         },
-        Harness("table-file", "Laboratory/TableFiles") { input in
+        Harness("table-file", "TableFiles") { input in
             try Self.withFile(input) {
                 _ = try TableFile.read($0, .init(regions: ["us-east-1", "eu-west-1"]))
             }
         },
-        Harness("experiment", "Laboratory/Plans Fleet/Faults Measures") { input in
+        Harness("experiment", "Experiments/Plans Fleet/Faults Measures") { input in
             _ = try PlanReader.plan(input, path: "/nowhere/some.yaml")
         },
         Harness("s3-answer", "Buckets") { input in

@@ -46,7 +46,7 @@ private func get(_ id: Int, _ write: String, _ start: Int, _ end: Int) -> [Strin
 }
 
 private func status(_ words: String...) throws -> Int32 {
-    let parser = ArgumentParser(commands: LaboratoryCommands.all)
+    let parser = ArgumentParser(commands: CheckCommand.all)
     guard case .run(let command) = try parser.parse(["history", "check"] + words) else { return -1 }
     return try CheckCommand.run(command, Console())
 }
@@ -163,12 +163,12 @@ private func status(_ words: String...) throws -> Int32 {
 
     @Test("help shows examples, and any number of files is taken")
     func help() throws {
-        let parser = ArgumentParser(commands: LaboratoryCommands.all)
+        let parser = ArgumentParser(commands: CheckCommand.all)
         guard case .help(let path) = try parser.parse(["history", "check", "--help"]) else {
             Issue.record("no help")
             return
         }
-        let text = try HelpText(commands: LaboratoryCommands.all, style: .plain)
+        let text = try HelpText(commands: CheckCommand.all, style: .plain)
             .text(for: path, isWhole: true)
         #expect(text.contains("atoll history check monday --staleness 1s"))
         guard case .run(let command) = try parser.parse(["history", "check", "a", "b", "c", "d"])

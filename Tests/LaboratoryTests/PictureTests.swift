@@ -1,8 +1,10 @@
 import CommandKit
 import Commands
+import Demonstrations
+import Experiments
 import HTTP
-import Laboratory
 import Porter
+import Replays
 import Testing
 
 @Suite("Demonstrations") struct PictureTests {
@@ -69,7 +71,8 @@ import Testing
     func next(name: String) throws {
         let playbill = try #require(Playbill.all.first { $0.name == name })
         let parser = ArgumentParser(
-            commands: CommandCatalog.all + LaboratoryCommands.all + PorterCommands.all
+            commands: CommandCatalog.all + ExperimentCommands.all + ReplayCommand.all
+                + PorterCommands.all
         )
         let width = playbill.next.map(\.command.count).max() ?? 0
         for (line, purpose) in playbill.next {

@@ -1,4 +1,4 @@
-import Laboratory
+import Experiments
 import Measures
 import Testing
 import Topology

@@ -1,7 +1,7 @@
 import Checkers
 import HTTP
-import Laboratory
 import Primitives
+import Replays
 import Simulation
 import Testing
 import Views

@@ -1,6 +1,6 @@
 import CommandKit
+import Experiments
 import HTTP
-import Laboratory
 import Testing
 
 @Suite("Reports") struct ReportTests {

@@ -1,7 +1,7 @@
 import CommandKit
 import Foundation
 import HTTP
-import Laboratory
+import TableFiles
 import Testing
 
 private let cluster = ["us-east-1", "eu-west-1"]

@@ -1,7 +1,7 @@
 import CommandKit
 import Foundation
 import HTTP
-import Laboratory
+import TableFiles
 import Testing
 
 /// Files of one test, gone with it.

@@ -108,11 +108,25 @@ import Testing
             "History", "Glibc",
         ],
         "Laboratory": [
-            "Primitives", "History", "Checkers", "Measures", "Simulation", "EventLoop", "HTTP",
-            "Topology", "CommandKit", "Fleet", "Commands", "NodeCore", "DataModel", "Service",
-            "Views", "Glibc", "Synchronization", "Protocols", "Monitoring", "Pricing", "Throttling",
-            "Scaling", "FaultInjection", "Routing",
+            "Checkers", "CommandKit", "EventLoop", "Glibc", "HTTP", "History", "Measures",
+            "Primitives", "Simulation", "Topology",
         ],
+        "TableFiles": ["CommandKit", "EventLoop", "HTTP", "Primitives", "Service", "Topology"],
+        "Experiments": [
+            "Checkers", "CommandKit", "Commands", "EventLoop", "FaultInjection", "Fleet", "Glibc",
+            "HTTP", "History", "Laboratory", "Measures", "Monitoring", "Primitives", "Protocols",
+            "Routing", "Scaling", "Service", "Simulation", "Synchronization", "TableFiles",
+            "Throttling", "Topology", "Views",
+        ],
+        "Replays": [
+            "Checkers", "CommandKit", "EventLoop", "Experiments", "Fleet", "HTTP", "History",
+            "Laboratory", "Measures", "Primitives", "Simulation", "Views",
+        ],
+        "Demonstrations": [
+            "CommandKit", "EventLoop", "Experiments", "Fleet", "Glibc", "HTTP", "Primitives",
+            "TableFiles", "Topology",
+        ],
+        "Costs": ["CommandKit", "Experiments", "HTTP", "Pricing", "Topology"],
         "Buckets": ["CCrypto", "Primitives", "EventLoop", "HTTP", "CommandKit", "Glibc"],
         "Views": ["HTTP", "Primitives"],
         "CommandKit": ["EventLoop", "Glibc", "HTTP", "Primitives", "Topology"],
@@ -151,7 +165,8 @@ import Testing
             "Snapshots", "Manifests", "NodeHost", "Gateway", "Recorder", "Service", "CommandKit",
             "Fleet", "Commands", "Laboratory", "Terminal", "Shell", "Porter", "Topology",
             "Primitives", "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs", "CacheHost",
-            "Doorkeeper", "Locksmith", "Agent",
+            "Doorkeeper", "Locksmith", "Agent", "TableFiles", "Experiments", "Replays",
+            "Demonstrations", "Costs",
         ],
     ]
 
@@ -188,7 +203,7 @@ import Testing
     }
 
     @Test("only simulations switch a bug of the zoo on") func hostsHaveNoBugs() throws {
-        let may = Self.core.union(["Simulation", "Laboratory", "Experiments"])
+        let may = Self.core.union(["Simulation", "Laboratory", "Replays"])
         for target in SourceTree.targets where !may.contains(target) {
             for file in try SourceTree.swiftFiles(of: target) {
                 for (number, line) in file.codeLines

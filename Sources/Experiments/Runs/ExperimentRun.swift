@@ -1,0 +1,460 @@
+import CommandKit
+import EventLoop
+import Glibc
+import HTTP
+import History
+import Measures
+import Primitives
+import Routing
+import TableFiles
+import Topology
+
+/// One run of an experiment on a real cluster: starts what is needed, breaks and heals by the
+/// clock, and leaves a record to measure.
+///
+/// ```
+/// prepare ─▶ wait for the first request ─▶ steps ─▶ all healed ─▶ converged ─▶ stop
+///                                            └──────── Ctrl-C ────────┘
+/// ```
+@FleetLoop final class ExperimentRun {
+    let plan: ExperimentPlan
+    let directory: RunDirectory
+    let loop: EventLoop
+    let cluster: RunCluster
+    let progress: RunProgress
+    private(set) var events = RunEvents()
+    private var live: LiveTraffic
+    private var program: RunProgram?
+    /// What they leave in the background, such as a function behind a port, serves until the end.
+    private var setups: [RunProgram] = []
+    private var load: LoadGenerator?
+    private let steps: StepTaker
+    private let runbook: Runbook
+    /// Steps that have begun, and that have not ended with all that follow them.
+    private var underWay = 0
+    /// From the first request: when the last step should be over, as far as that is known.
+    private var plannedEnd: Nanoseconds
+    private let functions: LoadFunctions
+    private(set) lazy var verdict = LiveVerdict(
+        self.plan,
+        self.cluster,
+        of: self.directory,
+        on: self.loop,
+        attempts: { [unowned self] in self.load?.attempts },
+        look: { [unowned self] in self.glance() }
+    )
+    private var state = LiveVerdict.State.preparing
+    /// All that is to be measured has happened; only the program is not at its end.
+    private var isMeasured = false
+    private var isEnded = false
+    private var isInterrupted: Bool { self.events.isInterrupted }
+
+    init(
+        _ plan: ExperimentPlan,
+        _ directory: RunDirectory,
+        _ cluster: RunCluster,
+        _ progress: RunProgress,
+        on loop: EventLoop
+    ) {
+        self.plan = plan
+        self.directory = directory
+        self.cluster = cluster
+        self.progress = progress
+        self.loop = loop
+        self.live = LiveTraffic(cluster.records[0], since: .max)
+        self.runbook = Runbook(cluster, file: directory.tablesInUse, plan.time, on: loop)
+        self.steps = StepTaker(plan.steps, cluster, progress, self.runbook, on: loop)
+        self.plannedEnd = plan.end
+        self.functions = LoadFunctions(cluster: cluster, loop: loop)
+        progress.begin()
+    }
+
+    /// The clock at the program's first request; now, before there was one.
+    private var origin: Nanoseconds { self.events.firstRequest ?? self.loop.now }
+
+    func run() async throws(ClusterError) -> RunEvents {
+        let signals = Inheritance.stopSignals.compactMap { number in
+            try? self.loop.onSignal(number) { self.interrupt() }
+        }
+        self.verdict.onRefusal = { [progress] in
+            progress.say("another run is under way here: each measures the other's requests, too")
+        }
+        self.verdict.begin()
+        defer {
+            self.verdict.end()
+            for signal in signals { signal.cancel() }
+        }
+        try await self.prepare()
+        // They have failed for as long as their table was missing.
+        if self.plan.isRouted, let table = self.plan.topology.routing?.table {
+            self.progress.say("health checks of \(table)")
+            try await self.cluster.awaitChecks()
+        }
+        await self.cluster.beginTraffic()
+        try self.startTraffic()
+        await self.waitForFirstRequest()
+        self.state = .running
+        if self.events.firstRequest != nil { await self.takeSteps() }
+        self.state = .settling
+        await self.healAndStopTraffic()
+        if self.plan.asksForDeliveries {
+            await self.awaitLastWrites()
+            self.progress.say("waiting until functions have got every change")
+            self.events.undelivered = await self.functions.wait()
+        }
+        await self.steps.stopPrograms()
+        for setup in self.setups { await setup.stop() }
+        // Also of what commands had left running.
+        await self.awaitLastWrites()
+        await self.runbook.inspect()
+        if self.plan.isRouted { self.events.routes = await self.cluster.routes() }
+        self.events.findings = self.runbook.findings
+        if self.events.firstRequest != nil { self.events.steps = self.steps.results }
+        return self.events
+    }
+
+    /// How things stand, for whoever watches the cluster's page.
+    private func glance() -> LiveVerdict.Glance {
+        var glance = LiveVerdict.Glance(state: self.state, events: self.events)
+        glance.events.findings = self.runbook.findings
+        if let load = self.load { glance.events.caches = load.caches }
+        let faults = self.steps.results.filter {
+            $0.step.isFault || $0.step.table?.action == .spoil
+        }
+        glance.faultAt = faults.compactMap(\.begunAt).min()
+        guard self.events.firstRequest != nil else { return glance }
+        glance.unserved = self.live.failing(at: self.loop.now)
+        glance.waiting = self.live.waiting(at: self.loop.now)
+        return glance
+    }
+
+    private func interrupt() {
+        // Nothing is missing any more: who has seen enough gets the verdict.
+        guard !self.isMeasured || self.isEnded else {
+            self.isEnded = true
+            return
+        }
+        guard !self.isInterrupted else {
+            // The cluster ends with this process.
+            self.steps.killPrograms()
+            self.program?.kill()
+            try? Files.remove(self.directory.path)
+            exit(130)
+        }
+        self.events.isInterrupted = true
+        self.runbook.isStopped = true
+        self.progress.say("interrupted: healing, then the report; again to stop at once")
+        FleetLoop.start {
+            await self.steps.stopPrograms()
+            // What is not measured yet has nothing to go on for.
+            if self.events.firstRequest == nil { await self.program?.stop() }
+        }
+    }
+
+    // MARK: Before
+
+    /// Made anew for each command: the setup may have changed keys.
+    private var environment: RunEnvironment {
+        RunEnvironment(self.plan, self.cluster, self.directory)
+    }
+
+    private func prepare() async throws(ClusterError) {
+        if self.plan.isRouted, self.cluster.state.globalPort == nil {
+            throw ClusterError(
+                "the experiment has a global endpoint, and \(self.cluster.state.name) has none",
+                hint: "Leave out --cluster, or start it with one: atoll up --global-endpoint on"
+            )
+        }
+        if self.environment.isKeyLacking {
+            self.progress.say(
+                "programs ask as the root: the environment has no key of this cluster"
+            )
+        }
+        try self.runbook.use([])
+        let maker = TableMaker(self.cluster.state, on: self.loop)
+        if case .load(let load) = self.plan.traffic {
+            let names = [load.table] + load.idleTables
+            try await maker.make(names.map { self.plan.shaped(self.table($0, of: load)) })
+            for region in try await self.functions.missing(load.triggers) {
+                try await self.setUp(LoadFunctions.command(in: region))
+            }
+        }
+        for file in self.plan.tables {
+            let path = file.hasPrefix("/") ? file : self.plan.directory + "/" + file
+            for name in try await maker.make(from: path, shaped: self.plan.shaped) {
+                self.progress.say("table \(name)")
+            }
+        }
+        guard let setup = self.plan.setup else { return }
+        self.progress.say("setup: \(setup)")
+        try await self.setUp(setup)
+    }
+
+    private func setUp(_ line: String) async throws(ClusterError) {
+        let program = try self.shell(line)
+        self.program = program
+        self.setups.append(program)
+        let end = await program.ended()
+        self.program = nil
+        guard end == .status(0) else {
+            throw ClusterError(
+                "the setup failed (\(end.text)): \(line)",
+                hint: "Nothing was broken. Mend it and run again."
+            )
+        }
+    }
+
+    private func table(_ name: String, of load: LoadPlan) -> TableDescription {
+        var table = TableDescription(name, key: "pk", in: self.cluster.state.regions.map(\.name))
+        if !load.triggers.isEmpty {
+            table.request["StreamSpecification"] = [
+                "StreamEnabled": true, "StreamViewType": "NEW_AND_OLD_IMAGES",
+            ]
+        }
+        return table
+    }
+
+    private func shell(_ line: String, isClient: Bool = false) throws(ClusterError) -> RunProgram {
+        try RunProgram(
+            [line],
+            isLine: true,
+            in: self.plan.directory,
+            isClient ? self.environment.program : self.environment.commands,
+            output: self.progress.programOutput,
+            on: self.loop
+        )
+    }
+
+    private func startTraffic() throws(ClusterError) {
+        self.live = LiveTraffic(self.cluster.records[0], since: self.loop.now)
+        switch self.plan.traffic {
+        case .program(let line):
+            self.progress.say("program: \(line)")
+            self.program = try self.shell(line, isClient: true)
+        case .command(let words):
+            self.progress.say("program: \(words.joined(separator: " "))")
+            self.program = try RunProgram(
+                words,
+                isLine: false,
+                in: Files.currentDirectory,
+                self.environment.program,
+                output: self.progress.programOutput,
+                on: self.loop
+            )
+        case .load(let load):
+            self.progress.say("load: \(load.text)")
+            if !self.plan.cachedRegions.isEmpty {
+                self.progress.say("through caches: the rates below are of what reaches the tables")
+            }
+            let generator = try LoadGenerator(
+                load,
+                self.cluster.state,
+                cachedIn: self.plan.cachedRegions,
+                through: self.plan.isRouted ? self.cluster.state.globalPort : nil,
+                on: self.loop
+            )
+            self.load = generator
+            self.steps.load = generator
+            self.runbook.onUse = { generator.use($0) }
+            generator.start()
+        case nil: self.progress.say("no program: whoever uses the cluster is measured")
+        }
+    }
+
+    private func waitForFirstRequest() async {
+        let patience: Nanoseconds = .seconds(10)
+        var saidAt = self.loop.now
+        while !self.isInterrupted {
+            self.live.look()
+            if let first = self.live.firstRequest {
+                self.events.firstRequest = first
+                return
+            }
+            if self.program?.end != nil || self.cluster.isGone { return }
+            if self.loop.now > saidAt + patience {
+                saidAt = self.loop.now
+                self.progress.say("waiting for the program's first request on an item")
+            }
+            await self.loop.sleep(milliseconds: 20)
+        }
+    }
+
+    // MARK: Steps
+
+    /// How long commands may go on when every fault should be over.
+    private static let commandNanoseconds: Nanoseconds = .seconds(60)
+
+    private var deadline: Nanoseconds { self.origin + self.plannedEnd + Self.commandNanoseconds }
+
+    private func takeSteps() async {
+        for (index, step) in self.plan.steps.enumerated() where step.pause == nil {
+            guard await self.wait(until: self.origin + step.at) else { break }
+            // A step that takes its time does not hold up the next.
+            self.underWay += 1
+            FleetLoop.start {
+                await self.take(step, index)
+                await self.takeFollowers(of: index)
+                self.underWay -= 1
+            }
+        }
+        while self.underWay > 0 {
+            await self.pause()
+            if self.loop.now > self.deadline { await self.steps.stopPrograms() }
+            // A template may go on for hours.
+            if self.isInterrupted || self.program?.end != nil { self.steps.stopTemplates() }
+        }
+        // Faults end by themselves; those that commands have made get as long as the commands.
+        while !self.isInterrupted {
+            let isInTime = self.loop.now < self.deadline
+            guard await self.steps.isBroken(or: { $0.healsByItself && isInTime }) else { return }
+            await self.pause()
+        }
+    }
+
+    /// Nobody sends clients to a table that was not restored: a failure ends what follows it.
+    private func takeFollowers(of first: Int) async {
+        for (index, step) in self.plan.steps.enumerated().dropFirst(first + 1) {
+            guard let pause = step.pause else { return }
+            let before = self.steps.results[index - 1]
+            guard before.problem == nil else {
+                self.steps.skip(index)
+                continue
+            }
+            let due = self.loop.now + before.step.duration + pause
+            self.plannedEnd = max(self.plannedEnd, due - self.origin + step.duration)
+            guard await self.wait(until: due) else { return }
+            await self.take(step, index)
+        }
+    }
+
+    private func take(_ step: ExperimentPlan.Step, _ index: Int) async {
+        let busiest = self.live.busiest
+        self.steps.name(index, busiest: busiest)
+        self.progress.step(self.steps.results[index].step, at: self.loop.now - self.origin)
+        await self.steps.take(index, busiest: busiest, origin: self.origin) {
+            (line) throws(ClusterError) in
+            try self.shell(line)
+        }
+        if let problem = self.steps.results[index].problem {
+            self.progress.say("✗ \(step.text): \(problem)")
+        }
+    }
+
+    /// False when the run is over before.
+    private func wait(until time: Nanoseconds) async -> Bool {
+        while self.loop.now < time {
+            guard !self.isInterrupted, self.program?.end == nil else { return false }
+            await self.pause(until: time)
+        }
+        return !self.isInterrupted
+    }
+
+    /// Passes some time, in which the progress is told.
+    private func pause(until time: Nanoseconds = .max) async {
+        let rest = time == .max ? 100 : min(100, (time - min(time, self.loop.now)) / 1_000_000 + 1)
+        await self.loop.sleep(milliseconds: rest)
+        if self.events.programEndedAt == nil, self.program?.end != nil {
+            self.events.programEndedAt = self.loop.now
+        }
+        self.live.look()
+        self.progress.glance(at: self.loop.now - min(self.loop.now, self.origin)) {
+            self.live.glance(at: self.loop.now)
+        }
+    }
+
+    // MARK: After
+
+    private static let convergenceMilliseconds = 60_000
+
+    /// What a program that is waited for may have broken for its own ends is healed after its end.
+    private func healAndStopTraffic() async {
+        let isInUse = self.plan.waitsForProgram && self.program?.end == nil
+        await self.steps.heal(isInUse: isInUse)
+        var isBroken = isInUse ? await self.steps.isBroken { _ in true } : false
+        if !isBroken {
+            await self.converge()
+            await self.followClients()
+        }
+        await self.stopTraffic()
+        if isInUse, !isBroken { isBroken = await self.steps.isBroken { _ in true } }
+        guard isBroken else { return }
+        await self.steps.heal(isInUse: false)
+        await self.converge()
+    }
+
+    private func converge() async {
+        self.events.isClusterGone = self.cluster.isGone
+        if let loss = self.steps.loss {
+            self.events.difference = loss
+            return
+        }
+        self.progress.say("healed; waiting until every region has everything")
+        do throws(ClusterError) {
+            let page = "/v1/diff?waitMs=\(Self.convergenceMilliseconds)"
+            let report = try await self.cluster.ask("GET", page)
+            switch report["result"]?.string {
+            case "equal": self.events.difference = nil
+            case "different": self.events.difference = "the regions differ"
+            default: self.events.difference = "not every region could be compared"
+            }
+        } catch {
+            self.events.difference = error.message
+        }
+    }
+
+    /// Whether writes are lost is not known while they are on their way.
+    private func awaitLastWrites() async {
+        guard self.events.difference == nil, !self.cluster.isGone else { return }
+        // What was asked for last is written although its client is gone, and a comparison waits
+        // only for what was written before it. On a shared cluster others go on asking.
+        let deadline = self.loop.now + 5_000_000_000
+        while self.cluster.isOwn, self.loop.now < deadline, await self.cluster.isAsked() {
+            await self.loop.sleep(milliseconds: 20)
+        }
+        // What has not arrived by then, the figures tell.
+        _ = try? await self.cluster.ask("GET", "/v1/diff?waitMs=\(Self.convergenceMilliseconds)")
+    }
+
+    /// At least, and at most: clients need their time to come back.
+    private static let aftermath: (least: Nanoseconds, most: Nanoseconds) = (
+        .seconds(2), .seconds(15)
+    )
+
+    /// Goes on until nobody waits in vain any more, so that it is known how long clients did.
+    private func followClients() async {
+        guard self.events.firstRequest != nil, self.program?.end == nil else { return }
+        let start = self.loop.now
+        while !self.isInterrupted, self.program?.end == nil {
+            let span = self.loop.now - start
+            let isServed = self.live.failing(at: self.loop.now).isEmpty
+            if span > Self.aftermath.most || span > Self.aftermath.least && isServed { return }
+            await self.pause()
+        }
+    }
+
+    private func stopTraffic() async {
+        self.live.look()
+        if let program = self.program {
+            if self.plan.waitsForProgram, !self.isInterrupted, program.end == nil {
+                self.progress.say("waiting for the program to end; Ctrl-C ends it")
+                self.isMeasured = true
+                while !self.isEnded, program.end == nil, !self.cluster.isGone {
+                    await self.pause()
+                }
+                self.isMeasured = false
+                self.events.isCutShort = program.end == nil
+            } else if program.end == nil, !self.isInterrupted {
+                self.progress.say("all is over: ending the program; --wait lets it end by itself")
+            }
+            if program.end == nil { self.events.programStoppedAt = self.loop.now }
+            if self.events.isCutShort { await program.interrupt() }
+            if await !program.stop() { self.events.isCutShort = true }
+            // How it takes a Ctrl-C is no verdict on what it did.
+            let isNoVerdict = program.wasAsked && (self.events.isCutShort || self.isInterrupted)
+            self.events.programEnd = isNoVerdict ? .stopped : program.end
+        }
+        guard let load = self.load else { return }
+        self.events.attempts = await load.stop()
+        self.events.caches = load.caches
+    }
+}

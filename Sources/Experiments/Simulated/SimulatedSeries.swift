@@ -1,0 +1,121 @@
+import CommandKit
+import HTTP
+import Laboratory
+import Measures
+import Primitives
+import Simulation
+
+/// Runs an experiment with many seeds, and makes the first that breaks an expectation small.
+struct SimulatedSeries {
+    let run: SimulatedRun
+    let progress: @Sendable (String) -> Void
+
+    /// The checkers' work is that of `atoll sim`.
+    private static var options: SimulationOptions {
+        var options = SimulationOptions()
+        options.checks = []
+        return options
+    }
+
+    /// The reports, in the order of the seeds.
+    func reports(
+        seeds: ClosedRange<UInt64>,
+        _ identity: (_ seed: UInt64) -> RunIdentity
+    ) throws(ClusterError) -> [JSONValue] {
+        var reports: [JSONValue] = []
+        var told = 0
+        var toldAt = monotonicSeconds()
+        // Whoever has seen enough gets the report of what was run.
+        let stop = StopSignals()
+        defer { stop.release() }
+        for seed in seeds {
+            if stop.haveCome, !reports.isEmpty { break }
+            if monotonicSeconds() - toldAt > Self.pace {
+                toldAt = monotonicSeconds()
+                self.progress("seed \(seed) of \(seeds.upperBound)")
+            }
+            let report = Simulator.run(self.run.scenario(seed: seed), Self.options)
+            guard let (events, measures) = self.run.result(of: report) else {
+                throw ClusterError(
+                    "seed \(seed): the cluster itself went wrong: "
+                        + (report.failures.first?.text ?? "its history cannot be read"),
+                    hint: "This is a mistake in Atoll. Please report it with the experiment's file."
+                )
+            }
+            let judgement = Judgement(self.run.plan, events, measures)
+            if judgement.result != .held {
+                told += 1
+                if told <= Self.toldMax {
+                    self.progress("seed \(seed): \(judgement.result.word): \(judgement.reason)")
+                } else if told == Self.toldMax + 1 {
+                    self.progress("… and more; the report has them all")
+                }
+            }
+            reports.append(
+                ReportBuilder(
+                    identity: identity(seed),
+                    plan: self.run.plan,
+                    events: events,
+                    measures: measures,
+                    judgement: judgement,
+                    previous: nil
+                ).json()
+            )
+        }
+        return reports
+    }
+
+    /// The smallest scenario found that breaks the same expectation.
+    func shrunk(seed: UInt64) -> Scenario? {
+        let trials = ExpectationTrials(run: self.run)
+        let shrinker = Shrinker(
+            self.run.scenario(seed: seed),
+            Self.options,
+            trials,
+            runsMax: Self.shrinkingRunsMax
+        )
+        guard var shrinker else { return nil }
+        shrinker.shrink()
+        return shrinker.scenario
+    }
+
+    private static let shrinkingRunsMax = 60
+    /// Seconds between two lines about how far it is.
+    private static let pace = 5.0
+    /// Seeds that are told of on the way.
+    private static let toldMax = 5
+}
+
+/// Runs scenarios whose failure is a broken expectation.
+private struct ExpectationTrials: TrialRunner {
+    let run: SimulatedRun
+    let width = 1
+    let isStopped = false
+
+    mutating func first(
+        of scenarios: [Scenario],
+        _ options: SimulationOptions,
+        where isWanted: (Trial) -> Bool
+    ) -> (place: Int, trial: Trial)? {
+        for (place, scenario) in scenarios.enumerated() {
+            let trial = self.trial(scenario, options)
+            if isWanted(trial) { return (place, trial) }
+        }
+        return nil
+    }
+
+    private func trial(_ scenario: Scenario, _ options: SimulationOptions) -> Trial {
+        let report = Simulator.run(scenario, options)
+        var trial = Trial(report)
+        trial.failure = nil
+        guard let (events, measures) = self.run.result(of: report) else { return trial }
+        let lines = Judgement(self.run.plan, events, measures).lines
+        guard let line = lines.first(where: { $0.result == .broken }) else { return trial }
+        trial.failure = Failure(
+            source: .checker,
+            text: "expectation: \(line.text)",
+            at: report.clientsBegan
+        )
+        return trial
+    }
+}

@@ -1,0 +1,391 @@
+public import CommandKit
+public import Primitives
+public import Simulation
+public import Topology
+
+/// What `atoll sim` was asked for, understood.
+public struct SimOptions: Sendable {
+    enum Mode: Equatable, Sendable {
+        case seeds
+        case shrink
+        case replay(String)
+        case zoo
+        case placement(Int)
+        case scale(ScaleStudy.Size)
+    }
+
+    var mode = Mode.seeds
+    public var first: UInt64 = 1
+    var last: UInt64 = 1
+    /// Only every so many of the seeds, for one of several processes.
+    var stride: UInt64 = 1
+    var jobs = 1
+    public var given = Swarm.Given()
+    public var bug: Bug?
+    var isTraced = false
+    var isDrawn = false
+    var isJSON = false
+    var recording: Recording?
+    var keepsGoing = false
+    var checksInvariants = true
+    var keepsHistory = true
+    /// One of the processes of a run with several jobs: prints records, no summary.
+    var isWorker = false
+    /// The words of the command that jobs and replays repeat.
+    var words: [String] = []
+    var output: String?
+
+    /// The options that say what is simulated, as lines of help.
+    public static let scenarioHelp = """
+        --for DURATION: virtual time under faults (default 1m)
+        --rate N: operations per virtual second (default: drawn)
+        --reads PERCENT: share of reads, half of them strong (default: drawn)
+        --shape RxN: R equal regions of N nodes, instead of a topology
+        --faults LIST: swarm (default), none, or kinds: crash,freeze,…
+        --tables WHAT: beside items: swarm (default), plain, full, churn, again
+        --requests WHAT: several items: swarm (default), single, wide, transactions, statements
+        --wild: also up to ten regions, any number of copies, large items, ambushes, reboots
+        --splits: partitions are split and merged in every seed, not only in some
+        --throttles: capacity runs out in every seed, not only in some
+        --backups: tables are archived and restored in every seed, not only in some
+        --caches: clients ask through DAX caches, whose nodes break too
+        --strong: the table is strongly consistent over three regions
+        --denials: regions lose their permission to replicate, and get it back in time
+        --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
+        """
+
+    public init(_ command: ParsedCommand) throws(UsageError) {
+        try self.readSeeds(command)
+        if let name = command.positional(0) {
+            self.given.plan = try Self.plan(name)
+            self.words.append(name)
+        }
+        if let text = self.repeated("--for", command) {
+            self.given.duration = try Self.duration(text)
+        }
+        if let text = self.repeated("--rate", command) {
+            self.given.rate = UInt64(try Self.number(text, "--rate", 1...1_000_000))
+        }
+        if let text = self.repeated("--reads", command) {
+            self.given.readPercent = UInt64(try Self.number(text, "--reads", 0...100))
+        }
+        if let text = self.repeated("--shape", command) {
+            guard self.given.plan == nil else {
+                throw UsageError("--shape and a topology do not go together", hint: "Give one.")
+            }
+            self.given.plan = try Self.shape(text)
+        }
+        if let text = self.repeated("--faults", command) {
+            self.given.faults = try Self.faults(text)
+        }
+        try self.readSwarm(command)
+        if let name = self.repeated("--bug", command) {
+            guard let bug = Bug(name: name) else {
+                let names = Bug.allCases.map(\.name).joined(separator: ", ")
+                throw UsageError("unknown bug \"\(name)\"", hint: "There are: \(names)")
+            }
+            self.bug = bug
+        }
+        if let text = self.repeated("--check", command) { try self.readChecks(text) }
+        self.isTraced = command.has("--trace")
+        self.isDrawn = command.has("--draw")
+        self.isJSON = self.repeats("--json", command)
+        self.recording = command.value("--record").map { Recording($0) }
+        self.keepsGoing = command.has("--keep-going")
+        self.isWorker = command.has("--worker")
+        self.output = command.value("--output")
+        if let text = command.value("--jobs") {
+            self.jobs = try Self.number(text, "--jobs", 1...256)
+        }
+        if let text = command.value("--stride") {
+            self.stride = UInt64(try Self.number(text, "--stride", 1...256))
+        }
+        try self.readMode(command)
+    }
+
+    /// The value of an option that jobs and replays have, too.
+    private mutating func repeated(_ option: String, _ command: ParsedCommand) -> String? {
+        guard let text = command.value(option) else { return nil }
+        self.words += [option, text]
+        return text
+    }
+
+    /// Whether such a switch is given.
+    private mutating func repeats(_ option: String, _ command: ParsedCommand) -> Bool {
+        if command.has(option) { self.words.append(option) }
+        return command.has(option)
+    }
+
+    private mutating func readStrong(_ command: ParsedCommand) throws(UsageError) {
+        guard self.repeats("--strong", command) else { return }
+        let regions = self.given.plan?.regions.count ?? StrongPlan.regionCount
+        guard regions == StrongPlan.regionCount, command.value("--situation") == nil else {
+            throw UsageError(
+                "--strong needs three regions, and goes with no --situation",
+                hint: "For example: atoll sim --strong --shape 3x1"
+            )
+        }
+        self.given.isStrong = true
+    }
+
+    /// What some seeds have and others have not.
+    private mutating func readSwarm(_ command: ParsedCommand) throws(UsageError) {
+        self.given.isWild = self.repeats("--wild", command)
+        if self.repeats("--splits", command) { self.given.reshapes = true }
+        if self.repeats("--throttles", command) { self.given.throttles = true }
+        if self.repeats("--backups", command) { self.given.archives = true }
+        self.given.caches = self.repeats("--caches", command)
+        self.given.denies = self.repeats("--denials", command)
+        try self.readStrong(command)
+        if let text = self.repeated("--situation", command) {
+            guard let situation = Situation(rawValue: text) else {
+                let names = Situation.allCases.map(\.rawValue).joined(separator: ", ")
+                throw UsageError("unknown situation \"\(text)\"", hint: "There are: \(names)")
+            }
+            if let lack = self.given.plan.flatMap(situation.lack) {
+                throw UsageError(
+                    "the situation \(text) needs \(lack)",
+                    hint: "For example: atoll sim --situation \(text) --shape 2x3"
+                )
+            }
+            self.given.situation = situation
+        }
+        if let text = self.repeated("--tables", command) {
+            guard let tables = Swarm.Tables(rawValue: text) else {
+                throw UsageError(
+                    "--tables \(text) is not understood",
+                    hint: "plain: items alone; swarm: some with indexes, expiry or a second "
+                        + "table that comes and goes; full: all; churn: that table alone; again: "
+                        + "that table, made and deleted in haste."
+                )
+            }
+            self.given.tables = tables
+        }
+        if let text = self.repeated("--requests", command) {
+            guard let requests = Swarm.Requests(rawValue: text) else {
+                throw UsageError(
+                    "--requests \(text) is not understood",
+                    hint: "single: one item each; swarm: in some seeds several, "
+                        + "or transactions; wide, transactions: these in all."
+                )
+            }
+            self.given.requests = requests
+        }
+    }
+
+    private mutating func readMode(_ command: ParsedCommand) throws(UsageError) {
+        if let file = command.value("--replay") { self.mode = .replay(file) }
+        if command.has("--shrink") { self.mode = .shrink }
+        if command.has("--zoo") { self.mode = .zoo }
+        if let text = command.value("--placement") {
+            let range = PlacementStudy.nodes
+            guard let nodes = Int(text), range.contains(nodes) else {
+                throw UsageError(
+                    "--placement takes \(range.lowerBound) to \(range.upperBound) nodes",
+                    hint: "For example: atoll sim --placement 1000"
+                )
+            }
+            self.mode = .placement(nodes)
+        }
+        if let text = command.value("--scale") {
+            self.mode = .scale(try self.size(text, command))
+        } else if command.has("--replicas") || command.has("--idle") {
+            throw UsageError(
+                "--replicas and --idle go with --scale",
+                hint: "For example: atoll sim --scale 10x3 --replicas 2"
+            )
+        }
+        let modes = ["--replay", "--shrink", "--zoo", "--placement", "--scale"].filter(command.has)
+        guard !self.isTraced || !self.isDrawn else {
+            throw UsageError("--trace and --draw do not go together", hint: "Run it twice.")
+        }
+        guard modes.count <= 1 else {
+            throw UsageError(
+                modes.joined(separator: " and ") + " do not go together",
+                hint: "One run does one of them."
+            )
+        }
+        let isSingle = self.first == self.last
+        if self.mode == .shrink, !isSingle {
+            throw UsageError(
+                "--shrink takes one seed",
+                hint: "For example: atoll sim --shrink --seed 17"
+            )
+        }
+        if self.isTraced || self.isDrawn || self.recording != nil, !isSingle {
+            throw UsageError(
+                "--trace, --draw and --record take one seed",
+                hint: "For example: atoll sim --seed 17 --trace"
+            )
+        }
+    }
+
+    private func size(
+        _ text: String,
+        _ command: ParsedCommand
+    ) throws(UsageError) -> ScaleStudy.Size {
+        typealias Size = ScaleStudy.Size
+        let parts = text.split(separator: "x").map { Int($0) ?? 0 }
+        guard parts.count == 2, (1...Size.regionsMax).contains(parts[0]),
+            (1...Size.nodesPerRegionMax).contains(parts[1]), parts[0] * parts[1] <= Size.nodesMax
+        else {
+            throw UsageError(
+                "--scale \(text) is not understood",
+                hint: "For example: --scale 10x3 (at most \(Size.regionsMax) regions, "
+                    + "\(Size.nodesPerRegionMax) nodes in each and \(Size.nodesMax) in all)"
+            )
+        }
+        var size = Size(regions: parts[0], nodesPerRegion: parts[1])
+        if let text = command.value("--replicas") {
+            size.replicas = try Self.number(text, "--replicas", 1...size.regions)
+        }
+        if let text = command.value("--idle") {
+            size.idleTables = try Self.number(text, "--idle", 0...Size.idleTablesMax)
+        }
+        if let text = command.value("--rate") {
+            size.writesPerSecond = try Self.number(text, "--rate", 1...Size.writesPerSecondMax)
+        }
+        return size
+    }
+
+    private mutating func readSeeds(_ command: ParsedCommand) throws(UsageError) {
+        if let text = command.value("--seed") {
+            guard let seed = UInt64(text) else {
+                throw UsageError("--seed \(text) is no seed", hint: "A seed is a whole number.")
+            }
+            (self.first, self.last) = (seed, seed)
+        }
+        guard let text = command.value("--seeds") else { return }
+        let parts = text.split(separator: ".", omittingEmptySubsequences: true)
+        guard parts.count == 2, text.contains(".."), let first = UInt64(parts[0]),
+            let last = UInt64(parts[1]), first <= last
+        else {
+            throw UsageError(
+                "--seeds \(text) is no range of seeds",
+                hint: "For example: --seeds 1..100"
+            )
+        }
+        guard command.value("--seed") == nil else {
+            throw UsageError("--seed and --seeds do not go together", hint: "Give one of them.")
+        }
+        (self.first, self.last) = (first, last)
+    }
+
+    private mutating func readChecks(_ text: String) throws(UsageError) {
+        switch text {
+        case "all": break
+        case "history": self.checksInvariants = false
+        case "none":
+            self.checksInvariants = false
+            self.keepsHistory = false
+        default:
+            throw UsageError(
+                "--check \(text) is not understood",
+                hint: "all: invariants and histories; history: no invariants; none: neither."
+            )
+        }
+    }
+
+    private static func number(
+        _ text: String,
+        _ name: String,
+        _ range: ClosedRange<Int>
+    ) throws(UsageError) -> Int {
+        guard let number = Int(text), range.contains(number) else {
+            throw UsageError(
+                "\(name) \(text) is not a number from \(range.lowerBound) to \(range.upperBound)",
+                hint: "For example: \(name) \(min(range.upperBound, max(range.lowerBound, 2)))"
+            )
+        }
+        return number
+    }
+
+    private static func duration(_ text: String) throws(UsageError) -> Nanoseconds {
+        let span = (try? Quantity.duration(text)) ?? 0
+        if span >= .milliseconds(100), span <= .seconds(30 * 24 * 3_600) { return span }
+        throw UsageError(
+            "--for \(text) is no duration from 100ms to 720h",
+            hint: "For example: --for 10m"
+        )
+    }
+
+    private static func faults(_ text: String) throws(UsageError) -> Swarm.Faults {
+        switch text {
+        case "swarm": return .swarm
+        case "none": return .none
+        default:
+            var kinds: [FaultKind] = []
+            for word in text.split(separator: ",") {
+                guard let kind = FaultKind(rawValue: String(word)) else {
+                    let names = FaultKind.allCases.map(\.rawValue).joined(separator: ", ")
+                    throw UsageError(
+                        "unknown fault \"\(word)\"",
+                        hint: "swarm, none, or some of: \(names)"
+                    )
+                }
+                kinds.append(kind)
+            }
+            guard !kinds.isEmpty else {
+                throw UsageError("--faults names none", hint: "For example: --faults crash,freeze")
+            }
+            return .kinds(kinds)
+        }
+    }
+
+    private static func shape(_ text: String) throws(UsageError) -> ClusterPlan {
+        let parts = text.split(separator: "x").compactMap { Int($0) }
+        let names = ClusterPlan.regionNames
+        guard parts.count == 2, (1...names.count).contains(parts[0]), (1...100).contains(parts[1])
+        else {
+            throw UsageError(
+                "--shape \(text) is not understood",
+                hint: "For example: --shape 3x3 (at most \(names.count) regions of 100 nodes)"
+            )
+        }
+        let regions = Array(names.prefix(parts[0]))
+        return ClusterPlan(name: text, regions: regions, nodesPerRegion: parts[1])
+    }
+
+    private static func plan(_ name: String) throws(UsageError) -> ClusterPlan {
+        do throws(TopologyError) {
+            return ClusterPlan(try Topology.load(nameOrPath: name))
+        } catch {
+            throw UsageError(error.description, hint: "Check a file: atoll topology check FILE")
+        }
+    }
+
+    public var simulation: SimulationOptions {
+        var options = SimulationOptions()
+        options.bug = self.bug
+        options.checksInvariants = self.checksInvariants
+        options.keepsHistory = self.keepsHistory
+        return options
+    }
+}
+
+extension ClusterPlan {
+    /// A topology file's cluster, with exactly its links and clocks.
+    public init(_ topology: Topology) {
+        self.init(name: topology.name, regions: [], nodesPerRegion: 0)
+        self.regions = topology.regions.map { Region(name: $0.name, nodes: $0.nodes.count) }
+        self.replicationFactor = topology.replicationFactor
+        self.partitionsPerTable = topology.partitionsPerTable
+        self.isHybrid = topology.stamps == .hybrid
+        self.durability = topology.durability == .disk ? .disk : .process
+        self.syncTime = self.durability == .disk ? .microseconds(500) : 0
+        self.replicationDelay = topology.replication
+        self.time = topology.tables.time
+        self.links = topology.regions.map { from in
+            topology.regions.map { to in
+                from.id == to.id
+                    ? LinkSettings(latency: topology.zoneLatency)
+                    : topology.linkSettings(from: from.id, to: to.id)
+            }
+        }
+        let isBounded = self.links.contains { row in row.contains { $0.bandwidth != nil } }
+        if isBounded { self.streams = .bytes }
+        self.clocks = topology.nodes.map {
+            ClockSetting(offset: $0.clock.offsetNanoseconds, drift: $0.clock.driftPPM)
+        }
+    }
+}

@@ -1,8 +1,0 @@
-import EventLoop
-import Glibc
-
-/// Seconds of processor time that this process has used.
-func processorSeconds() -> Double { Double(readClock(CLOCK_PROCESS_CPUTIME_ID)) / 1e9 }
-
-/// Seconds on the machine's monotonic clock.
-func monotonicSeconds() -> Double { Double(readClock(CLOCK_MONOTONIC)) / 1e9 }

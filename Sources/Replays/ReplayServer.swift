@@ -1,0 +1,43 @@
+import CommandKit
+import EventLoop
+import Fleet
+import HTTP
+import Laboratory
+import Views
+
+/// Shows one film on its page, until somebody ends it.
+enum ReplayServer {
+    static func serve(_ film: [UInt8], _ console: Console) throws(ClusterError) {
+        let stop = StopSignals()
+        defer { stop.release() }
+        let result = try FleetLoop.run { loop -> Result<Void, ClusterError> in
+            do throws(LoopError) {
+                let nonce = PageGuard().token
+                let server = try HTTPServer(loop, port: 0) { self.answer($0, film, nonce: nonce) }
+                console.print("watch  http://127.0.0.1:\(server.port)\n")
+                while !stop.haveCome { await loop.sleep(milliseconds: 100) }
+                server.close()
+                return .success(())
+            } catch {
+                return .failure(ClusterError(error.description, hint: "See ulimit -n."))
+            }
+        }
+        try result.get()
+    }
+
+    private static func answer(
+        _ request: ControlRequest,
+        _ film: [UInt8],
+        nonce: String
+    ) -> ServerAnswer {
+        switch request.path {
+        case "/":
+            let page = PageFiles.replay(nonce: nonce)
+            return .file(page.html, .html, fields: page.headerLines)
+        case "/v1/film": return .file(film, .json)
+        default:
+            if let file = PageFiles.file(at: request.path) { return .file(file.bytes, file.type) }
+            return .control(.error(404, "there is no \(request.path)"))
+        }
+    }
+}
