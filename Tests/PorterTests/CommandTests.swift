@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Commands") struct CommandTests {
     @Test("every example is one of its own command") func examples() throws {
-        let parser = ArgumentParser(commands: CommandCatalog.all + PorterCommands.all)
+        let parser = ArgumentParser(commands: PorterCommands.all)
         for spec in PorterCommands.all {
             #expect(!spec.examples.isEmpty)
             for example in spec.examples {
