@@ -142,12 +142,10 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case stampFromLeadersClock
     case catalogDissolvesAlone
 
-    /// As `--bug` takes it.
-    public var name: String { self.entry.name }
-    /// What is wrong, in one line.
-    public var summary: String { self.entry.summary }
-    /// Which invariant or checker should catch it, and what it takes to show.
-    public var hint: String { self.entry.hint }
+    /// As `--bug` takes it: `tie-by-arrival`.
+    public var name: String {
+        "\(self)".map { $0.isUppercase ? "-" + $0.lowercased() : String($0) }.joined()
+    }
 
     public init?(name: String) {
         guard let bug = Self.allCases.first(where: { $0.name == name }) else { return nil }

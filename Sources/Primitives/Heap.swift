@@ -47,8 +47,5 @@ public struct Heap<Element: Comparable> {
     }
 
     /// Takes out all elements, in no order.
-    public mutating func removeAll() -> [Element] {
-        defer { self.elements.removeAll() }
-        return self.elements
-    }
+    public mutating func removeAll() -> [Element] { exchange(&self.elements, with: []) }
 }

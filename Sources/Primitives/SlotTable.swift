@@ -41,9 +41,7 @@ public struct SlotTable<Element> {
 
     @discardableResult public mutating func remove(_ id: UInt64) -> Element? {
         guard let slot = self.slot(of: id) else { return nil }
-        // Moved out, not copied.
-        var removed: Element?
-        swap(&removed, &self.slots[slot].element)
+        let removed = self.slots[slot].element.take()
         self.slots[slot].generation &+= 1
         self.free.append(slot)
         self.count -= 1

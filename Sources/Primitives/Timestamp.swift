@@ -11,10 +11,8 @@ public enum Timestamp {
         let milliseconds = time.nanoseconds / 1_000_000
         let seconds = milliseconds / 1_000
         let (year, month, day) = self.date(day: seconds / 86_400)
-        let second = seconds % 86_400
         return "\(self.padded(year, 4))-\(self.padded(month, 2))-\(self.padded(day, 2))T"
-            + "\(self.padded(second / 3_600, 2)):\(self.padded(second / 60 % 60, 2)):"
-            + "\(self.padded(second % 60, 2)).\(self.padded(milliseconds % 1_000, 3))"
+            + "\(self.timeOfDay(seconds)).\(self.padded(milliseconds % 1_000, 3))"
     }
 
     private static let weekdays = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"]
@@ -26,11 +24,14 @@ public enum Timestamp {
     public static func http(_ time: WallTime) -> String {
         let seconds = time.nanoseconds / 1_000_000_000
         let (year, month, day) = self.date(day: seconds / 86_400)
-        let second = seconds % 86_400
         return "\(self.weekdays[Int(seconds / 86_400 % 7)]), \(self.padded(day, 2)) "
             + "\(self.months[Int(month) - 1]) \(self.padded(year, 4)) "
-            + "\(self.padded(second / 3_600, 2)):\(self.padded(second / 60 % 60, 2)):"
-            + "\(self.padded(second % 60, 2)) GMT"
+            + "\(self.timeOfDay(seconds)) GMT"
+    }
+
+    private static func timeOfDay(_ seconds: UInt64) -> String {
+        "\(self.padded(seconds / 3_600 % 24, 2)):\(self.padded(seconds / 60 % 60, 2)):"
+            + self.padded(seconds % 60, 2)
     }
 
     /// The date of a day counted from 1970-01-01, in the Gregorian calendar.
