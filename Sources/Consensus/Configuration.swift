@@ -30,11 +30,7 @@ public struct Configuration: Hashable, Sendable {
         guard !self.voters.isEmpty, members.count <= ConsensusLimits.membersMax else {
             return false
         }
-        for (position, member) in members.enumerated()
-        where members[..<position].contains(member) {
-            return false
-        }
-        return true
+        return members.indices.allSatisfy { !members[..<$0].contains(members[$0]) }
     }
 
     /// Whether every majority here shares a member with every majority of `other`, which holds when

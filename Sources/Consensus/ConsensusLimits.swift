@@ -10,13 +10,13 @@ public enum ConsensusLimits {
     /// this long before it campaigns.
     public static let electionTimeout: Nanoseconds = .milliseconds(500)
     /// After a leader is lost its voters campaign this far apart, in the order of their ranks.
-    public static let campaignStagger: Nanoseconds = .milliseconds(100)
+    static let campaignStagger: Nanoseconds = .milliseconds(100)
     /// A pre-vote that found no majority is repeated after this long, doubling up to the maximum.
-    public static let preVoteRetryMin: Nanoseconds = .milliseconds(100)
-    public static let preVoteRetryMax: Nanoseconds = .seconds(1)
+    static let preVoteRetryMin: Nanoseconds = .milliseconds(100)
+    static let preVoteRetryMax: Nanoseconds = .seconds(1)
     /// An unanswered append is repeated after this long, doubling up to the maximum.
-    public static let appendRetryMin: Nanoseconds = .milliseconds(250)
-    public static let appendRetryMax: Nanoseconds = .seconds(1)
+    static let appendRetryMin: Nanoseconds = .milliseconds(250)
+    static let appendRetryMax: Nanoseconds = .seconds(1)
 
     // MARK: Log
 
@@ -25,13 +25,13 @@ public enum ConsensusLimits {
     /// Larger proposals are refused.
     public static let payloadBytesMax = 8 << 20
     /// A leader refuses proposals while this much of its own term waits to be committed.
-    public static let uncommittedBytesMax = 16 << 20
-    public static let uncommittedEntriesMax = 16_384
+    static let uncommittedBytesMax = 16 << 20
+    static let uncommittedEntriesMax = 16_384
     /// Beyond this the tail kept in memory drops what is applied, even if a follower still lacks
     /// it.
-    public static let cacheBytesMax = 4 << 20
+    static let cacheBytesMax = 4 << 20
     /// An emptied tail keeps room for this many entries, and gives back more.
-    public static let cacheCapacityIdleMax = 8
+    static let cacheCapacityIdleMax = 8
 
     // MARK: Messages
 
@@ -39,16 +39,16 @@ public enum ConsensusLimits {
     public static let appendBytesMax = 256 << 10
     public static let appendEntriesMax = 4_096
     /// Appends on their way to one follower.
-    public static let inflightBytesMax = 4 << 20
+    static let inflightBytesMax = 4 << 20
     public static let inflightMessagesMax = 32
     /// Committed entries that one flush reads back from storage to hand over for application.
-    public static let applyBytesMax = 1 << 20
+    static let applyBytesMax = 1 << 20
     /// Positions that one search for a common prefix inspects before it settles for a guess.
-    public static let hintScanMax = 128
+    static let hintScanMax = 128
 
     // MARK: Membership
 
     public static let membersMax = 128
     /// A learner may become a voter when it lacks no more than this many entries.
-    public static let promotionLagMax = 64
+    static let promotionLagMax = 64
 }

@@ -97,9 +97,7 @@ struct Log: Sendable {
             self.tail.removeAll()
             self.tailBytes = 0
         } else {
-            let kept = self.offset(of: index)
-            for entry in self.tail[kept...] { self.tailBytes -= entry.size }
-            self.tail.removeSubrange(kept...)
+            self.forget(self.offset(of: index)..<self.tail.count)
         }
         self.last = previous
         if index <= self.flushed {
@@ -139,9 +137,13 @@ struct Log: Sendable {
                 self.tail.clear()
             }
         } else {
-            for entry in self.tail[..<count] { self.tailBytes -= entry.size }
-            self.tail.removeSubrange(..<count)
+            self.forget(0..<count)
         }
+    }
+
+    private mutating func forget(_ offsets: Range<Int>) {
+        for entry in self.tail[offsets] { self.tailBytes -= entry.size }
+        self.tail.removeSubrange(offsets)
     }
 
     /// Entries through `position` are gone from storage.
@@ -150,9 +152,7 @@ struct Log: Sendable {
         self.base = position
         let kept = position.index.next
         guard self.tailFirst < kept else { return }
-        let count = kept.distance(from: self.tailFirst)
-        for entry in self.tail[..<count] { self.tailBytes -= entry.size }
-        self.tail.removeSubrange(..<count)
+        self.forget(0..<kept.distance(from: self.tailFirst))
     }
 
     // MARK: Invariants
@@ -171,15 +171,13 @@ struct Log: Sendable {
         if self.truncatedFrom != nil {
             broken.expect(self.flushed < self.last.index, "a truncation without an append")
         }
-        var previous: LogPosition?
-        for entry in self.tail {
-            if let previous {
-                broken.expect(entry.index == previous.index.next, "the tail has a gap")
-                broken.expect(entry.term >= previous.term, "a term in the tail is below another")
-            }
-            previous = entry.position
+        for (previous, entry) in zip(self.tail, self.tail.dropFirst()) {
+            broken.expect(entry.index == previous.index.next, "the tail has a gap")
+            broken.expect(entry.term >= previous.term, "a term in the tail is below another")
         }
-        if let previous { broken.expect(previous == self.last, "the tail ends elsewhere") }
+        if let end = self.tail.last?.position {
+            broken.expect(end == self.last, "the tail ends elsewhere")
+        }
         return broken.list
     }
 
@@ -192,15 +190,11 @@ struct Log: Sendable {
         let first = LogIndex(self.visible.value + 1 - UInt64(count))
         let stored = storage.entries(first, through: self.visible, bytesMax: .max) ?? []
         broken.expect(stored.count == count, "storage shows \(stored.count) of \(count) entries")
-        var previous: LogPosition?
-        for entry in stored {
-            if let previous {
-                broken.expect(entry.index == previous.index.next, "storage has a gap")
-                broken.expect(entry.term >= previous.term, "terms fall at \(entry.index.value)")
-            }
-            previous = entry.position
+        for (previous, entry) in zip(stored, stored.dropFirst()) {
+            broken.expect(entry.index == previous.index.next, "storage has a gap")
+            broken.expect(entry.term >= previous.term, "terms fall at \(entry.index.value)")
         }
-        guard let previous else { return broken.list }
+        guard let previous = stored.last else { return broken.list }
         let term = self.term(at: self.visible, storage)
         broken.expect(previous.term == term, "storage has another entry \(previous.index.value)")
         return broken.list

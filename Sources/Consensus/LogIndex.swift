@@ -44,7 +44,7 @@ public struct LogPosition: Hashable, Sendable {
     public static let zero = LogPosition(index: .zero, term: .zero)
 
     /// Raft §5.4.1: a higher last term wins; between equal terms the longer log does.
-    public func isAtLeastAsUpToDate(as other: LogPosition) -> Bool {
+    func isAtLeastAsUpToDate(as other: LogPosition) -> Bool {
         (self.term, self.index) >= (other.term, other.index)
     }
 }

@@ -16,23 +16,27 @@ struct Progress: Sendable {
         case restoring
     }
 
-    /// An append on its way.
-    struct Inflight: Sendable {
-        var last: LogIndex
-        var bytes: Int
+    /// What the peer is to be sent next.
+    enum Need {
+        /// The log no longer reaches back to what it lacks.
+        case snapshot
+        /// The one append that asks whether the logs agree before `next`.
+        case probe(hasEntries: Bool)
+        /// Entries from `next` on, whether or not those before are answered.
+        case entries
+        /// It was sent all entries, and not yet told that they are committed.
+        case commit
     }
-
-    /// Beyond this an emptied window gives its memory back.
-    private static let inflightCapacityIdleMax = 4
 
     let peer: ReplicaID
     var isVoter: Bool
     private(set) var state: State = .probing(isSent: false)
-    /// Invariant: `match < next`.
+    /// Its log is known to agree with the leader's up to here; never falls.
     private(set) var match: LogIndex = .zero
+    /// The first entry of the next append; always `match < next ≤ last + 1`.
     private(set) var next: LogIndex
     /// The highest commit index that the peer was told and could take in.
-    private(set) var commitSent: LogIndex = .zero
+    private var commitSent: LogIndex = .zero
     /// The host reported its node as gone: nothing is sent until the connection is new.
     private(set) var isDown = false
     /// It accepted this leader since the connection began.
@@ -40,10 +44,10 @@ struct Progress: Sendable {
     /// Where the log ended when the peer was last found to follow it: what it must hold to count as
     /// level, since the end itself moves on.
     private var levelAt: LogIndex = .zero
-    private(set) var inflight: [Inflight] = []
-    private(set) var inflightBytes = 0
+    /// Empty unless `replicating`.
+    private var window = AppendWindow()
     /// Since when an answer is due; nil when none is, or when one came since the last flush.
-    private(set) var awaitingSince: Instant?
+    private var awaitingSince: Instant?
     private var retryAt: Instant = .zero
     private var retryInterval = ConsensusLimits.appendRetryMin
 
@@ -55,15 +59,7 @@ struct Progress: Sendable {
 
     // MARK: Queries
 
-    var hasUnanswered: Bool { self.state == .probing(isSent: true) || !self.inflight.isEmpty }
-
-    func hasRoom(appendsMax: Int) -> Bool {
-        self.inflight.count < appendsMax
-            && self.inflightBytes < ConsensusLimits.inflightBytesMax
-    }
-
-    /// A repeated probe carries no entries: they would pile up before a peer that does not answer.
-    var isRetrying: Bool { self.retryInterval > ConsensusLimits.appendRetryMin }
+    private var hasUnanswered: Bool { self.state == .probing(isSent: true) || !self.window.isEmpty }
 
     /// Nothing is left to tell this peer, or it cannot be told now.
     func isSettled(last: LogIndex, commit: LogIndex) -> Bool {
@@ -82,24 +78,46 @@ struct Progress: Sendable {
 
     // MARK: Sending
 
-    mutating func probeSent(commit: LogIndex) {
-        self.state = .probing(isSent: true)
-        self.commitSent = commit
+    /// All of flow control; nil while the peer lacks nothing, or has to answer first.
+    ///
+    /// Inlined, since most peers need nothing and a call copies all that is known of them.
+    @inline(__always)
+    func need(base: LogIndex, last: LogIndex, commit: LogIndex, appendsMax: Int) -> Need? {
+        guard !self.isDown else { return nil }
+        let lacksEntries = self.next <= last
+        switch self.state {
+        case .restoring, .probing(isSent: true): return nil
+        case .probing(isSent: false):
+            guard self.next > base else { return .snapshot }
+            // A repeated probe is empty: entries would pile up before a peer that does not answer.
+            let isRepeated = self.retryInterval > ConsensusLimits.appendRetryMin
+            return .probe(hasEntries: lacksEntries && !isRepeated)
+        case .replicating:
+            guard lacksEntries || self.commitSent < commit else { return nil }
+            guard self.next > base else { return .snapshot }
+            guard lacksEntries else { return .commit }
+            return self.window.hasRoom(appendsMax: appendsMax) ? .entries : nil
+        }
     }
 
-    mutating func entriesSent(through last: LogIndex, bytes: Int, commit: LogIndex) {
-        precondition(self.state == .replicating && last >= self.next)
-        self.next = last.next
-        self.inflight.append(Inflight(last: last, bytes: bytes))
-        self.inflightBytes += bytes
+    /// An append leaves that ``need(base:last:commit:appendsMax:)`` asked for.
+    mutating func sent(_ append: RaftMessage.Append) {
+        let end = append.previous.index.advanced(by: append.entries.count)
+        // Its receiver takes no commit index from behind what the append speaks of.
+        let commit = min(append.commit, end)
+        guard self.state == .replicating else {
+            self.state = .probing(isSent: true)
+            self.commitSent = commit
+            return
+        }
         self.commitSent = max(self.commitSent, commit)
+        guard !append.entries.isEmpty else { return }
+        precondition(end >= self.next)
+        self.next = end.next
+        self.window.add(through: end, bytes: append.entries.reduce(0) { $0 + $1.size })
     }
 
-    mutating func commitAnnounced(_ commit: LogIndex) {
-        self.commitSent = max(self.commitSent, commit)
-    }
-
-    mutating func snapshotBegan() { self.becomeRestoring() }
+    mutating func snapshotBegan() { self.enter(.restoring) }
 
     /// Starts the clock of what was sent, at the end of a turn; `needsAnswer` is true for a peer
     /// that is down while the leader waits for a majority.
@@ -136,13 +154,7 @@ struct Progress: Sendable {
     mutating func matched(_ index: LogIndex, base: LogIndex, last: LogIndex) {
         if index > self.match {
             self.match = index
-            while let first = self.inflight.first, first.last <= index {
-                self.inflight.removeFirst()
-                self.inflightBytes -= first.bytes
-            }
-            if self.inflight.isEmpty, self.inflight.capacity > Self.inflightCapacityIdleMax {
-                self.inflight = []
-            }
+            self.window.free(through: index)
         }
         switch self.state {
         case .probing:
@@ -202,47 +214,32 @@ struct Progress: Sendable {
     // MARK: Transitions
 
     private mutating func becomeProbing() {
-        self.state = .probing(isSent: false)
-        self.clearInflight()
+        self.enter(.probing(isSent: false))
         self.commitSent = .zero
         // A match of zero is mostly ignorance, where the guess serves better.
         if self.match > .zero { self.next = self.match.next }
     }
 
     private mutating func becomeReplicating(last: LogIndex) {
-        self.state = .replicating
+        self.enter(.replicating)
         self.levelAt = last
-        self.clearInflight()
         self.next = self.match.next
     }
 
-    private mutating func becomeRestoring() {
-        self.state = .restoring
-        self.clearInflight()
-    }
-
-    private mutating func clearInflight() {
-        self.inflight = []
-        self.inflightBytes = 0
+    /// No answer is expected any more to what was sent in the former state.
+    private mutating func enter(_ state: State) {
+        self.state = state
+        self.window = AppendWindow()
     }
 
     func checkInvariants(last: LogIndex, appendsMax: Int) -> [String] {
         var broken = BrokenInvariants()
         broken.expect(self.match < self.next, "next is not behind match")
         broken.expect(self.next <= last.next, "next is behind the log")
-        let bytes = self.inflight.reduce(0) { $0 + $1.bytes }
-        broken.expect(self.inflightBytes == bytes, "\(bytes) bytes are on their way")
         if self.state != .replicating {
-            broken.expect(self.inflight.isEmpty, "appends on their way to who is probed")
+            broken.expect(self.window.isEmpty, "appends on their way to who is probed")
         }
         if self.isDown { broken.expect(!self.isConfirmed, "who is down has confirmed") }
-        if let newest = self.inflight.last {
-            broken.expect(newest.last < self.next, "more is on its way than was sent")
-        }
-        broken.expect(
-            self.inflight.count <= appendsMax,
-            "\(self.inflight.count) appends are on their way"
-        )
-        return broken.list
+        return broken.list + self.window.checkInvariants(next: self.next, appendsMax: appendsMax)
     }
 }

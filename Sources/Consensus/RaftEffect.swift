@@ -29,7 +29,7 @@ public enum RaftEffect: Equatable, Sendable {
     /// ``Replica/configuration`` is another one, committed or not.
     case configurationChanged
     /// The log no longer holds what this peer lacks: ship it the applied state, then report
-    /// `snapshotSent` or `snapshotFailed`.
+    /// `snapshotEnded`.
     case snapshotNeeded(to: ReplicaID)
 }
 

@@ -138,24 +138,16 @@ extension Replica {
 
     /// Asks `voters` in whatever election is going on; also again, after a lost connection.
     func requestVotes(of voters: [ReplicaID], into effects: inout [RaftEffect]) {
-        let request: RaftMessage.VoteRequest
+        var request = RaftMessage.VoteRequest(
+            term: self.term,
+            last: self.log.last,
+            isPreVote: false,
+            isTransfer: false
+        )
         switch self.role {
-        case .preCandidate:
-            request = RaftMessage.VoteRequest(
-                term: self.term.next,
-                last: self.log.last,
-                isPreVote: true,
-                isTransfer: false
-            )
-        case .candidate(_, let isTransfer, _):
-            request = RaftMessage.VoteRequest(
-                term: self.term,
-                last: self.log.last,
-                isPreVote: false,
-                isTransfer: isTransfer
-            )
-        case .follower, .leader:
-            return
+        case .preCandidate: (request.term, request.isPreVote) = (self.term.next, true)
+        case .candidate(_, let isTransfer, _): request.isTransfer = isTransfer
+        case .follower, .leader: return
         }
         for voter in voters where voter != self.id {
             effects.append(.send(voter, .requestVote(request)))
@@ -175,6 +167,12 @@ extension Replica {
         into effects: inout [RaftEffect]
     ) {
         let isGranted = self.mayVote(request, for: candidate, leaseHeld: leaseHeld)
+        func answer(in term: Term) -> RaftEffect {
+            .send(
+                candidate,
+                .voteResponse(.init(term: term, isPreVote: request.isPreVote, isGranted: isGranted))
+            )
+        }
         if request.isPreVote {
             // An idle leader says nothing, so a member that missed its election must be told.
             if self.isLeader, let peer = self.peers.firstIndex(where: { $0.peer == candidate }) {
@@ -182,17 +180,14 @@ extension Replica {
             }
             // Nor does it hurt to ask a leader that somebody misses whether it still leads.
             if leaseHeld, !isGranted, candidate != self.leader { self.greetLeader(into: &effects) }
-            let term = isGranted ? request.term : self.term
-            self.answer(candidate, term: term, isPreVote: true, isGranted, into: &effects)
-            return
+            return effects.append(answer(in: isGranted ? request.term : self.term))
         }
         guard isGranted else {
             // A request that a lease forbids must not even spread its term (thesis §4.2.3).
             if self.isOpen(to: request, by: candidate, leaseHeld: leaseHeld) {
                 self.adopt(request.term, into: &effects)
             }
-            self.answer(candidate, term: self.term, isPreVote: false, false, into: &effects)
-            return
+            return effects.append(answer(in: self.term))
         }
         if request.term > self.term {
             self.becomeFollower(request.term, leader: nil, votingFor: candidate, into: &effects)
@@ -203,22 +198,7 @@ extension Replica {
         // Whoever gave a vote away waits for the outcome before it campaigns itself. A late copy of
         // a request, which by now has made a leader, changes nothing.
         if self.leader == nil { self.role = .follower(leader: nil, campaignAt: nil) }
-        self.answer(candidate, term: self.term, isPreVote: false, true, into: &effects)
-    }
-
-    private func answer(
-        _ candidate: ReplicaID,
-        term: Term,
-        isPreVote: Bool,
-        _ isGranted: Bool,
-        into effects: inout [RaftEffect]
-    ) {
-        let response = RaftMessage.VoteResponse(
-            term: term,
-            isPreVote: isPreVote,
-            isGranted: isGranted
-        )
-        effects.append(.send(candidate, .voteResponse(response)))
+        effects.append(answer(in: self.term))
     }
 
     /// Whether no promise forbids to listen: none is given, the leader itself asked for the

@@ -3,6 +3,8 @@ import Primitives
 // The receiving side of AppendEntries: Raft Figure 2 and §5.3.
 
 extension Replica {
+    private typealias Outcome = RaftMessage.AppendResponse.Outcome
+
     mutating func appendReceived(
         _ append: RaftMessage.Append,
         from leader: ReplicaID,
@@ -11,17 +13,13 @@ extension Replica {
     ) {
         guard append.term >= self.term else {
             // The answer's term is all that the former leader needs to see.
-            self.reject(append.previous.index, hint: self.log.last, to: leader, into: &effects)
-            return
+            let refusal = Outcome.rejected(previous: append.previous.index, hint: self.log.last)
+            return self.respond(refusal, to: leader, into: &effects)
         }
         precondition(append.term > self.term || !self.isLeader, "two leaders in one term")
         if append.term > self.term || self.leader != leader {
             precondition(append.term > self.term || self.leader == nil, "two leaders in one term")
             self.becomeFollower(append.term, leader: leader, into: &effects)
-        }
-        guard append.previous.index >= self.commitIndex else {
-            self.appendAfterCommit(append, storage, into: &effects)
-            return
         }
         guard self.agrees(at: append.previous, storage) else {
             // Not of a later term, so that whole terms of conflicts are skipped in one exchange.
@@ -30,19 +28,9 @@ extension Replica {
                 floor: self.commitIndex,
                 storage
             )
-            self.reject(append.previous.index, hint: hint, to: leader, into: &effects)
-            return
+            let refusal = Outcome.rejected(previous: append.previous.index, hint: hint)
+            return self.respond(refusal, to: leader, into: &effects)
         }
-        self.adoptEntries(append, append.entries[...], storage, into: &effects)
-    }
-
-    /// Committed entries are in every leader's log (Leader Completeness), so what an append says of
-    /// them needs no comparison, which could fail where the log is compacted.
-    private mutating func appendAfterCommit(
-        _ append: RaftMessage.Append,
-        _ storage: some LogStorage,
-        into effects: inout [RaftEffect]
-    ) {
         let known = self.commitIndex.distance(from: append.previous.index)
         self.adoptEntries(append, append.entries.dropFirst(known), storage, into: &effects)
     }
@@ -97,18 +85,15 @@ extension Replica {
         _ = self.forgetConfigurations(from: index.next)
     }
 
+    /// Committed entries are in every leader's log (Leader Completeness), so what an append says of
+    /// them needs no comparison, which could fail where the log is compacted.
     private func agrees(at previous: LogPosition, _ storage: some LogStorage) -> Bool {
-        previous.index == self.commitIndex
+        previous.index <= self.commitIndex
             || self.log.term(at: previous.index, storage) == previous.term
     }
 
-    private func reject(
-        _ previous: LogIndex,
-        hint: LogPosition,
-        to leader: ReplicaID,
-        into effects: inout [RaftEffect]
-    ) {
-        let outcome = RaftMessage.AppendResponse.Outcome.rejected(previous: previous, hint: hint)
+    private func respond(_ outcome: Outcome, to leader: ReplicaID, into effects: inout [RaftEffect])
+    {
         let response = RaftMessage.AppendResponse(term: self.term, outcome: outcome)
         effects.append(.send(leader, .appendResponse(response)))
     }
@@ -117,11 +102,7 @@ extension Replica {
     /// does not lead answers that it resigned.
     func greetLeader(into effects: inout [RaftEffect]) {
         guard let leader = self.leader, leader != self.id else { return }
-        let response = RaftMessage.AppendResponse(
-            term: self.term,
-            outcome: .matched(self.commitIndex)
-        )
-        effects.append(.send(leader, .appendResponse(response)))
+        self.respond(.matched(self.commitIndex), to: leader, into: &effects)
     }
 
     /// Acknowledges all appends of a turn at once.
@@ -129,8 +110,7 @@ extension Replica {
         guard let matched = self.unreportedMatch else { return }
         self.unreportedMatch = nil
         guard let leader = self.leader else { return }
-        let response = RaftMessage.AppendResponse(term: self.term, outcome: .matched(matched))
-        effects.append(.send(leader, .appendResponse(response)))
+        self.respond(.matched(matched), to: leader, into: &effects)
     }
 }
 

@@ -63,10 +63,9 @@ extension Replica {
         var batch: [Entry] = []
         let isWaiting = self.commitIndex < self.log.last.index
         for index in self.peers.indices {
-            if !self.peers[index].isDown {
-                while let message = self.nextAppend(index, &batch, storage, into: &effects) {
-                    effects.append(.send(self.peers[index].peer, .append(message)))
-                }
+            while let message = self.nextAppend(index, &batch, storage, into: &effects) {
+                self.peers[index].sent(message)
+                effects.append(.send(self.peers[index].peer, .append(message)))
             }
             let needsAnswer = self.peers[index].isDown && isWaiting
             self.peers[index].turnEnded(now: now, needsAnswer: needsAnswer)
@@ -79,69 +78,31 @@ extension Replica {
         _ storage: some LogStorage,
         into effects: inout [RaftEffect]
     ) -> RaftMessage.Append? {
-        switch self.peers[index].state {
-        case .restoring, .probing(isSent: true):
-            return nil
-        case .probing(isSent: false):
-            let peer = self.peers[index]
-            guard peer.next > self.log.base.index else {
-                self.peers[index].snapshotBegan()
-                effects.append(.snapshotNeeded(to: peer.peer))
-                return nil
-            }
-            let hasEntries = !peer.isRetrying && peer.next <= self.log.last.index
-            guard let append = self.append(peer.next, hasEntries, &batch, storage) else {
-                return nil
-            }
-            self.peers[index].probeSent(commit: append.commitTaken)
-            return append
-        case .replicating:
-            // Most peers have been told everything, and a copy of what is known of them is dear.
-            guard
-                self.peers[index].next <= self.log.last.index
-                    || self.peers[index].commitSent < self.commitIndex
-            else { return nil }
-            return self.nextPipelinedAppend(index, &batch, storage, into: &effects)
-        }
-    }
-
-    private mutating func nextPipelinedAppend(
-        _ index: Int,
-        _ batch: inout [Entry],
-        _ storage: some LogStorage,
-        into effects: inout [RaftEffect]
-    ) -> RaftMessage.Append? {
-        let peer = self.peers[index]
-        if peer.next <= self.log.base.index {
+        let need = self.peers[index].need(
+            base: self.log.base.index,
+            last: self.log.last.index,
+            commit: self.commitIndex,
+            appendsMax: self.appendsInFlightMax
+        )
+        let next = self.peers[index].next
+        switch need {
+        case nil: return nil
+        case .snapshot:
             self.peers[index].snapshotBegan()
-            effects.append(.snapshotNeeded(to: peer.peer))
+            effects.append(.snapshotNeeded(to: self.peers[index].peer))
             return nil
-        }
-        if peer.next <= self.log.last.index {
-            guard peer.hasRoom(appendsMax: self.appendsInFlightMax),
-                let append = self.append(peer.next, true, &batch, storage)
-            else {
-                return nil
-            }
-            let bytes = append.entries.reduce(0) { $0 + $1.size }
-            self.peers[index].entriesSent(
-                through: append.end,
-                bytes: bytes,
-                commit: append.commitTaken
-            )
+        case .probe(let hasEntries): return self.append(from: next, hasEntries, &batch, storage)
+        case .entries: return self.append(from: next, true, &batch, storage)
+        case .commit:
+            var append = self.append(from: next, false, &batch, storage)
+            append?.wantsResponse = false
             return append
         }
-        guard peer.commitSent < self.commitIndex,
-            var append = self.append(peer.next, false, &batch, storage)
-        else { return nil }
-        append.wantsResponse = false
-        self.peers[index].commitAnnounced(append.commitTaken)
-        return append
     }
 
-    /// An append of what follows `next`; nil when storage does not show it yet.
+    /// An append of the entries from `next` on; nil when storage does not show them yet.
     private func append(
-        _ next: LogIndex,
+        from next: LogIndex,
         _ hasEntries: Bool,
         _ batch: inout [Entry],
         _ storage: some LogStorage
@@ -203,6 +164,11 @@ extension Replica {
         case .rejected(let previous, let hint):
             self.peers[index].answered()
             guard self.peers[index].isCurrent(rejectionOf: previous) else { return }
+            // Terms only rise along a log, so both sides skip whole terms that cannot agree:
+            //
+            //     index      1 2 3 4 5 6    The follower refuses what comes after 6, with the
+            //     leader     1 3 3 3 5 5    hint (4, term 2). It can have no entry of term 3 or 5
+            //     follower   1 1 2 2        up to there, so the next probe comes after 1.
             let match = self.peers[index].match
             let agreed = self.log.lastPosition(notAfter: hint, floor: match, storage).index
             self.peers[index].rejected(next: min(previous, agreed.next))
@@ -318,22 +284,10 @@ extension Replica {
     private mutating func endTransferIfDue(now: Instant, into effects: inout [RaftEffect]) {
         guard case .leader(var leadership) = self.role, var transfer = leadership.transfer
         else { return }
-        guard let deadline = transfer.deadline else {
-            transfer.deadline = now + ConsensusLimits.electionTimeout
-            leadership.transfer = transfer
-            self.role = .leader(leadership)
-            return
-        }
-        guard deadline <= now else { return }
-        leadership.transfer = nil
+        let deadline = transfer.deadline ?? now + ConsensusLimits.electionTimeout
+        transfer.deadline = deadline
+        leadership.transfer = deadline <= now ? nil : transfer
         self.role = .leader(leadership)
-        if transfer.isSent { self.resign(into: &effects) }
+        if deadline <= now, transfer.isSent { self.resign(into: &effects) }
     }
-}
-
-extension RaftMessage.Append {
-    /// The last index that it speaks of.
-    var end: LogIndex { self.previous.index.advanced(by: self.entries.count) }
-    /// The commit index that its receiver can take from it.
-    var commitTaken: LogIndex { min(self.commit, self.end) }
 }

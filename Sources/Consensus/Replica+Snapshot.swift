@@ -25,13 +25,9 @@ extension Replica {
             && self.log.term(at: position.index, storage) != position.term
     }
 
-    /// The host has shipped the whole snapshot; where the peer's log now ends shows in its answers.
-    public mutating func snapshotSent(to peer: ReplicaID) { self.snapshotEnded(peer) }
-
-    /// The snapshot did not get there; if it is still needed, the peer's answers will ask for it.
-    public mutating func snapshotFailed(to peer: ReplicaID) { self.snapshotEnded(peer) }
-
-    private mutating func snapshotEnded(_ peer: ReplicaID) {
+    /// The host has shipped the snapshot, or given up: the peer's answers show which, and ask for
+    /// another if it is still needed.
+    public mutating func snapshotEnded(to peer: ReplicaID) {
         guard let index = self.peers.firstIndex(where: { $0.peer == peer }) else { return }
         self.peers[index].snapshotEnded(last: self.log.last.index)
     }

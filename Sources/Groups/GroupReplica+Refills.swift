@@ -23,11 +23,8 @@ extension GroupReplica {
 
     /// A snapshot for a peer arrived, or did not.
     public func snapshotEnded(to peer: ReplicaID, succeeded: Bool, now: Instant) {
-        guard succeeded else {
-            self.refills.removeAll { $0.peer == peer }
-            return self.raft.snapshotFailed(to: peer)
-        }
-        self.raft.snapshotSent(to: peer)
+        self.raft.snapshotEnded(to: peer)
+        guard succeeded else { return self.refills.removeAll { $0.peer == peer } }
         guard let place = self.refills.firstIndex(where: { $0.peer == peer }) else { return }
         // Who is slower than the clients must not have the log kept for ever.
         let took = now.since(self.refills[place].beganAt)

@@ -5,9 +5,9 @@ public enum QuorumLimits {
     // MARK: Time
 
     /// How often a voter tells the other two that it lives.
-    public static let beat: Nanoseconds = .milliseconds(150)
+    static let beat: Nanoseconds = .milliseconds(150)
     /// A way between two regions that has carried nothing for so long is gone around.
-    public static let detourAfter: Nanoseconds = .milliseconds(500)
+    static let detourAfter: Nanoseconds = .milliseconds(500)
     /// A region that was not heard for so long, by any way, is lost.
     public static let silence: Nanoseconds = .milliseconds(1_200)
     /// Consensus is timed for one region; between regions its clock runs so many times as slowly.
@@ -19,7 +19,7 @@ public enum QuorumLimits {
     /// How long a request waits for its entry: twice what another leader takes.
     public static let patience: Nanoseconds = .seconds(4)
     /// A region that has not been level with the log for so long lets nobody wait.
-    public static let lagMax: Nanoseconds = .seconds(3)
+    static let lagMax: Nanoseconds = .seconds(3)
     /// What was submitted, or announced, and has shown no effect after this may be lost.
     static let doubtAfter: Nanoseconds = .seconds(1)
 
@@ -27,7 +27,7 @@ public enum QuorumLimits {
 
     /// Requests that wait for one log in one region, and their bytes.
     public static let waitingMax = 8_192
-    public static let waitingBytesMax = 32 << 20
+    static let waitingBytesMax = 32 << 20
     /// Bytes of the writes of a batch that one entry takes.
     public static let batchBytes = 4 << 20
     /// Bytes of an entry's requests; with what is stored beside it, it is one entry of a partition.

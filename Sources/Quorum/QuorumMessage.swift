@@ -75,8 +75,7 @@ extension QuorumMessage {
         case 3: self.body = .submit(Term(try reader.varint()), try Submission(decoding: &reader))
         case 4:
             let (epoch, count) = (try reader.varint(), try reader.varint())
-            guard let rejection = Rejection(rawValue: try reader.u8()) else { fallthrough }
-            self.body = .rejected(epoch: epoch, count: count, rejection)
+            self.body = .rejected(epoch: epoch, count: count, try reader.choice())
         default: throw DecodingError(offset: reader.offset)
         }
     }

@@ -220,7 +220,7 @@ public struct Voter {
                 self.admission = Admission()
                 for link in self.links where link.isLost { self.raft.peerDown(link.region.voter) }
             // The log is kept for every region: only a late answer makes it seem too short.
-            case .snapshotNeeded(let peer): self.raft.snapshotFailed(to: peer)
+            case .snapshotNeeded(let peer): self.raft.snapshotEnded(to: peer)
             }
         }
     }

@@ -132,7 +132,7 @@ struct Group: Sendable {
     mutating func ship(from source: Int, to target: Int) -> Bool {
         guard let snapshot = Snapshot(of: self[source]) else { return false }
         let isInstalled = self[target].install(snapshot)
-        self[source].replica.snapshotSent(to: Self.id(target))
+        self[source].replica.snapshotEnded(to: Self.id(target))
         self.endTurn(target)
         self.endTurn(source)
         return isInstalled

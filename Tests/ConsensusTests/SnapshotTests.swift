@@ -64,7 +64,7 @@ import Testing
         }
         #expect(asked() == 1)
         group.stabilize()
-        group[1].replica.snapshotFailed(to: Group.id(3))
+        group[1].replica.snapshotEnded(to: Group.id(3))
         group.endTurn(1)
         group.stabilize()
         #expect(asked() == 1)

@@ -275,7 +275,7 @@ struct World {
             case .snapshotNeeded(let peer):
                 guard let snapshot = Snapshot(of: self.nodes[number].host) else { break }
                 self.send(.snapshot(snapshot), from: number, to: Int(peer.node.index))
-                self.nodes[number].host.replica.snapshotSent(to: peer)
+                self.nodes[number].host.replica.snapshotEnded(to: peer)
             case .becameLeader:
                 for peer in self.nodes.indices where self.nodes[number].peers[peer].isDown {
                     self.nodes[number].host.replica.peerDown(Self.id(peer))

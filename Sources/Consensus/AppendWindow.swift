@@ -1,0 +1,44 @@
+import Primitives
+
+/// The appends that are on their way to one follower: they bound what it is sent unanswered.
+struct AppendWindow: Sendable {
+    /// Beyond this an emptied window gives its memory back.
+    private static let capacityIdleMax = 4
+
+    /// In the order in which they were sent, each with the index of its last entry.
+    private var appends: [(last: LogIndex, bytes: Int)] = []
+    private var bytes = 0
+
+    var isEmpty: Bool { self.appends.isEmpty }
+
+    func hasRoom(appendsMax: Int) -> Bool {
+        self.appends.count < appendsMax && self.bytes < ConsensusLimits.inflightBytesMax
+    }
+
+    mutating func add(through last: LogIndex, bytes: Int) {
+        self.appends.append((last, bytes))
+        self.bytes += bytes
+    }
+
+    /// One answer stands for all appends up to its index, so that a lost one costs nothing.
+    mutating func free(through index: LogIndex) {
+        var count = 0
+        while count < self.appends.count, self.appends[count].last <= index {
+            self.bytes -= self.appends[count].bytes
+            count += 1
+        }
+        self.appends.removeFirst(count)
+        if self.isEmpty, self.appends.capacity > Self.capacityIdleMax { self.appends = [] }
+    }
+
+    func checkInvariants(next: LogIndex, appendsMax: Int) -> [String] {
+        var broken = BrokenInvariants()
+        let (count, bytes) = (self.appends.count, self.appends.reduce(0) { $0 + $1.bytes })
+        broken.expect(self.bytes == bytes, "\(bytes) bytes are on their way")
+        broken.expect(count <= appendsMax, "\(count) appends are on their way")
+        if let newest = self.appends.last {
+            broken.expect(newest.last < next, "more is on its way than was sent")
+        }
+        return broken.list
+    }
+}
