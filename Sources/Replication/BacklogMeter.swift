@@ -104,10 +104,7 @@ public struct BacklogMeter: Equatable, Sendable {
     }
 
     private mutating func thin() {
-        var kept: [Mark] = []
-        kept.reserveCapacity(Self.marksMax)
-        for (index, mark) in self.marks.enumerated() where index % 2 == 0 { kept.append(mark) }
-        self.marks = kept
+        self.marks = self.marks.indices.filter { $0 % 2 == 0 }.map { self.marks[$0] }
         self.stride *= 2
     }
 }

@@ -85,8 +85,7 @@ public struct ConflictRecord: Equatable, Sendable {
         self.winner.encode(into: &writer)
         self.loser.encode(into: &writer)
         for lead in [self.winnerLead, self.loserLead] {
-            writer.bool(lead != nil)
-            if let lead { writer.u64(UInt64(bitPattern: lead)) }
+            writer.optional(lead) { $0.u64(UInt64(bitPattern: $1)) }
         }
         writer.u8(self.relation.rawValue)
         writer.u8(self.decidedBy.rank)
@@ -113,7 +112,7 @@ public struct ConflictRecord: Equatable, Sendable {
         self.relation = relation
         self.decidedBy = RegionID(try reader.u8())
         self.decidedAt = Instant(nanoseconds: try reader.u64())
-        self.decidedAtWall = WallTime(nanoseconds: try reader.u64())
+        self.decidedAtWall = try reader.time()
         self.winnerImage = try Image(from: &reader)
         self.loserImage = try Image(from: &reader)
         self.winnerTransaction = try reader.bool() ? try TransactionTag(from: &reader) : nil

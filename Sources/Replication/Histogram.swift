@@ -93,45 +93,4 @@ public struct Histogram: Equatable, Sendable {
             count > 0 ? (self.first + offset, UInt64(count)) : nil
         }
     }
-
-    // MARK: Encoding
-
-    /// Writes the buckets that are not empty, each as the distance from the one before and a count.
-    public func encode(into writer: inout ByteWriter) {
-        writer.varint(self.count)
-        guard self.count > 0 else { return }
-        writer.varint(self.min)
-        writer.varint(self.max)
-        writer.varint(self.sum)
-        writer.varint(UInt64(self.counts.count { $0 > 0 }))
-        var previous = 0
-        for (offset, count) in self.counts.enumerated() where count > 0 {
-            writer.varint(UInt64(self.first + offset - previous))
-            writer.varint(UInt64(count))
-            previous = self.first + offset
-        }
-    }
-
-    public init(from reader: inout ByteReader) throws(DecodingError) {
-        let total = try reader.varint()
-        guard total > 0 else { return }
-        let min = try reader.varint()
-        let max = try reader.varint()
-        let sum = try reader.varint()
-        var bucket: UInt64 = 0
-        for index in 0..<(try reader.count()) {
-            let distance = try reader.varint()
-            let count = try reader.varint()
-            guard distance <= UInt64(LogLinearBuckets.last) - bucket, index == 0 || distance > 0,
-                let count = UInt32(exactly: count), count > 0
-            else { throw DecodingError(offset: reader.offset) }
-            bucket += distance
-            self.add(count, at: Int(bucket))
-        }
-        guard min <= max, !self.counts.isEmpty else { throw DecodingError(offset: reader.offset) }
-        self.count = total
-        self.min = min
-        self.max = max
-        self.sum = sum
-    }
 }

@@ -98,7 +98,7 @@ public struct OutboundStream: Equatable, Sendable {
         return true
     }
 
-    /// The planned read ended at `cursor` without any change in it.
+    /// The planned read ended at `index` without any change in it.
     public mutating func skipped(upTo index: UInt64) {
         precondition(index >= self.read.index)
         self.read.index = index
@@ -188,10 +188,7 @@ public struct OutboundStream: Equatable, Sendable {
     }
 
     /// ``Bug/replicatorSkips``: whether the batch that is about to be sent loses its changes.
-    public mutating func takeSkip() -> Bool {
-        defer { self.skipsNext = false }
-        return self.skipsNext
-    }
+    public mutating func takeSkip() -> Bool { exchange(&self.skipsNext, with: false) }
 
     /// Goes back to what was acknowledged when nothing was for too long.
     ///

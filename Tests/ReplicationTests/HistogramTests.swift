@@ -36,10 +36,10 @@ struct HistogramTests {
     }
 
     @Test(
-        "merged parts equal the whole, in any order, and so does what was decoded",
+        "merged parts equal the whole, in any order",
         arguments: 1...10
     )
-    func merging(seed: UInt64) throws {
+    func merging(seed: UInt64) {
         let values = Self.values(seed, count: 90)
         var whole = Histogram()
         var parts = [Histogram](repeating: Histogram(), count: 3)
@@ -52,23 +52,11 @@ struct HistogramTests {
         for part in parts { forwards.merge(part) }
         for part in parts.reversed() { backwards.merge(part) }
         #expect(forwards == whole && backwards == whole)
-        var writer = ByteWriter()
-        whole.encode(into: &writer)
-        var reader = ByteReader(writer.bytes)
-        #expect(try Histogram(from: &reader) == whole)
-        #expect(reader.isAtEnd)
-        for end in writer.bytes.indices {
-            var short = ByteReader(writer.bytes, in: 0..<end)
-            #expect(throws: DecodingError.self) { try Histogram(from: &short) }
-        }
     }
 
-    @Test("an empty histogram answers zero and takes one byte")
-    func empty() throws {
+    @Test("an empty histogram answers zero")
+    func empty() {
         let histogram = Histogram()
         #expect(histogram.quantile(perMille: 500) == 0 && histogram.mean == 0)
-        var writer = ByteWriter()
-        histogram.encode(into: &writer)
-        #expect(writer.bytes == [0])
     }
 }
