@@ -74,7 +74,7 @@ public struct HashRing: Equatable, Sendable {
         var chosen: [UInt16] = []
         var passedOver: [UInt16] = []
         guard wanted > 0 else { return [] }
-        let start = self.firstPoint(at: token)
+        let start = self.points.indices.bisect { self.points[$0].token >= token }
         for step in 0..<self.points.count {
             let member = self.points[(start + step) % self.points.count].member
             guard !chosen.contains(member), !passedOver.contains(member) else { continue }
@@ -106,27 +106,6 @@ public struct HashRing: Equatable, Sendable {
             let share = arcs[index].multipliedFullWidth(by: 1_000_000)
             return (member.node, UInt32(share.high + (share.low >> 63)))
         }
-    }
-
-    /// The same ring with one more node.
-    public func adding(_ member: RingMember) -> HashRing {
-        HashRing(self.members + [member], tokensPerNode: self.tokensPerNode)
-    }
-
-    /// The same ring without `node`.
-    public func removing(_ node: NodeID) -> HashRing {
-        HashRing(self.members.filter { $0.node != node }, tokensPerNode: self.tokensPerNode)
-    }
-
-    /// The index of the first point at or after `token`, wrapping at the top.
-    private func firstPoint(at token: Token) -> Int {
-        var low = 0
-        var high = self.points.count
-        while low < high {
-            let middle = (low + high) / 2
-            if self.points[middle].token < token { low = middle + 1 } else { high = middle }
-        }
-        return low == self.points.count ? 0 : low
     }
 
     private static func numberedZones(_ members: [RingMember]) -> ([UInt16], count: Int) {

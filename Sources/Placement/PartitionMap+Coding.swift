@@ -40,11 +40,10 @@ extension PartitionMap {
         self.init()
         guard try reader.u8() == Self.format else { throw DecodingError(offset: reader.offset - 1) }
         self.version = try reader.varint()
-        self.nextPartition = PartitionID(try reader.varint())
+        self.nextPartition = try reader.partition()
         try Self.require(self.version < .max / 2 && self.nextPartition.number < .max / 2, reader)
         try Self.require(self.nextPartition > .catalog, reader)
-        let count = try reader.count()
-        for _ in 0..<count {
+        for _ in 0..<(try reader.count()) {
             let table = try Self.table(from: &reader)
             if let last = self.tables.last {
                 try Self.require(last.table < table.table, reader)

@@ -19,21 +19,16 @@ public struct PartitionMap: Equatable, Sendable {
         var partition: Int
     }
 
-    public internal(set) var version: UInt64
+    public internal(set) var version: UInt64 = 0
     /// Sorted by table.
-    public internal(set) var tables: [TablePartitions]
+    public internal(set) var tables: [TablePartitions] = []
     /// The number of the next partition to be made; 0 is the catalog's own.
-    public internal(set) var nextPartition: PartitionID
+    public internal(set) var nextPartition = PartitionID(1)
     /// Sorted by partition; follows from `tables`.
-    var positions: [Position]
+    var positions: [Position] = []
 
     /// A map without tables.
-    public init() {
-        self.version = 0
-        self.tables = []
-        self.nextPartition = PartitionID(PartitionID.catalog.number + 1)
-        self.positions = []
-    }
+    public init() {}
 
     // MARK: Queries
 
@@ -285,10 +280,10 @@ public struct PartitionMap: Equatable, Sendable {
 
     /// One to `replicasMax` replicas on distinct nodes.
     static func areReplicas(_ replicas: [ReplicaID]) -> Bool {
-        guard !replicas.isEmpty, replicas.count <= PlacementLimits.replicasMax else { return false }
-        for (index, replica) in replicas.enumerated()
-        where replicas[..<index].contains(where: { $0.node == replica.node }) { return false }
-        return true
+        (1...PlacementLimits.replicasMax).contains(replicas.count)
+            && replicas.indices.allSatisfy { place in
+                !replicas[..<place].contains { $0.node == replicas[place].node }
+            }
     }
 
     private mutating func finishChange() {
@@ -317,23 +312,12 @@ public struct PartitionMap: Equatable, Sendable {
     }
 
     private func insertionIndex(of table: TableID) -> Int {
-        var low = 0
-        var high = self.tables.count
-        while low < high {
-            let middle = (low + high) / 2
-            if self.tables[middle].table < table { low = middle + 1 } else { high = middle }
-        }
-        return low
+        self.tables.indices.bisect { self.tables[$0].table >= table }
     }
 
     private func position(of id: PartitionID) -> Position? {
-        var low = 0
-        var high = self.positions.count
-        while low < high {
-            let middle = (low + high) / 2
-            if self.positions[middle].id < id { low = middle + 1 } else { high = middle }
-        }
-        guard low < self.positions.count, self.positions[low].id == id else { return nil }
-        return self.positions[low]
+        let place = self.positions.indices.bisect { self.positions[$0].id >= id }
+        guard place < self.positions.count, self.positions[place].id == id else { return nil }
+        return self.positions[place]
     }
 }

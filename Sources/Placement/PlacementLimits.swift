@@ -6,7 +6,7 @@ public enum PlacementLimits {
     /// at 256.
     public static let tokensPerNode = 256
     /// Points that a caller may ask for.
-    public static let tokensPerNodeMax = 4_096
+    static let tokensPerNodeMax = 4_096
     /// Nodes of one ring.
     public static let membersMax = 4_096
     /// Partitions that one table may be split into.

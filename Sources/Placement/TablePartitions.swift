@@ -10,12 +10,6 @@ public struct TablePartitions: Hashable, Sendable {
     /// Groups that no key leads to: heirs that are still filled, and parents that have retired.
     public internal(set) var aside: [PlacedPartition] = []
 
-    init(table: TableID, firstPlaced: PartitionID, partitions: [PlacedPartition]) {
-        self.table = table
-        self.firstPlaced = firstPlaced
-        self.partitions = partitions
-    }
-
     /// Every Raft group of the table.
     public var groups: [PlacedPartition] {
         self.aside.isEmpty ? self.partitions : self.partitions + self.aside
@@ -38,17 +32,7 @@ public struct TablePartitions: Hashable, Sendable {
 
     /// The place of the last partition that does not start behind what is looked for.
     func place(startsLater: (KeyBoundary) -> Bool) -> Int {
-        var low = 0
-        var high = self.partitions.count - 1
-        while low < high {
-            let middle = (low + high + 1) / 2
-            if startsLater(self.partitions[middle].range.start) {
-                high = middle - 1
-            } else {
-                low = middle
-            }
-        }
-        return low
+        (1..<self.partitions.count).bisect { startsLater(self.partitions[$0].range.start) } - 1
     }
 
     /// Whether the ranges are what a table's ranges must be.

@@ -144,7 +144,8 @@ struct HashRingTests {
     func joining() {
         let before = HashRing(members(9, zones: 9))
         let newcomer = NodeID(9)
-        let after = before.adding(RingMember(node: newcomer, name: "us-east-1-9", zone: "9"))
+        let member = RingMember(node: newcomer, name: "us-east-1-9", zone: "9")
+        let after = HashRing(before.members + [member])
         var random = SplitMix64(seed: 7)
         var moved = 0
         for _ in 0..<20_000 {
@@ -157,13 +158,12 @@ struct HashRingTests {
             }
         }
         #expect(abs(moved - 2_000) < 400, "moved \(moved) of 20000")
-        #expect(after.removing(newcomer) == before)
     }
 
     @Test("a node that leaves changes one replica of a set at most, in place of itself")
     func leaving() {
         let before = HashRing(members(9, zones: 3))
-        let after = before.removing(NodeID(4))
+        let after = HashRing(before.members.filter { $0.node != NodeID(4) })
         var random = SplitMix64(seed: 8)
         for _ in 0..<5_000 {
             let token = random.next()
