@@ -19,15 +19,10 @@ struct Block {
     /// Reads the block at an offset; nil when there is none that is whole.
     init?(_ bytes: UnsafeRawBufferPointer, at start: Int) {
         guard start >= 0, start + Self.headBytes <= bytes.count else { return nil }
-        func number<Value: FixedWidthInteger>(_ offset: Int, _: Value.Type) -> Value {
-            Value(
-                littleEndian: bytes.loadUnaligned(fromByteOffset: start + offset, as: Value.self)
-            )
-        }
-        self.segment = number(8, UInt64.self)
-        self.turn = number(16, UInt64.self)
+        self.segment = bytes.u64(at: start + 8)
+        self.turn = bytes.u64(at: start + 16)
         let begin = start + Self.headBytes
-        let end = begin + Int(number(24, UInt32.self))
+        let end = begin + Int(bytes.u32(at: start + 24))
         guard end <= bytes.count else { return nil }
         self.records = begin..<end
         var sum: UInt64 = 0
@@ -42,8 +37,8 @@ struct Block {
             offset = record.payload.upperBound
         }
         let head = UnsafeRawBufferPointer(rebasing: bytes[start + 8..<begin])
-        guard count == number(28, UInt32.self),
-            XXHash64.hash(head, seed: sum) == number(0, UInt64.self)
+        guard count == bytes.u32(at: start + 28),
+            XXHash64.hash(head, seed: sum) == bytes.u64(at: start)
         else { return nil }
     }
 

@@ -90,8 +90,8 @@ struct GroupLogs {
         _modify { yield &self.all[place] }
     }
 
-    /// The place of a group that may be new.
-    mutating func found(_ id: PartitionID) -> Int {
+    /// Adds a group unless it is there, and returns its place.
+    mutating func add(_ id: PartitionID) -> Int {
         if let latest = self.latest, latest.id == id { return latest.place }
         let place: Int
         if let known = self.places[id.number] {

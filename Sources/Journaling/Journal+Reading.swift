@@ -84,13 +84,7 @@ extension Journal {
         guard run.places.isEmpty else { return Array(run.places.prefix(count)) }
         let bytes = try self.files.read(run.segment, at: run.placesAt, count: 4 * count)
         guard bytes.count == 4 * count else { throw self.damage(run.segment, run.placesAt) }
-        return bytes.withUnsafeBytes { raw in
-            (0..<count).map {
-                UInt32(
-                    littleEndian: raw.loadUnaligned(fromByteOffset: 4 * $0, as: UInt32.self)
-                )
-            }
-        }
+        return bytes.withUnsafeBytes { raw in (0..<count).map { raw.u32(at: 4 * $0) } }
     }
 
     private func entry(

@@ -29,7 +29,7 @@ extension Journal {
         try self.files.create(number, bytes: max(self.capacity, needed))
         // In one piece, so that the beginning of what follows vouches for the head.
         Block.seal(&facts, segment: number, turn: self.turn + 1)
-        try self.write(head.encoded + facts.bytes, number, at: 0)
+        try self.files.write(head.encoded + facts.bytes, to: number, at: 0)
         if sync { try self.files.sync(number) }
         let segment = Segment(number, firstTurn: self.turn + 1, bytes: start)
         self.index.segments.open(segment)
@@ -57,8 +57,12 @@ extension Journal {
             entries: UInt64(segment.entries),
             contentsChecksum: XXHash64.hash(contents.bytes)
         )
-        try self.write(contents.bytes, segment.number, at: segment.bytes)
-        try self.write(seal.encoded(for: segment.number), segment.number, at: SegmentSeal.offset)
+        try self.files.write(contents.bytes, to: segment.number, at: segment.bytes)
+        try self.files.write(
+            seal.encoded(for: segment.number),
+            to: segment.number,
+            at: SegmentSeal.offset
+        )
         for (log, first, at) in places {
             self.index.logs[log].runs.filed(segment.number, first, at: at)
         }
@@ -103,7 +107,7 @@ extension Journal {
     }
 
     /// The items have on disk all that was committed up to a turn.
-    public func itemsFlushed(through turn: UInt64) {
+    func itemsFlushed(through turn: UInt64) {
         guard turn > self.flushed else { return }
         self.flushed = turn
         self.index.segments.mayHaveDead = true
@@ -189,24 +193,12 @@ extension Journal {
                 self.index.segments.keep(segment)
                 return self.unmoved.removeAll()
             }
-            bytes += self.move(entries, of: next.group)
+            self.pending.add(.moved, entries, of: next.group)
+            bytes += entries.reduce(0) { $0 + $1.size }
             self.unmoved[self.unmoved.count - 1].index = last.index.value + 1
         }
         if self.bug == .movedEntriesLost { self.files.remove(segment) }
         if self.unmoved.isEmpty, bytes == 0 { self.emptied = nil }
     }
 
-    private func move(_ entries: [Entry], of group: PartitionID) -> Int {
-        for entry in entries {
-            self.pending.add(
-                .moved,
-                detail: entry.kind.rawValue,
-                group,
-                index: entry.index.value,
-                term: entry.term.value,
-                entry.payload
-            )
-        }
-        return entries.reduce(0) { $0 + $1.size }
-    }
 }

@@ -70,16 +70,7 @@ public final class Journal {
     /// Entries of a group's log, which follow its last one or replace what is there from the first
     /// of them on.
     public func append(_ entries: [Entry], to group: PartitionID) {
-        for entry in entries {
-            self.pending.add(
-                .entry,
-                detail: entry.kind.rawValue,
-                group,
-                index: entry.index.value,
-                term: entry.term.value,
-                entry.payload
-            )
-        }
+        self.pending.add(.entry, entries, of: group)
     }
 
     public func setVote(_ term: Term, _ candidate: ReplicaID?, of group: PartitionID) {
@@ -136,24 +127,12 @@ public final class Journal {
             preconditionFailure("no segment is open")
         }
         Block.seal(&self.pending, segment: segment.number, turn: self.turn + 1)
-        try self.write(self.pending.bytes, segment.number, at: segment.bytes)
+        try self.files.write(self.pending.bytes, to: segment.number, at: segment.bytes)
         if sync, self.bug != .newSegmentUnsynced || segment.bytes > self.settings.segmentBytes / 2 {
             try self.files.sync(segment.number)
         }
         self.wrote(&self.pending, to: segment)
         self.pending.clear()
-    }
-
-    func write(_ bytes: [UInt8], _ segment: UInt64, at offset: Int) throws(StoreError) {
-        let failure = bytes.withUnsafeBytes { bytes -> StoreError? in
-            do throws(StoreError) {
-                try self.files.write(segment, at: offset, bytes)
-                return nil
-            } catch {
-                return error
-            }
-        }
-        if let failure { throw failure }
     }
 
     /// A block is where it belongs: what it says is true from here on.

@@ -38,7 +38,7 @@ struct JournalIndex {
         case .gone: return self.forget(record.group)
         default: break
         }
-        let place = self.logs.found(record.group)
+        let place = self.logs.add(record.group)
         switch record.kind {
         case .entry: self.append(record, place, in: segment, at: offset)
         case .moved:
@@ -70,7 +70,7 @@ struct JournalIndex {
             self.logs[place].facts.restart(at: record.position)
             self.logs[place].waiting = nil
             self.logs[place].waitingNext = nil
-        case .facts: self.replace(GroupFacts(trusted: record.bytes(bytes)), place)
+        case .facts: self.replace(trusted(try? GroupFacts(decoding: record.bytes(bytes))), place)
         default: self.logs[place].facts.take(record, bytes)
         }
     }
@@ -131,34 +131,22 @@ extension GroupFacts {
         case .vote:
             var reader = ByteReader(record.bytes(bytes))
             self.term = Term(record.term)
-            self.votedFor =
-                record.payload.isEmpty
-                ? nil : Self.trusted { () throws(DecodingError) in try reader.replica() }
+            self.votedFor = record.payload.isEmpty ? nil : trusted(try? reader.replica())
         case .members:
             var reader = ByteReader(record.bytes(bytes))
             self.membersIndex = LogIndex(record.index)
             self.members =
-                record.payload.isEmpty
-                ? .none
-                : Self.trusted { () throws(DecodingError) in
-                    try Configuration(decoding: &reader)
-                }
+                record.payload.isEmpty ? .none : trusted(try? Configuration(decoding: &reader))
         case .applied: self.applied = LogIndex(record.index)
         case .installing: self.isInstalling = record.detail == 1
         default: preconditionFailure("\(record.kind) is no fact of a group")
         }
     }
 
-    fileprivate init(trusted bytes: [UInt8]) {
-        self = Self.trusted { () throws(DecodingError) in try GroupFacts(decoding: bytes) }
-    }
+}
 
-    /// Of what was just written, or was found to make sense.
-    private static func trusted<Value>(_ read: () throws(DecodingError) -> Value) -> Value {
-        do throws(DecodingError) {
-            return try read()
-        } catch {
-            preconditionFailure("the journal holds what it never wrote")
-        }
-    }
+/// What was just written, or was found to make sense, can be read.
+private func trusted<Value>(_ value: Value?) -> Value {
+    guard let value else { preconditionFailure("the journal holds what it never wrote") }
+    return value
 }

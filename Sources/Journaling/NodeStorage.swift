@@ -89,7 +89,7 @@ public final class NodeStorage {
     }
 
     /// Learns what the items have on disk by now, so that the journal may forget it.
-    public func checkFlushed() throws(StoreError) {
+    func checkFlushed() throws(StoreError) {
         self.unchecked = 0
         let turn = try self.items.flushedTurn()
         if turn > self.journal.flushed {

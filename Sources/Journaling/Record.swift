@@ -1,3 +1,4 @@
+import Consensus
 import Primitives
 
 /// What a record of the journal tells of its group, or of the items.
@@ -49,30 +50,24 @@ struct Record {
     /// The record at an offset, sound or not; nil when what is there cannot be one.
     init?(_ bytes: UnsafeRawBufferPointer, at start: Int) {
         guard start + Self.headBytes <= bytes.count else { return nil }
-        func number<Value: FixedWidthInteger>(_ offset: Int, _: Value.Type) -> Value {
-            Value(
-                littleEndian: bytes.loadUnaligned(fromByteOffset: start + offset, as: Value.self)
-            )
-        }
         let begin = start + Self.headBytes
-        let end = begin + Int(number(4, UInt32.self))
+        let end = begin + Int(bytes.u32(at: start + 4))
         guard end <= bytes.count, let kind = RecordKind(rawValue: bytes[start + 32]) else {
             return nil
         }
-        self.checksum = number(0, UInt32.self)
+        self.checksum = bytes.u32(at: start)
         self.kind = kind
         self.detail = bytes[start + 33]
-        self.group = PartitionID(number(8, UInt64.self))
-        self.index = number(16, UInt64.self)
-        self.term = number(24, UInt64.self)
+        self.group = PartitionID(bytes.u64(at: start + 8))
+        self.index = bytes.u64(at: start + 16)
+        self.term = bytes.u64(at: start + 24)
         self.payload = begin..<end
     }
 
     /// The length of what lies at an offset, by its head; nil when not even that is there.
     static func length(_ bytes: UnsafeRawBufferPointer, at start: Int) -> Int? {
         guard start + self.headBytes <= bytes.count else { return nil }
-        let length = bytes.loadUnaligned(fromByteOffset: start + 4, as: UInt32.self)
-        return self.headBytes + Int(UInt32(littleEndian: length))
+        return self.headBytes + Int(bytes.u32(at: start + 4))
     }
 
     /// Whether these are the bytes that were written.
@@ -148,6 +143,20 @@ struct RecordBuffer {
         self.count += 1
     }
 
+    mutating func add(_ kind: RecordKind, _ entries: [Entry], of group: PartitionID) {
+        for entry in entries {
+            let (index, term) = (entry.index.value, entry.term.value)
+            self.add(
+                kind,
+                detail: entry.kind.rawValue,
+                group,
+                index: index,
+                term: term,
+                entry.payload
+            )
+        }
+    }
+
     /// Writes into the room before the records.
     mutating func withHead(_ write: (UnsafeMutableRawBufferPointer) -> Void) {
         self.bytes.withUnsafeMutableBytes {
@@ -167,5 +176,15 @@ struct RecordBuffer {
 
     static func sum(_ sum: UInt64, _ checksum: UInt32) -> UInt64 {
         (sum ^ UInt64(checksum)) &* 0x9E37_79B1_85EB_CA87 &+ 1
+    }
+}
+
+extension UnsafeRawBufferPointer {
+    func u32(at offset: Int) -> UInt32 {
+        UInt32(littleEndian: self.loadUnaligned(fromByteOffset: offset, as: UInt32.self))
+    }
+
+    func u64(at offset: Int) -> UInt64 {
+        UInt64(littleEndian: self.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
     }
 }

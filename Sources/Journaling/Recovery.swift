@@ -226,8 +226,7 @@ struct Recovery {
         bytes.withUnsafeBytes { raw in
             var offset = start + 1
             while offset + Block.headBytes <= raw.count {
-                let number = raw.loadUnaligned(fromByteOffset: offset + 8, as: UInt64.self)
-                if UInt64(littleEndian: number) == segment, let block = Block(raw, at: offset),
+                if raw.u64(at: offset + 8) == segment, let block = Block(raw, at: offset),
                     block.turn > turn
                 {
                     return true

@@ -1,3 +1,5 @@
+import Primitives
+
 /// Entries of one group that lie in one segment, follow each other and are of one term.
 struct Run: Equatable {
     var segment: UInt64
@@ -52,13 +54,7 @@ struct RunList {
     }
 
     private func firstPlace(endingBehind index: UInt64) -> Int {
-        var low = 0
-        var high = self.runs.count
-        while low < high {
-            let middle = (low + high) / 2
-            if self.runs[middle].end <= index { low = middle + 1 } else { high = middle }
-        }
-        return low
+        self.runs.indices.bisect { self.runs[$0].end > index }
     }
 
     /// The next run that lies in a segment and has an entry of this index or a later one.

@@ -30,6 +30,12 @@ public protocol SegmentFiles: AnyObject {
 
 extension SegmentFiles {
     public func rest() {}
+
+    public func write(_ bytes: [UInt8], to number: UInt64, at offset: Int) throws(StoreError) {
+        try bytes.withUnsafeBufferPointer { (bytes) throws(StoreError) in
+            try self.write(number, at: offset, UnsafeRawBufferPointer(bytes))
+        }
+    }
 }
 
 /// What to do about a directory that cannot be gone on with.

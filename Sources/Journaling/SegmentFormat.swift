@@ -11,18 +11,15 @@ struct SegmentHead {
     /// `atolog01`: the last two letters name the layout of the segment and its blocks.
     static let magic: UInt64 = 0x3130_676F_6C6F_7461
     static let blocksStart = 1_024
-    private static let headBytes = 40
 
     var number: UInt64
     /// Whose journal it is.
     var owner: UInt64
     var firstTurn: UInt64
 
-    init(number: UInt64, owner: UInt64, firstTurn: UInt64) {
-        self.number = number
-        self.owner = owner
-        self.firstTurn = firstTurn
-    }
+}
+
+extension SegmentHead {
 
     init?(_ bytes: [UInt8]) {
         guard let fields = Fields.read(bytes, at: 0, count: 4), fields[0] == Self.magic,
@@ -57,12 +54,9 @@ struct SegmentSeal {
     var entries: UInt64
     var contentsChecksum: UInt64
 
-    init(contents: Range<Int>, lastTurn: UInt64, entries: UInt64, contentsChecksum: UInt64) {
-        self.contents = contents
-        self.lastTurn = lastTurn
-        self.entries = entries
-        self.contentsChecksum = contentsChecksum
-    }
+}
+
+extension SegmentSeal {
 
     init?(_ bytes: [UInt8], of number: UInt64) {
         guard let fields = Fields.read(bytes, at: Self.offset, count: 6), fields[0] == number,

@@ -1,3 +1,5 @@
+import Primitives
+
 /// A segment as the journal knows it.
 struct Segment: Equatable {
     let number: UInt64
@@ -97,12 +99,7 @@ struct SegmentTable {
     /// Most is asked of the newest.
     private func place(_ number: UInt64) -> Int? {
         if let last = self.all.last, last.number == number { return self.all.count - 1 }
-        var low = 0
-        var high = self.all.count
-        while low < high {
-            let middle = (low + high) / 2
-            if self.all[middle].number < number { low = middle + 1 } else { high = middle }
-        }
-        return low < self.all.count && self.all[low].number == number ? low : nil
+        let place = self.all.indices.bisect { self.all[$0].number >= number }
+        return place < self.all.count && self.all[place].number == number ? place : nil
     }
 }
