@@ -98,5 +98,3 @@ enum DataDirectory {
 }
 
 func errorText(_ code: Int32) -> String { String(cString: strerror(code)) }
-
-func isSpaceError(_ code: Int32) -> Bool { [ENOSPC, EDQUOT, EFBIG].contains(code) }

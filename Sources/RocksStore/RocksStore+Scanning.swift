@@ -79,25 +79,10 @@ extension RocksStore {
             rocksdb_readoptions_set_fill_cache(options, 0)
         }
         let overlay = behind.isEmpty ? nil : Overlay(behind, over: database, lower, upper)
-        try lower.withUnsafeChars { (lower) throws(StoreError) in
-            try upper.withUnsafeChars { (upper) throws(StoreError) in
-                rocksdb_readoptions_set_iterate_lower_bound(options, lower.baseAddress, lower.count)
-                rocksdb_readoptions_set_iterate_upper_bound(options, upper.baseAddress, upper.count)
-                let stored = rocksdb_create_iterator(database.pointer, options)
-                let iterator = overlay.map { $0.iterator(over: stored) } ?? stored
-                // An iterator reads what it lies over, and what is laid over that.
-                defer { withExtendedLifetime(overlay) { rocksdb_iter_destroy(iterator) } }
-                if reverse {
-                    rocksdb_iter_seek_to_last(iterator)
-                } else {
-                    rocksdb_iter_seek(iterator, lower.baseAddress, lower.count)
-                }
-                try walk(iterator, database.values, reverse: reverse) { key, value in
-                    self.bytesRead &+= UInt64(value.count)
-                    return visit(key, value)
-                }
-                try attempt { rocksdb_iter_get_error(iterator, $0) }
-            }
+        let keys = (lower: lower, upper: upper)
+        try iterate(database.pointer, options, keys, overlay, database.values, reverse: reverse) {
+            self.bytesRead &+= UInt64($1.count)
+            return visit($0, $1)
         }
     }
 }
@@ -110,7 +95,7 @@ struct Snapshot {
 }
 
 /// Changes that RocksDB has not taken, laid over what it has.
-private final class Overlay {
+final class Overlay {
     private let changes = rocksdb_writebatch_wi_create(0, 1)
 
     /// The iterator knows no bounds of its own for them.
@@ -146,7 +131,36 @@ private final class Overlay {
     }
 }
 
-func walk(
+/// Visits what a database has between two stored keys, beneath what is laid over it.
+func iterate(
+    _ database: OpaquePointer,
+    _ options: OpaquePointer?,
+    _ keys: (lower: [UInt8], upper: [UInt8]),
+    _ overlay: Overlay?,
+    _ values: SealedValues?,
+    reverse: Bool,
+    _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
+) throws(StoreError) {
+    try keys.lower.withUnsafeChars { (lower) throws(StoreError) in
+        try keys.upper.withUnsafeChars { (upper) throws(StoreError) in
+            rocksdb_readoptions_set_iterate_lower_bound(options, lower.baseAddress, lower.count)
+            rocksdb_readoptions_set_iterate_upper_bound(options, upper.baseAddress, upper.count)
+            let stored = rocksdb_create_iterator(database, options)
+            let iterator = overlay.map { $0.iterator(over: stored) } ?? stored
+            // An iterator reads what it lies over, and what is laid over that.
+            defer { withExtendedLifetime(overlay) { rocksdb_iter_destroy(iterator) } }
+            if reverse {
+                rocksdb_iter_seek_to_last(iterator)
+            } else {
+                rocksdb_iter_seek(iterator, lower.baseAddress, lower.count)
+            }
+            try walk(iterator, values, reverse: reverse, visit)
+            try attempt { rocksdb_iter_get_error(iterator, $0) }
+        }
+    }
+}
+
+private func walk(
     _ iterator: OpaquePointer?,
     _ values: SealedValues?,
     reverse: Bool,

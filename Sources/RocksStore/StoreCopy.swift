@@ -117,16 +117,7 @@ public final class StoreCopy: ReadableStore {
         let options = rocksdb_readoptions_create()
         defer { rocksdb_readoptions_destroy(options) }
         let upper = to.map { StoredKey(space, $0).bytes } ?? [space.rawValue + 1]
-        try StoredKey(space, from).bytes.withUnsafeChars { (lower) throws(StoreError) in
-            try upper.withUnsafeChars { (upper) throws(StoreError) in
-                rocksdb_readoptions_set_iterate_lower_bound(options, lower.baseAddress, lower.count)
-                rocksdb_readoptions_set_iterate_upper_bound(options, upper.baseAddress, upper.count)
-                let iterator = rocksdb_create_iterator(self.database, options)
-                defer { rocksdb_iter_destroy(iterator) }
-                reverse ? rocksdb_iter_seek_to_last(iterator) : rocksdb_iter_seek_to_first(iterator)
-                try walk(iterator, self.values, reverse: reverse, visit)
-                try attempt { rocksdb_iter_get_error(iterator, $0) }
-            }
-        }
+        let keys = (lower: StoredKey(space, from).bytes, upper: upper)
+        try iterate(self.database, options, keys, nil, self.values, reverse: reverse, visit)
     }
 }

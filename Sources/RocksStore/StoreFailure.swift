@@ -31,7 +31,11 @@ extension StoreError {
     /// What a failed system call says, with the file it was about.
     init(errno code: Int32, _ action: String) {
         let text = "\(action): \(errorText(code))"
+        switch code {
+        case ENOSPC, EDQUOT, EFBIG: self = .noSpace(text)
         // No file of a store ever becomes a directory by itself.
-        self = isSpaceError(code) ? .noSpace(text) : code == EISDIR ? .corrupt(text) : .io(text)
+        case EISDIR: self = .corrupt(text)
+        default: self = .io(text)
+        }
     }
 }

@@ -26,7 +26,7 @@ public final class EncryptedSegments: SegmentFiles {
         self.keys.refresh()
         let cipher = FileCipher(self.keys)
         try self.files.create(number, bytes: Self.start + bytes)
-        try self.put(cipher.header, into: number, at: 0)
+        try self.files.write(cipher.header, to: number, at: 0)
         // Or a power cut could leave blocks without a header, which is damage.
         if self.isSynced { try self.files.sync(number) }
         self.ciphers[number] = cipher
@@ -37,7 +37,7 @@ public final class EncryptedSegments: SegmentFiles {
     {
         guard let cipher = try self.cipher(number) else { throw Self.damage(number) }
         let hidden = cipher.applied(to: Array(bytes), at: offset)
-        try self.put(hidden, into: number, at: Self.start + offset)
+        try self.files.write(hidden, to: number, at: Self.start + offset)
     }
 
     public func read(_ number: UInt64, at offset: Int, count: Int) throws(StoreError) -> [UInt8] {
@@ -70,12 +70,6 @@ public final class EncryptedSegments: SegmentFiles {
             let bytes = try self.files.read(number, at: offset, count: 1 << 20)
             guard !bytes.isEmpty, bytes.allSatisfy({ $0 == 0 }) else { return bytes.isEmpty }
             offset += bytes.count
-        }
-    }
-
-    private func put(_ bytes: [UInt8], into number: UInt64, at offset: Int) throws(StoreError) {
-        try bytes.withUnsafeBufferPointer { (bytes) throws(StoreError) in
-            try self.files.write(number, at: offset, UnsafeRawBufferPointer(bytes))
         }
     }
 
