@@ -67,11 +67,7 @@ struct ApplyRecorder: Sendable {
 
     mutating func turnCommitted() { self.turn.removeAll(keepingCapacity: true) }
 
-    mutating func takeRecords() -> [ApplyRecord] {
-        var taken: [ApplyRecord] = []
-        swap(&taken, &self.records)
-        return taken
-    }
+    mutating func takeRecords() -> [ApplyRecord] { exchange(&self.records, with: []) }
 
     mutating func record(
         _ command: Command,
@@ -124,7 +120,8 @@ struct ApplyRecorder: Sendable {
     ) {
         let stamp = write.record.stamp
         if self.isHybrid, stamp <= self.newest {
-            self.complain("a write of", stamp, "follows one of", self.newest, partition, index)
+            let text = "a write of \(stamp.brief) follows one of \(self.newest.brief)"
+            self.complain(text, partition, index)
         }
         self.apply(write.key, write.record, write.isRemoval, partition, index, store)
     }
@@ -146,14 +143,8 @@ struct ApplyRecorder: Sendable {
         self.newest = max(self.newest, record.stamp)
         self.turn[key] = .some(isRemoval ? nil : record.stamp)
         if let against, record.stamp <= against {
-            self.complain(
-                "a version of",
-                record.stamp,
-                "replaces one of",
-                against,
-                partition,
-                index
-            )
+            let text = "a version of \(record.stamp.brief) replaces one of \(against.brief)"
+            self.complain(text, partition, index)
         }
         self.records.append(
             ApplyRecord(
@@ -173,18 +164,8 @@ struct ApplyRecorder: Sendable {
         )
     }
 
-    private mutating func complain(
-        _ what: String,
-        _ stamp: Stamp,
-        _ does: String,
-        _ other: Stamp,
-        _ partition: Partition,
-        _ index: UInt64
-    ) {
-        self.broken.append(
-            "partition \(partition.id.number), entry \(index): \(what) \(stamp.time)."
-                + "\(stamp.region.rank) \(does) \(other.time).\(other.region.rank)"
-        )
+    private mutating func complain(_ text: String, _ partition: Partition, _ index: UInt64) {
+        self.broken.append("partition \(partition.id.number), entry \(index): \(text)")
     }
 
     private mutating func refuse(
@@ -212,6 +193,10 @@ struct ApplyRecorder: Sendable {
         }
         self.records.append(record)
     }
+}
+
+extension Stamp {
+    fileprivate var brief: String { "\(self.time).\(self.region.rank)" }
 }
 
 extension Item {

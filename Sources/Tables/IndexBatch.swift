@@ -64,7 +64,7 @@ public struct IndexBatch: Equatable, Sendable {
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        let source = PartitionID(try reader.varint())
+        let source = try reader.partition()
         let range = try KeyRange(from: &reader)
         let upTo = try reader.varint()
         let extent: Extent = upTo == 0 ? .backfill : .changes(upTo: upTo)
@@ -72,7 +72,7 @@ public struct IndexBatch: Equatable, Sendable {
         for _ in 0..<(try reader.count()) {
             let key = try reader.block()
             let stamp = try Stamp(from: &reader)
-            let image = try reader.bool() ? try reader.block() : nil
+            let image = try reader.optionalBlock()
             self.changes.append(IndexChange(key: key, stamp: stamp, image: image))
         }
     }
@@ -91,7 +91,7 @@ struct IndexCommand: Equatable {
     var range: KeyRange
     /// Zero for a part of a backfill.
     var upTo: UInt64
-    var entries: [Entry]
+    var entries: [Entry] = []
 
     var fence: IndexFences.Entry? {
         self.upTo > 0 ? .init(source: self.source, range: self.range, upTo: self.upTo) : nil
@@ -109,12 +109,9 @@ struct IndexCommand: Equatable {
         }
     }
 
-    init(source: UInt64, range: KeyRange, upTo: UInt64) {
-        self.range = range
-        self.source = source
-        self.upTo = upTo
-        self.entries = []
-    }
+}
+
+extension IndexCommand {
 
     init(from reader: inout ByteReader) throws(DecodingError) {
         self.init(

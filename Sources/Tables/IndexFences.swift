@@ -80,13 +80,7 @@ struct IndexFences: Equatable, Sendable {
     }
 
     private func place(_ source: UInt64) -> Int {
-        var low = 0
-        var high = self.entries.count
-        while low < high {
-            let middle = (low + high) / 2
-            if self.entries[middle].source < source { low = middle + 1 } else { high = middle }
-        }
-        return low
+        self.entries.indices.bisect { self.entries[$0].source >= source }
     }
 
     func encode(into writer: inout ByteWriter) {

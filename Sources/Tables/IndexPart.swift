@@ -37,7 +37,7 @@ struct IndexPart: Equatable, Sendable {
         for _ in 0..<(try reader.count()) {
             self.locals.append(LocalDelta(items: try reader.signed(), bytes: try reader.signed()))
         }
-        self.collection = try reader.bool() ? try reader.varint() : nil
+        self.collection = try reader.optionalVarint()
     }
 }
 

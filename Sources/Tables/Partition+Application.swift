@@ -3,11 +3,10 @@ public import Primitives
 public import Replication
 
 /// What applying a command did, for whoever leads to act on.
-public struct Applied: Equatable, Sendable {
+public struct Applied: Sendable {
     /// Changes of another region that came in.
     public struct Inbound: Equatable, Sendable {
         public var source: RegionID
-        public var epoch: UInt64
         /// The source's changes are in up to here; zero for a part of a backfill.
         public var ordinal: UInt64
         /// When the batch's changes were committed at the source, for lag.
@@ -24,11 +23,6 @@ public struct Applied: Equatable, Sendable {
     /// Ledger entries made.
     public var conflicts = 0
 
-    public static func == (lhs: Self, rhs: Self) -> Bool {
-        lhs.change?.totals == rhs.change?.totals
-            && lhs.change?.committedAt == rhs.change?.committedAt && lhs.inbound == rhs.inbound
-            && lhs.conflicts == rhs.conflicts
-    }
 }
 
 extension Partition {
@@ -55,7 +49,6 @@ extension Partition {
             try self.apply(batch, store)
             applied.inbound = .init(
                 source: batch.source,
-                epoch: batch.epoch,
                 ordinal: batch.ordinal,
                 committedAt: batch.committedAt,
                 sentAt: batch.sentAt,

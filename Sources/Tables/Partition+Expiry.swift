@@ -51,17 +51,9 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> (keys: [ItemKey], next: ItemKey?) {
         var keys: [ItemKey] = []
-        var next: ItemKey?
-        var records = 0
-        let from =
-            after.map { PartitionKeys.item(self.id, $0) + [0] }
-            ?? PartitionKeys.prefix(self.id)
-        try self.eachRecord(from: from, to: PartitionKeys.end(self.id), store) { key, record in
-            records += 1
+        let next = try self.eachRecord(after: after, recordsMax: recordsMax, store) { key, record in
             if expiry.isDue(record, in: self.region) { keys.append(key) }
-            guard records >= recordsMax else { return true }
-            next = key
-            return false
+            return true
         }
         return (keys, next)
     }

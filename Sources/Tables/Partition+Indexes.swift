@@ -18,7 +18,6 @@ extension Partition {
         _ globals: [MaintainedIndex]
     ) -> [[UInt8]] {
         let definitions = locals + globals.map(\.definition)
-        guard !definitions.isEmpty else { return [] }
         var names: [[UInt8]] = []
         for attribute in definitions.flatMap(\.keys.attributes)
         where !names.contains(attribute.name) {
@@ -298,14 +297,9 @@ extension Partition {
         recordsMax: Int = 512,
         _ store: any Store
     ) throws(StoreError) -> IndexBackfill {
-        var part = IndexBackfill()
+        var changes: [IndexChange] = []
         var bytes = 0
-        var records = 0
-        let from =
-            after.map { PartitionKeys.item(self.id, $0) + [0] }
-            ?? PartitionKeys.prefix(self.id)
-        try self.eachRecord(from: from, to: PartitionKeys.end(self.id), store) { key, record in
-            records += 1
+        let next = try self.eachRecord(after: after, recordsMax: recordsMax, store) { key, record in
             if let item = record.item, let entry = definition.globalKey(of: item, at: key) {
                 let change = IndexChange(
                     key: entry.bytes,
@@ -313,13 +307,11 @@ extension Partition {
                     image: definition.image(of: item, self.descriptor.schema).bytes
                 )
                 bytes += change.size
-                part.changes.append(change)
+                changes.append(change)
             }
-            guard bytes >= bytesMax || records >= recordsMax else { return true }
-            part.next = key
-            return false
+            return bytes < bytesMax
         }
-        return part
+        return IndexBackfill(changes: changes, next: next)
     }
 
     /// What the stored items ought to have made of an index: the number of entries, and the sum of
@@ -332,11 +324,7 @@ extension Partition {
     ) throws(StoreError) -> (count: UInt64, sum: UInt64) {
         var count: UInt64 = 0
         var sum: UInt64 = 0
-        try self.eachRecord(
-            from: PartitionKeys.prefix(self.id),
-            to: PartitionKeys.end(self.id),
-            store
-        ) { key, record in
+        try self.eachRecord(store) { key, record in
             if let item = record.item, let entry = definition.globalKey(of: item, at: key) {
                 let image = definition.image(of: item, self.descriptor.schema).bytes
                 count += 1
@@ -352,14 +340,12 @@ extension Partition {
     /// Costs a scan of everything; after the turn was committed.
     ///
     /// - Returns: what does not hold; empty when all is well.
-    public func localIndexViolations(_ store: any Store) throws(StoreError) -> [String] {
+    func localIndexViolations(_ store: any Store) throws(StoreError) -> [String] {
         guard !self.descriptor.locals.isEmpty else { return [] }
         var wanted: [[UInt8]: UInt64] = [:]
         var sizes: [[UInt8]: UInt64] = [:]
         var counts = self.descriptor.locals.map { _ in LocalIndexCounts() }
-        let from = PartitionKeys.prefix(self.id)
-        let end = PartitionKeys.end(self.id)
-        try self.eachRecord(from: from, to: end, store) { key, record in
+        try self.eachRecord(store) { key, record in
             guard let item = record.item else { return true }
             var bytes = UInt64(record.size)
             for (position, local) in self.descriptor.locals.enumerated() {
@@ -373,8 +359,8 @@ extension Partition {
             return true
         }
         var wrong: [String] = []
-        var failure: StoreError?
-        try store.scan(.index, from: from, to: end, reverse: false) { key, value in
+        let (from, to) = (PartitionKeys.prefix(self.id), PartitionKeys.end(self.id))
+        try store.each(.index, from: from, to: to) { (key, value) throws(StoreError) in
             let place = Array(UnsafeRawBufferPointer(rebasing: key[8...]))
             if place[0] == 0 {
                 var reader = ByteReader(Array(value))
@@ -382,20 +368,11 @@ extension Partition {
                 if sizes.removeValue(forKey: Array(place[1...])) != bytes {
                     wrong.append("the size of an item collection")
                 }
-                return true
+            } else if try wanted.removeValue(forKey: place) != ItemRecord(value).hash {
+                wrong.append("an entry of local index \(place[0])")
             }
-            do throws(StoreError) {
-                let record = try ItemRecord(value)
-                if wanted.removeValue(forKey: place) != record.hash {
-                    wrong.append("an entry of local index \(place[0])")
-                }
-                return true
-            } catch {
-                failure = error
-                return false
-            }
+            return true
         }
-        if let failure { throw failure }
         if !wanted.isEmpty { wrong.append("\(wanted.count) missing local entries") }
         if !sizes.isEmpty { wrong.append("\(sizes.count) missing collection sizes") }
         if counts != self.localCounts { wrong.append("counts of local indexes") }

@@ -12,47 +12,51 @@ extension Partition {
             store.put(.meta, self.coreKey, self.encodedCore)
         }
         if self.dirty.contains(.outbound) {
-            var writer = ByteWriter(reserving: 64)
-            writer.varint(UInt64(self.outbound.count))
-            for cursor in self.outbound { cursor.encode(into: &writer) }
-            store.put(.meta, PartitionKeys.meta(self.id, .outbound), writer.bytes)
+            self.persist(.outbound, store) { $0.list(self.outbound) { $1.encode(into: &$0) } }
         }
         if self.dirty.contains(.inbound) {
             var writer = ByteWriter(reserving: 64)
             self.inbound.encode(into: &writer)
             store.put(.meta, self.inboundKey, writer.bytes)
         }
-        if self.dirty.contains(.streams) {
-            var writer = ByteWriter(reserving: 128)
-            self.streams.encode(into: &writer)
-            store.put(.meta, PartitionKeys.meta(self.id, .streams), writer.bytes)
-        }
-        if self.dirty.contains(.readers) {
-            var writer = ByteWriter(reserving: 64)
-            self.readers.encode(into: &writer)
-            store.put(.meta, PartitionKeys.meta(self.id, .readers), writer.bytes)
-        }
+        if self.dirty.contains(.streams) { self.persist(.streams, store, self.streams.encode) }
+        if self.dirty.contains(.readers) { self.persist(.readers, store, self.readers.encode) }
         if self.dirty.contains(.succession) {
-            store.put(.meta, PartitionKeys.meta(self.id, .succession), self.encodedSuccession)
+            self.persist(.succession, store) { self.encodeSuccession(into: &$0) }
         }
         if self.dirty.contains(.archiving) {
             // With the range, for whoever reads a copy of the store without a catalog.
-            var writer = ByteWriter(reserving: 64)
-            self.range.encode(into: &writer)
-            self.archiving.encode(into: &writer)
-            store.put(.meta, PartitionKeys.meta(self.id, .archiving), writer.bytes)
+            self.persist(.archiving, store) { writer in
+                self.range.encode(into: &writer)
+                self.archiving.encode(into: &writer)
+            }
         }
         if self.dirty.contains(.sharedLog) {
-            var writer = ByteWriter(reserving: 64)
-            self.sharedLog.encode(into: &writer)
-            store.put(.meta, PartitionKeys.meta(self.id, .sharedLog), writer.bytes)
+            self.persist(.sharedLog, store) { self.sharedLog.encode(into: &$0) }
         }
-        self.persistIndexMeta(into: store)
+        if self.dirty.contains(.indexes) {
+            self.persist(.indexes, store) { $0.list(self.indexes) { $1.encode(into: &$0) } }
+        }
+        if self.dirty.contains(.locals) {
+            self.persist(.locals, store) { self.encodeLocalCounts(into: &$0) }
+        }
+        if self.dirty.contains(.fences) { self.persist(.fences, store, self.fences.encode) }
         while let (bucket, sum) = self.digest.takeDirty() {
             let bytes = withUnsafeBytes(of: sum.littleEndian) { Array($0) }
             store.put(.meta, PartitionKeys.meta(self.id, .digest, bucket), bytes)
         }
         self.dirty = []
+    }
+
+    @inline(__always)
+    private func persist(
+        _ kind: PartitionKeys.Kind,
+        _ store: any Store,
+        _ encode: (inout ByteWriter) -> Void
+    ) {
+        var writer = ByteWriter(reserving: 128)
+        encode(&writer)
+        store.put(.meta, PartitionKeys.meta(self.id, kind), writer.bytes)
     }
 
     /// A partition as a store holds it; without items when the store holds nothing of it.
@@ -102,29 +106,23 @@ extension Partition {
 
     private mutating func restore(_ kind: UInt8, _ value: [UInt8]) throws(DecodingError) {
         var reader = ByteReader(value)
-        switch kind {
-        case PartitionKeys.Kind.core.rawValue: try self.restoreCore(from: &reader)
-        case PartitionKeys.Kind.outbound.rawValue:
-            for _ in 0..<(try reader.count()) {
-                self.outbound.append(try OutboundCursor(from: &reader))
-            }
-        case PartitionKeys.Kind.inbound.rawValue:
-            self.inbound = try InboundCursors(from: &reader)
-        case PartitionKeys.Kind.indexes.rawValue:
-            for _ in 0..<(try reader.count()) {
-                self.indexes.append(try MaintainedIndex(from: &reader))
-            }
+        switch PartitionKeys.Kind(rawValue: kind) {
+        case .core: try self.restoreCore(from: &reader)
+        case .outbound: self.outbound = try reader.list(OutboundCursor.init(from:))
+        case .inbound: self.inbound = try InboundCursors(from: &reader)
+        case .indexes:
+            self.indexes = try reader.list(MaintainedIndex.init(from:))
             self.refreshIndexKeyNames()
-        case PartitionKeys.Kind.locals.rawValue: try self.restoreLocalCounts(from: &reader)
-        case PartitionKeys.Kind.fences.rawValue: self.fences = try IndexFences(from: &reader)
-        case PartitionKeys.Kind.streams.rawValue: self.streams = try StreamShards(from: &reader)
-        case PartitionKeys.Kind.readers.rawValue: self.readers = try ReaderPlaces(from: &reader)
-        case PartitionKeys.Kind.succession.rawValue: try self.restoreSuccession(from: &reader)
-        case PartitionKeys.Kind.archiving.rawValue:
+        case .locals: try self.restoreLocalCounts(from: &reader)
+        case .fences: self.fences = try IndexFences(from: &reader)
+        case .streams: self.streams = try StreamShards(from: &reader)
+        case .readers: self.readers = try ReaderPlaces(from: &reader)
+        case .succession: try self.restoreSuccession(from: &reader)
+        case .archiving:
             _ = try KeyRange(from: &reader)
             self.archiving = try Archiving(from: &reader)
-        case PartitionKeys.Kind.sharedLog.rawValue: self.sharedLog = try SharedLog(from: &reader)
-        default:
+        case .sharedLog: self.sharedLog = try SharedLog(from: &reader)
+        case .digest, nil:
             guard kind >= PartitionKeys.Kind.digest.rawValue else {
                 throw DecodingError(offset: 0)
             }
@@ -134,26 +132,11 @@ extension Partition {
         guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
     }
 
-    private func persistIndexMeta(into store: any Store) {
-        if self.dirty.contains(.indexes) {
-            var writer = ByteWriter(reserving: 128)
-            writer.varint(UInt64(self.indexes.count))
-            for index in self.indexes { index.encode(into: &writer) }
-            store.put(.meta, PartitionKeys.meta(self.id, .indexes), writer.bytes)
-        }
-        if self.dirty.contains(.locals) {
-            var writer = ByteWriter(reserving: 32)
-            writer.varint(UInt64(self.localCounts.count))
-            for counts in self.localCounts {
-                writer.varint(counts.items)
-                writer.varint(counts.bytes)
-            }
-            store.put(.meta, PartitionKeys.meta(self.id, .locals), writer.bytes)
-        }
-        if self.dirty.contains(.fences) {
-            var writer = ByteWriter(reserving: 64)
-            self.fences.encode(into: &writer)
-            store.put(.meta, PartitionKeys.meta(self.id, .fences), writer.bytes)
+    private func encodeLocalCounts(into writer: inout ByteWriter) {
+        writer.varint(UInt64(self.localCounts.count))
+        for counts in self.localCounts {
+            writer.varint(counts.items)
+            writer.varint(counts.bytes)
         }
     }
 
@@ -167,13 +150,10 @@ extension Partition {
         }
     }
 
-    private var encodedSuccession: [UInt8] {
-        var writer = ByteWriter(reserving: 64)
+    private func encodeSuccession(into writer: inout ByteWriter) {
         writer.u8(self.stage.rawValue)
         writer.optional(self.handover) { $1.encode(into: &$0) }
-        writer.varint(UInt64(self.portions.count))
-        for portion in self.portions { portion.encode(into: &writer) }
-        return writer.bytes
+        writer.list(self.portions) { $1.encode(into: &$0) }
     }
 
     private mutating func restoreSuccession(from reader: inout ByteReader) throws(DecodingError) {

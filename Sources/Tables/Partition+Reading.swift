@@ -26,11 +26,6 @@ public struct RangeRead: Sendable {
 
     public init(bounds: KeyBounds) { self.bounds = bounds }
 
-    /// All keys with a token of the range.
-    public init(tokens: ClosedRange<Token>) {
-        self.init(keys: KeyRange(first: tokens.lowerBound, last: tokens.upperBound))
-    }
-
     public init(keys: KeyRange) {
         // No key has a length of 0xFFFF.
         let end = keys.end?.bytes ?? [UInt8](repeating: 0xFF, count: 9)
@@ -66,12 +61,6 @@ public struct Page: Equatable, Sendable {
 }
 
 extension Partition {
-    /// The item as of what is applied and committed, or nil.
-    ///
-    /// - Throws: what the store answered.
-    public func get(_ key: ItemKey, _ store: any Store) throws(StoreError) -> Item? {
-        try self.storedRecord(key, store)?.item
-    }
 
     /// The stored version of an item: a tombstone, too.
     ///
@@ -83,10 +72,40 @@ extension Partition {
         return try ItemRecord(value)
     }
 
+    /// Visits stored records in the order of their keys, tombstones too, while `hasRoom` says so.
+    ///
+    /// - Returns: the key after which to continue; nil at the end.
+    /// - Throws: what the store answered.
+    @discardableResult
+    func eachRecord(
+        of keys: KeyRange? = nil,
+        after: ItemKey? = nil,
+        recordsMax: Int = .max,
+        _ store: any Store,
+        hasRoom: (ItemKey, ItemRecord) -> Bool
+    ) throws(StoreError) -> ItemKey? {
+        let from = PartitionKeys.item(
+            self.id,
+            after.map { $0.bytes + [0] } ?? keys?.start.bytes ?? []
+        )
+        let to =
+            keys?.end.map { PartitionKeys.item(self.id, $0.bytes) } ?? PartitionKeys.end(self.id)
+        var next: ItemKey?
+        var records = 0
+        try store.each(.item, from: from, to: to) { (stored, value) throws(StoreError) in
+            let key = PartitionKeys.itemKey(stored)
+            records += 1
+            if hasRoom(key, try ItemRecord(value)), records < recordsMax { return true }
+            next = key
+            return false
+        }
+        return next
+    }
+
     /// Reads a page, in bounded work.
     public func page(_ read: RangeRead, _ store: any Store) throws(StoreError) -> Page {
         var reader = PageReader(read, self.id, self.descriptor.schema, store)
-        let (from, to) = reader.storedBounds(self.id)
+        let (from, to) = reader.storedBounds
         guard ByteOrder.isLess(from, to), read.itemsMax > 0 else { return Page() }
         try store.scan(read.space, from: from, to: to, reverse: read.reverse) { key, value in
             reader.visit(key, value)
@@ -113,11 +132,11 @@ private struct PageReader {
         self.store = store
     }
 
-    func storedBounds(_ id: PartitionID) -> (from: [UInt8], to: [UInt8]) {
-        var from = PartitionKeys.item(id, self.read.bounds.from)
-        var to = PartitionKeys.item(id, self.read.bounds.to)
+    var storedBounds: (from: [UInt8], to: [UInt8]) {
+        var from = PartitionKeys.item(self.id, self.read.bounds.from)
+        var to = PartitionKeys.item(self.id, self.read.bounds.to)
         if let after = self.read.after {
-            let key = PartitionKeys.item(id, after)
+            let key = PartitionKeys.item(self.id, after)
             if self.read.reverse {
                 if ByteOrder.isLess(key, to) { to = key }
             } else if !ByteOrder.isLess(key, from) {

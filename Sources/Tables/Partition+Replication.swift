@@ -24,15 +24,27 @@ public struct CommittedChange: Equatable, Sendable {
     }
 
     private init(_ write: WriteCommand) {
+        let (ordinal, committedAt) = (write.totals.changes, write.committedAt)
         self.change = RemoteChange(
-            ordinal: write.totals.changes,
-            key: write.key.bytes,
-            version: write.record.version,
-            image: write.record.image,
-            committedAt: write.committedAt,
-            transaction: write.record.transaction
+            write.key,
+            write.record,
+            ordinal: ordinal,
+            committedAt: committedAt
         )
         self.totals = write.totals
+    }
+}
+
+extension RemoteChange {
+    fileprivate init(_ key: ItemKey, _ record: ItemRecord, ordinal: UInt64, committedAt: Instant) {
+        self.init(
+            ordinal: ordinal,
+            key: key.bytes,
+            version: record.version,
+            image: record.image,
+            committedAt: committedAt,
+            transaction: record.transaction
+        )
     }
 }
 
@@ -172,8 +184,8 @@ extension Partition {
     /// Versions keep their stamps, so what the destination got otherwise meanwhile is not undone.
     ///
     /// A part ends at so many bytes, or so many records when few qualify; versions that `others`
-    /// made since they joined are left out. Without a snapshot it reads what is committed now: the
-    /// items that change behind it follow as ordinary changes.
+    /// made since they joined are left out. It reads what is committed now: the items that change
+    /// behind it follow as ordinary changes.
     ///
     /// - Throws: what the store answered.
     public func backfillChunk(
@@ -181,48 +193,19 @@ extension Partition {
         bytesMax: Int,
         recordsMax: Int = 4_096,
         besides others: [Membership],
-        snapshot: SnapshotID? = nil,
         _ store: any Store
     ) throws(StoreError) -> BackfillChunk {
-        var chunk = BackfillChunk()
+        var changes: [RemoteChange] = []
         var bytes = 0
-        var records = 0
-        var failure: StoreError?
-        let end = PartitionKeys.end(self.id)
-        let from =
-            after.map { PartitionKeys.item(self.id, $0) + [0] }
-            ?? PartitionKeys.prefix(self.id)
-        let visit = { (key: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) -> Bool in
-            do throws(StoreError) {
-                let record = try ItemRecord(value)
-                let itemKey = PartitionKeys.itemKey(key)
-                records += 1
-                if !others.contains(where: { $0.made(record.stamp) }) {
-                    let change = RemoteChange(
-                        ordinal: 0,
-                        key: itemKey.bytes,
-                        version: record.version,
-                        image: record.image,
-                        committedAt: .zero,
-                        transaction: record.transaction
-                    )
-                    bytes += change.size
-                    chunk.changes.append(change)
-                }
-                guard bytes >= bytesMax || records >= recordsMax else { return true }
-                chunk.next = itemKey
-            } catch {
-                failure = error
+        let next = try self.eachRecord(after: after, recordsMax: recordsMax, store) { key, record in
+            if !others.contains(where: { $0.made(record.stamp) }) {
+                let change = RemoteChange(key, record, ordinal: 0, committedAt: .zero)
+                bytes += change.size
+                changes.append(change)
             }
-            return false
+            return bytes < bytesMax
         }
-        if let snapshot {
-            try store.scan(snapshot: snapshot, .item, from: from, to: end, reverse: false, visit)
-        } else {
-            try store.scan(.item, from: from, to: end, reverse: false, visit)
-        }
-        if let failure { throw failure }
-        return chunk
+        return BackfillChunk(changes: changes, next: next)
     }
 
     // MARK: Tombstones
@@ -254,30 +237,12 @@ extension Partition {
     ) throws(StoreError) -> (proposal: Proposal?, next: ItemKey?) {
         precondition(self.isLeading, "only a leader decides")
         var keys: [ItemKey] = []
-        var next: ItemKey?
-        var records = 0
-        var failure: StoreError?
-        let from =
-            after.map { PartitionKeys.item(self.id, $0) + [0] }
-            ?? PartitionKeys.prefix(self.id)
-        try store.scan(.item, from: from, to: PartitionKeys.end(self.id), reverse: false) {
-            key,
-            value in
-            do throws(StoreError) {
-                let record = try ItemRecord(value)
-                let itemKey = PartitionKeys.itemKey(key)
-                if record.isTombstone, record.stamp.time < before, self.overlay[itemKey] == nil {
-                    keys.append(itemKey)
-                }
-                records += 1
-                guard records >= recordsMax else { return true }
-                next = itemKey
-            } catch {
-                failure = error
+        let next = try self.eachRecord(after: after, recordsMax: recordsMax, store) { key, record in
+            if record.isTombstone, record.stamp.time < before, self.overlay[key] == nil {
+                keys.append(key)
             }
-            return false
+            return true
         }
-        if let failure { throw failure }
         guard !keys.isEmpty else { return (nil, next) }
         let payload = Command.tombstonesCollected(keys).encoded
         let changes = keys.map { Proposal.Change(key: $0, record: nil) }

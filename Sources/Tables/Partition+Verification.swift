@@ -21,15 +21,8 @@ extension Partition {
         recordsMax: Int = 1_024,
         _ store: any Store
     ) throws(StoreError) -> (entries: [DigestEntry], next: ItemKey?) {
-        let from = PartitionKeys.item(self.id, keys.start.bytes)
-        let to =
-            keys.end.map { PartitionKeys.item(self.id, $0.bytes) } ?? PartitionKeys.end(self.id)
         var entries: [DigestEntry] = []
-        var next: ItemKey?
-        var records = 0
-        try self.eachRecord(from: from, to: to, store) {
-            key,
-            record in
+        let next = try self.eachRecord(of: keys, recordsMax: recordsMax, store) { key, record in
             entries.append(
                 DigestEntry(
                     key: key,
@@ -38,10 +31,7 @@ extension Partition {
                     isTombstone: record.isTombstone
                 )
             )
-            records += 1
-            guard records >= recordsMax else { return true }
-            next = key
-            return false
+            return true
         }
         return (entries, next)
     }
@@ -55,14 +45,9 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> [(number: UInt64, record: ConflictRecord)] {
         var found: [(number: UInt64, record: ConflictRecord)] = []
-        var failure: StoreError?
         guard max > 0, number < .max else { return [] }
-        try store.scan(
-            .ledger,
-            from: PartitionKeys.ledger(self.id, number + 1),
-            to: PartitionKeys.end(self.id),
-            reverse: false
-        ) { key, value in
+        let (from, to) = (PartitionKeys.ledger(self.id, number + 1), PartitionKeys.end(self.id))
+        try store.each(.ledger, from: from, to: to) { (key, value) throws(StoreError) in
             var reader = ByteReader(Array(value))
             do throws(DecodingError) {
                 var place = ByteReader(Array(key))
@@ -71,11 +56,9 @@ extension Partition {
                 found.append((number, try ConflictRecord(from: &reader)))
                 return found.count < max
             } catch {
-                failure = .corrupt("ledger entry at byte \(error.offset)")
-                return false
+                throw .corrupt("ledger entry at byte \(error.offset)")
             }
         }
-        if let failure { throw failure }
         return found
     }
 
@@ -142,11 +125,7 @@ extension Partition {
             region: self.region
         )
         var wrong: [String] = []
-        try self.eachRecord(
-            from: PartitionKeys.prefix(self.id),
-            to: PartitionKeys.end(self.id),
-            store
-        ) { key, record in
+        try self.eachRecord(store) { key, record in
             if !self.range.contains(key.bytes) { wrong.append("a key of another partition") }
             if !record.hashMatches(key) { wrong.append("a record's hash") }
             wrong += record.version.checkInvariants(isHybrid: false)
@@ -174,21 +153,4 @@ extension Partition {
         return wrong
     }
 
-    func eachRecord(
-        from: [UInt8],
-        to: [UInt8],
-        _ store: any Store,
-        _ body: (ItemKey, ItemRecord) -> Bool
-    ) throws(StoreError) {
-        var failure: StoreError?
-        try store.scan(.item, from: from, to: to, reverse: false) { key, value in
-            do throws(StoreError) {
-                return body(PartitionKeys.itemKey(key), try ItemRecord(value))
-            } catch {
-                failure = error
-                return false
-            }
-        }
-        if let failure { throw failure }
-    }
 }

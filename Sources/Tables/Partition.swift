@@ -259,10 +259,7 @@ public struct Partition: Sendable {
         if let entry = self.overlay[key] {
             return (entry.value, entry.index > self.appliedIndex ? entry.index : nil)
         }
-        guard let value = try store.get(.item, PartitionKeys.item(self.id, key)) else {
-            return (nil, nil)
-        }
-        return (try ItemRecord(value), nil)
+        return (try self.storedRecord(key, store), nil)
     }
 
     private mutating func cover(_ payload: [UInt8], at index: UInt64) {
@@ -292,8 +289,7 @@ public struct Partition: Sendable {
             }
             self.cover(command.tokens.notes, at: index)
         case .handover, .cursorMoved, .tombstonesKept, .localLoss, .indexStarted, .indexMoved,
-            .indexDropped,
-            .streamChanged, .readerMoved, .readerGone, .archive, .sharedLog:
+            .indexDropped, .streamChanged, .readerMoved, .readerGone, .archive, .sharedLog:
             break
         }
     }
@@ -335,20 +331,20 @@ public struct Proposal: Equatable, Sendable {
 
     public let payload: [UInt8]
     /// What the overlay must show until the store does.
-    let changes: [Change]
-    let totals: ChangeTotals?
-    let inbound: InboundCursors.Entry?
-    let fence: IndexFences.Entry?
-    let startedIndex: MaintainedIndex?
-    let droppedIndex: TableID?
-    let keepsTombstones: Bool
-    let streamedAt: WallTime?
-    let streams: StreamCommand?
+    var changes: [Change] = []
+    var totals: ChangeTotals?
+    var inbound: InboundCursors.Entry?
+    var fence: IndexFences.Entry?
+    var startedIndex: MaintainedIndex?
+    var droppedIndex: TableID?
+    var keepsTombstones = false
+    var streamedAt: WallTime?
+    var streams: StreamCommand?
     /// Sizes of item collections.
-    let collections: [Collection]
-    let transaction: TransactionCommand?
-    let handover: HandoverCommand?
-    let inherited: Portion?
+    var collections: [Collection] = []
+    var transaction: TransactionCommand?
+    var handover: HandoverCommand?
+    var inherited: Portion?
     var archive: ArchiveCommand?
     /// Of a part of a transaction: when its home partition decided.
     var decidedAt: WallTime?
@@ -367,35 +363,4 @@ public struct Proposal: Equatable, Sendable {
         }
     }
 
-    init(
-        payload: [UInt8],
-        changes: [Change] = [],
-        totals: ChangeTotals? = nil,
-        inbound: InboundCursors.Entry? = nil,
-        fence: IndexFences.Entry? = nil,
-        startedIndex: MaintainedIndex? = nil,
-        droppedIndex: TableID? = nil,
-        keepsTombstones: Bool = false,
-        streamedAt: WallTime? = nil,
-        streams: StreamCommand? = nil,
-        collections: [Collection] = [],
-        transaction: TransactionCommand? = nil,
-        handover: HandoverCommand? = nil,
-        inherited: Portion? = nil
-    ) {
-        self.handover = handover
-        self.inherited = inherited
-        self.payload = payload
-        self.changes = changes
-        self.totals = totals
-        self.inbound = inbound
-        self.fence = fence
-        self.startedIndex = startedIndex
-        self.droppedIndex = droppedIndex
-        self.keepsTombstones = keepsTombstones
-        self.streamedAt = streamedAt
-        self.streams = streams
-        self.collections = collections
-        self.transaction = transaction
-    }
 }

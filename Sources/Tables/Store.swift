@@ -115,3 +115,24 @@ public protocol ItemStore: Store {
     /// Begins to write to disk what is in memory.
     func flush() throws(StoreError)
 }
+
+extension ReadableStore {
+    /// Scans in ascending order, and ends with the first error that `visit` throws.
+    func each(
+        _ space: Space,
+        from: [UInt8],
+        to: [UInt8],
+        _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) throws(StoreError) -> Bool
+    ) throws(StoreError) {
+        var failure: StoreError?
+        try self.scan(space, from: from, to: to, reverse: false) { key, value in
+            do throws(StoreError) {
+                return try visit(key, value)
+            } catch {
+                failure = error
+                return false
+            }
+        }
+        if let failure { throw failure }
+    }
+}

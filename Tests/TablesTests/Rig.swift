@@ -223,3 +223,16 @@ extension Evaluated {
         }
     }
 }
+
+extension Partition {
+    /// The item as of what is applied and committed, or nil.
+    func get(_ key: ItemKey, _ store: any Store) throws(StoreError) -> Item? {
+        try self.storedRecord(key, store)?.item
+    }
+}
+
+extension RangeRead {
+    init(tokens: ClosedRange<Token>) {
+        self.init(keys: KeyRange(first: tokens.lowerBound, last: tokens.upperBound))
+    }
+}

@@ -14,9 +14,7 @@ extension Partition {
     }
 
     public func proposal(_ command: ArchiveCommand) -> Proposal {
-        var proposal = Proposal(payload: Command.archive(command).encoded)
-        proposal.archive = command
-        return proposal
+        Proposal(payload: Command.archive(command).encoded, archive: command)
     }
 
     /// The command that makes the archive the one that a version of the catalog has; nil when it

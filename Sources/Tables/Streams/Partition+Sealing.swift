@@ -10,8 +10,7 @@ extension Partition {
             store.deleteRange(space, from: PartitionKeys.prefix(self.id), to: end)
         }
         self.dropSharedLog(store)
-        let foreign = PartitionKeys.prefix(self.id) + [PartitionKeys.firstForeignKind]
-        store.deleteRange(.meta, from: self.coreKey, to: foreign)
+        store.deleteRange(.meta, from: self.coreKey, to: PartitionKeys.foreign(self.id))
         var rest = Partition(
             id: self.id,
             descriptor: self.descriptor,

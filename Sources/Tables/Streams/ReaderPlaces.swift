@@ -53,8 +53,7 @@ public struct ReaderPlaces: Equatable, Sendable {
     mutating func forget(_ reader: UInt64) { self.all.removeAll { $0.reader == reader } }
 
     func encode(into writer: inout ByteWriter) {
-        writer.varint(UInt64(self.all.count))
-        for place in self.all { place.encode(into: &writer) }
+        writer.list(self.all) { $1.encode(into: &$0) }
     }
 
     init() {}

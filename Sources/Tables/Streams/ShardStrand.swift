@@ -27,7 +27,7 @@ public struct ShardStrand: Equatable, Sendable {
 extension ShardStrand {
     init(from reader: inout ByteReader) throws(DecodingError) {
         self.keys = try KeyRange(from: &reader)
-        self.parent = try reader.bool() ? WallTime(nanoseconds: try reader.u64()) : nil
+        self.parent = try reader.bool() ? try reader.time() : nil
         self.parentPartition = try reader.optionalVarint().map { PartitionID($0) }
     }
 }

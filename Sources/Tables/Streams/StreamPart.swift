@@ -35,12 +35,6 @@ struct StreamPart: Equatable, Sendable {
     private static let expiryFlag: UInt8 = 4
     private static let formerFlag: UInt8 = 8
 
-    init(event: StreamEvent?, at: WallTime, former: FormerImage? = nil) {
-        self.event = event
-        self.at = at
-        self.former = former
-    }
-
     func encode(into writer: inout ByteWriter) {
         var flags = self.event?.rawValue ?? 0
         if self.isExpiry { flags |= Self.expiryFlag }
@@ -50,11 +44,14 @@ struct StreamPart: Equatable, Sendable {
         self.former?.encode(into: &writer)
     }
 
+}
+
+extension StreamPart {
     init(from reader: inout ByteReader) throws(DecodingError) {
         let flags = try reader.u8()
         self.event = StreamEvent(rawValue: flags & 3)
         self.isExpiry = flags & Self.expiryFlag != 0
-        self.at = WallTime(nanoseconds: try reader.u64())
+        self.at = try reader.time()
         self.former = flags & Self.formerFlag != 0 ? try FormerImage(from: &reader) : nil
     }
 }

@@ -18,7 +18,7 @@ public struct StreamShard: Equatable, Sendable {
     /// In the order of their keys; at least one.
     public let strands: [ShardStrand]
     /// See ``StreamShards/offset``.
-    public fileprivate(set) var offset: UInt64 = 0
+    public let offset: UInt64
     /// The log entry that opened it; its changes come behind that.
     public let start: UInt64
     /// The log entry that closed it, and when; nil while changes come in.
@@ -44,8 +44,7 @@ public struct StreamShard: Equatable, Sendable {
         writer.u64(self.stream.enabledAt.nanoseconds)
         writer.u8(self.images.rawValue)
         writer.u64(self.openedAt.nanoseconds)
-        writer.varint(UInt64(self.strands.count))
-        for strand in self.strands { strand.encode(into: &writer) }
+        writer.list(self.strands) { $1.encode(into: &$0) }
         writer.varint(self.offset)
         writer.varint(self.start)
         writer.varint(self.bytesBefore)
@@ -54,12 +53,14 @@ public struct StreamShard: Equatable, Sendable {
         writer.u64(self.closedAt?.nanoseconds ?? 0)
     }
 
+}
+
+extension StreamShard {
     public init(from reader: inout ByteReader) throws(DecodingError) {
-        self.stream = StreamID(WallTime(nanoseconds: try reader.u64()))
+        self.stream = StreamID(try reader.time())
         self.images = StreamImages(rawValue: try reader.u8())
-        self.openedAt = WallTime(nanoseconds: try reader.u64())
-        var strands: [ShardStrand] = []
-        for _ in 0..<(try reader.count()) { strands.append(try ShardStrand(from: &reader)) }
+        self.openedAt = try reader.time()
+        let strands = try reader.list(ShardStrand.init(from:))
         guard (1...ShardStrand.countMax).contains(strands.count) else {
             throw DecodingError(offset: reader.offset)
         }
@@ -67,26 +68,11 @@ public struct StreamShard: Equatable, Sendable {
         self.offset = try reader.varint()
         self.start = try reader.varint()
         self.bytesBefore = try reader.varint()
-        self.end = try reader.bool() ? try reader.varint() : nil
+        self.end = try reader.optionalVarint()
         guard self.end != nil else { return }
-        self.closedAt = WallTime(nanoseconds: try reader.u64())
+        self.closedAt = try reader.time()
     }
 
-    init(
-        _ stream: StreamID,
-        _ images: StreamImages,
-        openedAt: WallTime,
-        strands: [ShardStrand],
-        start: UInt64,
-        bytesBefore: UInt64
-    ) {
-        self.stream = stream
-        self.images = images
-        self.openedAt = openedAt
-        self.strands = strands
-        self.start = start
-        self.bytesBefore = bytesBefore
-    }
 }
 
 /// What an entry does to a partition's shards: it closes the open one, opens another, forgets old
@@ -122,18 +108,17 @@ struct StreamCommand: Equatable, Sendable {
         writer.bool(self.seals)
     }
 
-    init(at: WallTime, catalog: UInt64) {
-        self.at = at
-        self.catalog = catalog
-    }
+}
+
+extension StreamCommand {
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.at = WallTime(nanoseconds: try reader.u64())
+        self.at = try reader.time()
         self.catalog = try reader.varint()
         self.closes = try reader.bool()
         if try reader.bool() {
             self.opening = Opening(
-                stream: StreamID(WallTime(nanoseconds: try reader.u64())),
+                stream: StreamID(try reader.time()),
                 images: StreamImages(rawValue: try reader.u8())
             )
         }
@@ -163,11 +148,7 @@ public struct StreamShards: Equatable, Sendable {
     var isEmpty: Bool { self.all.isEmpty && self.catalog == 0 }
 
     /// ``Bug/streamForgottenByLeader``: as if a later catalog had wanted none.
-    static var unopened: StreamShards {
-        var shards = StreamShards()
-        shards.catalog = .max
-        return shards
-    }
+    static let unopened = StreamShards(catalog: .max)
 
     /// Follows a command at its log entry, when so many bytes had been written into shards.
     mutating func follow(_ command: StreamCommand, at index: UInt64, bytes: UInt64) {
@@ -186,15 +167,15 @@ public struct StreamShards: Equatable, Sendable {
             let former = self.all.last.flatMap { $0.stream == opening.stream ? $0 : nil }
             self.all.append(
                 StreamShard(
-                    opening.stream,
-                    opening.images,
+                    stream: opening.stream,
+                    images: opening.images,
                     openedAt: now,
                     strands: former?.children(in: .whole, of: nil) ?? [ShardStrand(keys: .whole)],
+                    offset: self.offset,
                     start: index,
                     bytesBefore: bytes
                 )
             )
-            self.all[self.all.count - 1].offset = self.offset
         }
         self.all.removeAll { $0.end != nil && $0.start < command.keptFrom }
     }
@@ -211,15 +192,15 @@ public struct StreamShards: Equatable, Sendable {
             let second = strands.remove(at: 1)
             strands[0].keys = strands[0].keys.joined(with: second.keys) ?? strands[0].keys
         }
-        var child = StreamShard(
-            parent.stream,
-            parent.images,
+        let child = StreamShard(
+            stream: parent.stream,
+            images: parent.images,
             openedAt: time,
             strands: strands,
+            offset: self.offset,
             start: index,
             bytesBefore: 0
         )
-        child.offset = self.offset
         self.all.append(child)
     }
 
@@ -228,8 +209,7 @@ public struct StreamShards: Equatable, Sendable {
         writer.varint(self.catalog)
         writer.bool(self.isSealed)
         writer.optional(self.shortenedAt) { $0.u64($1.nanoseconds) }
-        writer.varint(UInt64(self.all.count))
-        for shard in self.all { shard.encode(into: &writer) }
+        writer.list(self.all) { $1.encode(into: &$0) }
     }
 
     init(offset: UInt64 = 0, catalog: UInt64 = 0) {
@@ -241,7 +221,7 @@ public struct StreamShards: Equatable, Sendable {
         self.offset = try reader.varint()
         self.catalog = try reader.varint()
         self.isSealed = try reader.bool()
-        self.shortenedAt = try reader.bool() ? WallTime(nanoseconds: try reader.u64()) : nil
+        self.shortenedAt = try reader.bool() ? try reader.time() : nil
         for _ in 0..<(try reader.count()) { self.all.append(try StreamShard(from: &reader)) }
     }
 }

@@ -105,7 +105,7 @@ public enum HandoverCommand: Equatable, Sendable {
         case 3: self = .abandoned
         case 4:
             self = .closed(
-                at: WallTime(nanoseconds: try reader.u64()),
+                at: try reader.time(),
                 cursor: try reader.varint(),
                 regions: try reader.memberships()
             )

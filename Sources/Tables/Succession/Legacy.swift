@@ -27,8 +27,7 @@ struct Legacy: Equatable, Sendable {
         self.inbound.encode(into: &writer)
         self.fences.encode(into: &writer)
         writer.memberships(self.regions)
-        writer.varint(UInt64(self.indexes.count))
-        for index in self.indexes { index.encode(into: &writer) }
+        writer.list(self.indexes) { $1.encode(into: &$0) }
         writer.optional(self.shard) { $1.encode(into: &$0) }
         self.readers.encode(into: &writer)
         writer.varint(self.catalog)
@@ -43,8 +42,7 @@ extension Legacy {
         self.inbound = try InboundCursors(from: &reader)
         self.fences = try IndexFences(from: &reader)
         self.regions = try reader.memberships()
-        self.indexes = []
-        for _ in 0..<(try reader.count()) { self.indexes.append(try .init(from: &reader)) }
+        self.indexes = try reader.list(MaintainedIndex.init(from:))
         self.shard = try reader.bool() ? try StreamShard(from: &reader) : nil
         self.readers = try ReaderPlaces(from: &reader)
         self.catalog = try reader.varint()

@@ -21,7 +21,7 @@ struct Change {
     /// The version that the decision was taken by.
     var judged: VersionVector?
 
-    init(_ key: ItemKey, _ new: (item: Item, size: Int)?, judged: VersionVector?) {
+    init(_ key: ItemKey, _ new: SizedItem?, judged: VersionVector?) {
         self.key = key
         self.image = new?.item.bytes
         self.size = new?.size ?? 0
@@ -67,11 +67,8 @@ struct Changes {
 
     /// Hands over what there is; what follows goes into another command.
     mutating func takeCommand() -> TransactionCommand {
-        defer {
-            self.command = TransactionCommand()
-            self.bytes = 0
-        }
-        return self.command
+        self.bytes = 0
+        return exchange(&self.command, with: TransactionCommand())
     }
 }
 
@@ -109,29 +106,18 @@ extension Partition {
         if let old {
             let isConcurrent = record.version.isConcurrent(with: old.version)
             let own = Contender(record, committedAt: clocks.now)
-            if stamp <= old.stamp {
-                changes.command.conflicts.append(
-                    self.conflict(
-                        over: change.key,
-                        loser: own,
-                        winner: Contender(old),
-                        isConcurrent ? .concurrent : .skewInversion,
-                        clocks
-                    )
+            let isLost = stamp <= old.stamp
+            if isLost || isConcurrent {
+                let conflict = self.conflict(
+                    over: change.key,
+                    loser: isLost ? own : Contender(old),
+                    winner: isLost ? Contender(old) : own,
+                    isConcurrent ? .concurrent : .skewInversion,
+                    clocks
                 )
-                return stamp
+                changes.command.conflicts.append(conflict)
             }
-            if isConcurrent {
-                changes.command.conflicts.append(
-                    self.conflict(
-                        over: change.key,
-                        loser: Contender(old),
-                        winner: own,
-                        .concurrent,
-                        clocks
-                    )
-                )
-            }
+            if isLost { return stamp }
         }
         let part = try self.indexPart(
             change.key,

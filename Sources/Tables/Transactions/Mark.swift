@@ -51,7 +51,7 @@ struct Mark: Equatable, Sendable {
 extension Mark {
     init(from reader: inout ByteReader) throws(DecodingError) {
         self.transaction = try TransactionTag(from: &reader)
-        self.home = PartitionID(try reader.varint())
+        self.home = try reader.partition()
         self.since = Instant(nanoseconds: try reader.u64())
         if try reader.bool() {
             let stamp = try Stamp(from: &reader)

@@ -92,12 +92,12 @@ extension Partition {
         to command: inout TransactionCommand,
         _ clocks: Clocks
     ) {
-        var decision = TransactionDecision(
+        let decision = TransactionDecision(
             isCommitted: true,
             others: note.others,
+            writes: writes ?? 0,
             at: RecordedAt(clocks)
         )
-        decision.writes = writes ?? 0
         command.notes.append(
             .init(key: PartitionKeys.decision(self.id, id), value: decision.encoded())
         )

@@ -88,42 +88,32 @@ extension Partition {
         var found = Forgettable()
         var command = TransactionCommand()
         var records = 0
-        var failure: StoreError?
         let tokens = PartitionKeys.tokens(self.id)
-        try store.scan(
-            .transaction,
-            from: after.map { $0 + [0] } ?? PartitionKeys.decisions(self.id),
-            to: PartitionKeys.end(self.id),
-            reverse: false
-        ) { key, value in
+        let from = after.map { $0 + [0] } ?? PartitionKeys.decisions(self.id)
+        let to = PartitionKeys.end(self.id)
+        try store.each(.transaction, from: from, to: to) { (key, value) throws(StoreError) in
             let key = Array(key)
-            do throws(StoreError) {
-                if key.starts(with: tokens) {
-                    let record = try TokenRecord(Array(value))
-                    if record.at.isOld(clocks) { command.notes.append(.init(key: key, value: nil)) }
-                } else {
-                    let decision = try TransactionDecision(Array(value))
-                    // What is not carried out here yet rests on the record.
-                    if let id = PartitionKeys.transaction(key[...]), decision.at.isOld(clocks),
-                        self.proposedMarks[id] == nil
-                    {
-                        if decision.others.isEmpty {
-                            command.notes.append(.init(key: key, value: nil))
-                        } else {
-                            found.committed.append((id, decision))
-                        }
+            if key.starts(with: tokens) {
+                let record = try TokenRecord(Array(value))
+                if record.at.isOld(clocks) { command.notes.append(.init(key: key, value: nil)) }
+            } else {
+                let decision = try TransactionDecision(Array(value))
+                // What is not carried out here yet rests on the record.
+                if let id = PartitionKeys.transaction(key[...]), decision.at.isOld(clocks),
+                    self.proposedMarks[id] == nil
+                {
+                    if decision.others.isEmpty {
+                        command.notes.append(.init(key: key, value: nil))
+                    } else {
+                        found.committed.append((id, decision))
                     }
                 }
-            } catch {
-                failure = error
-                return false
             }
             records += 1
             guard records >= recordsMax else { return true }
             found.next = key
             return false
         }
-        if let failure { throw failure }
         if !command.notes.isEmpty { found.proposal = command.proposal }
         return found
     }

@@ -66,7 +66,7 @@ struct TransactionCommand: Equatable, Sendable {
         }
         for _ in 0..<(try reader.count()) {
             let key = try reader.block()
-            self.notes.append(Note(key: key, value: try reader.bool() ? try reader.block() : nil))
+            self.notes.append(Note(key: key, value: try reader.optionalBlock()))
         }
     }
 
@@ -116,24 +116,15 @@ extension Partition {
     mutating func restoreMarks(_ store: any Store) throws(StoreError) {
         let start = PartitionKeys.marks(self.id)
         var found: [(ItemKey, Mark)] = []
-        var failure: StoreError?
-        try store.scan(
-            .transaction,
-            from: start,
-            to: PartitionKeys.decisions(self.id),
-            reverse: false
-        ) { key, value in
+        let end = PartitionKeys.decisions(self.id)
+        try store.each(.transaction, from: start, to: end) { (key, value) throws(StoreError) in
             var reader = ByteReader(Array(value))
-            do throws(DecodingError) {
-                let key = ItemKey(trusted: Array(key.dropFirst(start.count)))
-                found.append((key, try Mark(from: &reader)))
-                return true
-            } catch {
-                failure = .corrupt("a mark of partition \(self.id.number)")
-                return false
+            guard let mark = try? Mark(from: &reader) else {
+                throw .corrupt("a mark of partition \(self.id.number)")
             }
+            found.append((ItemKey(trusted: Array(key.dropFirst(start.count))), mark))
+            return true
         }
-        if let failure { throw failure }
         // In the order in which they were set: of one transaction, by key.
         found.sort {
             ($0.1.since, $0.1.transaction.id, $0.0) < ($1.1.since, $1.1.transaction.id, $1.0)

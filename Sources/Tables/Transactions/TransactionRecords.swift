@@ -29,7 +29,7 @@ public struct RecordedAt: Equatable, Sendable {
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.wall = WallTime(nanoseconds: try reader.u64())
+        self.wall = try reader.time()
         self.instant = Instant(nanoseconds: try reader.u64())
     }
 }
@@ -38,7 +38,7 @@ public struct RecordedAt: Equatable, Sendable {
 public struct TransactionDecision: Equatable, Sendable {
     public var isCommitted: Bool
     /// Other partitions with marks of it, which learn of the decision.
-    public var others: [PartitionID]
+    public var others: [PartitionID] = []
     /// How many items it changed.
     public var writes: UInt8 = 0
     public var at: RecordedAt
@@ -53,11 +53,9 @@ public struct TransactionDecision: Equatable, Sendable {
         return writer.bytes
     }
 
-    init(isCommitted: Bool, others: [PartitionID] = [], at: RecordedAt) {
-        self.isCommitted = isCommitted
-        self.others = others
-        self.at = at
-    }
+}
+
+extension TransactionDecision {
 
     init(_ bytes: [UInt8]) throws(StoreError) {
         do throws(DecodingError) {
@@ -65,9 +63,8 @@ public struct TransactionDecision: Equatable, Sendable {
             self.isCommitted = try reader.bool()
             self.writes = try reader.u8()
             self.at = try RecordedAt(from: &reader)
-            self.others = []
             for _ in 0..<(try reader.count()) {
-                self.others.append(PartitionID(try reader.varint()))
+                self.others.append(try reader.partition())
             }
         } catch {
             throw .corrupt("the decision about a transaction")
