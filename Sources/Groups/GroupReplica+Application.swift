@@ -29,8 +29,7 @@ extension GroupReplica {
         _ ticket: Ticket,
         _ turn: inout Turn
     ) throws(ProposalError) {
-        let index = try self.raft.propose(command)
-        self.waiters.append(Waiter(index: index, ticket: ticket))
+        self.wait(for: try self.raft.propose(command), ticket)
         turn.schedule.markDirty(self)
     }
 

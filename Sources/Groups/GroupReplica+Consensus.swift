@@ -277,9 +277,7 @@ extension GroupReplica {
         guard !effects.isEmpty else { return turn.giveBack(&effects) }
         for place in effects.indices {
             // Moved out, not copied.
-            var effect = RaftEffect.configurationChanged
-            swap(&effect, &effects[place])
-            switch consume effect {
+            switch exchange(&effects[place], with: .configurationChanged) {
             // The entries that always follow void those that were there.
             case .truncate: break
             case .append(let entries): self.stored.append(entries)

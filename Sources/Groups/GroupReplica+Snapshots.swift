@@ -116,7 +116,7 @@ extension GroupReplica {
         if chunk.isLast {
             self.stored.installed(through: incoming.applied)
             // The records can be read once this turn is committed; the group begins anew from them.
-            turn.schedule.isInstalled(self.id)
+            turn.schedule.noteInstalled(self.id)
         }
         return true
     }
@@ -137,7 +137,7 @@ extension GroupReplica {
     func abandonInstalling(_ turn: inout Turn) {
         guard let incoming = self.incoming, !incoming.isGivenUp else { return }
         self.incoming!.isGivenUp = true
-        turn.schedule.isInstalled(self.id)
+        turn.schedule.noteInstalled(self.id)
     }
 
     /// The stream from a node was made anew: the rest of its snapshot is lost.

@@ -36,11 +36,7 @@ extension GroupReplica {
             return false
         }
         let grace = 2 * turn.settings.expiryPeriod / 1_000_000_000 + 30
-        let expiry = Expiry(
-            attribute: attribute,
-            now: Int(turn.wall.nanoseconds / 1_000_000_000),
-            grace: Int(grace)
-        )
+        let expiry = Expiry(attribute: attribute, now: turn.wall.epochSecond, grace: Int(grace))
         do throws(StoreError) {
             let found = try partition.expiredKeys(expiry, after: self.expiry.after, turn.store)
             for key in found.keys {
@@ -80,7 +76,7 @@ extension GroupReplica {
                     key: key,
                     stamp: deletion.stamp,
                     write: deletion.item?.writeID,
-                    second: Int(turn.wall.nanoseconds / 1_000_000_000),
+                    second: turn.wall.epochSecond,
                     grace: grace
                 )
             )

@@ -45,7 +45,7 @@ public struct Schedule {
 
     mutating func applied(_ group: GroupReplica) { self.committing.append(group) }
 
-    mutating func isInstalled(_ group: PartitionID) { self.installed.append(group) }
+    mutating func noteInstalled(_ group: PartitionID) { self.installed.append(group) }
 
     // MARK: The host's turns
 
@@ -71,11 +71,7 @@ public struct Schedule {
         self.committing.clear()
     }
 
-    public mutating func takeInstalled() -> [PartitionID] {
-        guard !self.installed.isEmpty else { return [] }
-        defer { self.installed = [] }
-        return self.installed
-    }
+    public mutating func takeInstalled() -> [PartitionID] { exchange(&self.installed, with: []) }
 
     public func checkInvariants(_ groups: GroupTable) -> [String] {
         var broken = BrokenInvariants()

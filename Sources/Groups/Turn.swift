@@ -82,11 +82,7 @@ public struct Turn {
     public var hasOutputs: Bool { !self.outputs.isEmpty }
 
     /// What replicas want, in order; to be done before another one is asked for anything.
-    public mutating func takeOutputs() -> [GroupOutput] {
-        var taken: [GroupOutput] = []
-        swap(&taken, &self.outputs)
-        return taken
-    }
+    public mutating func takeOutputs() -> [GroupOutput] { exchange(&self.outputs, with: []) }
 
     /// The emptied buffer of ``takeOutputs()`` serves the next call.
     public mutating func giveBack(_ outputs: inout [GroupOutput]) {
@@ -95,11 +91,7 @@ public struct Turn {
         }
     }
 
-    mutating func takeScratch() -> [RaftEffect] {
-        var taken: [RaftEffect] = []
-        swap(&taken, &self.scratch)
-        return taken
-    }
+    mutating func takeScratch() -> [RaftEffect] { exchange(&self.scratch, with: []) }
 
     mutating func giveBack(_ effects: inout [RaftEffect]) {
         if self.scratch.capacity < effects.capacity { swap(&self.scratch, &effects) }
@@ -111,28 +103,17 @@ public struct Turn {
     }
 
     /// How many deletions of expired items were proposed since the last call.
-    public mutating func takeExpiredCount() -> Int {
-        defer { self.expiredCount = 0 }
-        return self.expiredCount
-    }
+    public mutating func takeExpiredCount() -> Int { exchange(&self.expiredCount, with: 0) }
 
     // MARK: Histories
 
     /// What partitions applied since the last call, in each one's order; to be asked for after the
     /// turn was committed.
-    public mutating func takeApplied() -> [ApplyRecord] {
-        var taken: [ApplyRecord] = []
-        swap(&taken, &self.applied)
-        return taken
-    }
+    public mutating func takeApplied() -> [ApplyRecord] { exchange(&self.applied, with: []) }
 
     /// What sweeps decided since the last call; to be asked for before the turn's effects are
     /// performed, so that nobody has seen any of it.
-    public mutating func takeSwept() -> [SweepRecord] {
-        var taken: [SweepRecord] = []
-        swap(&taken, &self.swept)
-        return taken
-    }
+    public mutating func takeSwept() -> [SweepRecord] { exchange(&self.swept, with: []) }
 }
 
 /// What a replica wants of its node.

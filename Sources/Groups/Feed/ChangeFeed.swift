@@ -41,8 +41,7 @@ struct ChangeFeed {
     mutating func committed(_ entries: [Entry]) {
         guard self.isFollowed else { return self.recent.removeAll() }
         for entry in entries {
-            let payload = entry.kind == .command ? entry.payload : nil
-            self.recent.append(RecentEntry(index: entry.index.value, payload: payload))
+            self.recent.append(RecentEntry(index: entry.index.value, payload: entry.command))
         }
     }
 
@@ -64,9 +63,13 @@ struct ChangeFeed {
             return
         }
         for entry in log.entries(LogIndex(index), through: last, bytesMax: bytesMax) ?? [] {
-            let payload = entry.kind == .command ? entry.payload : nil
-            guard try take(entry.index.value, payload) else { return }
+            guard try take(entry.index.value, entry.command) else { return }
         }
+    }
+
+    /// Whether an index has all that was there before it, and every change up to a log entry.
+    func hasFed(_ index: TableID, through entry: UInt64) -> Bool {
+        self.indexes.contains { $0.id == index && $0.phase == .following && $0.read >= entry }
     }
 
     /// Forgets what every reader has read.
@@ -118,4 +121,9 @@ struct ChangeFeed {
         if let next { broken.expect(next == applied + 1, "recent changes end before \(applied)") }
         return broken.list
     }
+}
+
+extension Entry {
+    /// The payload; nil for an entry of consensus' own.
+    fileprivate var command: [UInt8]? { self.kind == .command ? self.payload : nil }
 }

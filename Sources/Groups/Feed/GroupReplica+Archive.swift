@@ -23,10 +23,10 @@ extension GroupReplica {
         guard let id = partition.archiving.id, id == self.partition?.proposedArchiving.id,
             let cursor = partition.unarchivedAfter
         else { return self.feed.archive = nil }
-        var reader = self.feed.archive.flatMap { $0.id == id ? $0 : nil }
-        if reader == nil { reader = ArchiveReader(id: id, stored: cursor) }
-        reader!.endsAt = wanted?.isEnding == true ? reader!.endsAt ?? turn.clocks.exact : nil
-        if let end = reader!.endsAt { reader!.wanted = max(reader!.wanted, end) }
+        var reader = self.feed.archive ?? ArchiveReader(id: id, stored: cursor)
+        if reader.id != id { reader = ArchiveReader(id: id, stored: cursor) }
+        reader.endsAt = wanted?.isEnding == true ? reader.endsAt ?? turn.clocks.exact : nil
+        if let end = reader.endsAt { reader.wanted = max(reader.wanted, end) }
         self.feed.archive = reader
     }
 

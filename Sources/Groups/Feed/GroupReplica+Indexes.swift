@@ -315,11 +315,7 @@ extension GroupReplica {
     public func hasIndexed(_ indexes: [TableID]) -> Bool {
         let goal = self.filledAt ?? self.raft.appliedIndex.value
         self.filledAt = goal
-        return indexes.allSatisfy { id in
-            self.feed.indexes.contains {
-                $0.id == id && $0.phase == .following && $0.read >= goal
-            }
-        }
+        return indexes.allSatisfy { self.feed.hasFed($0, through: goal) }
     }
 
     /// How far each of the indexes is.

@@ -25,7 +25,7 @@ public enum StreamReadError: Error, Equatable, Sendable {
 extension GroupReplica {
     /// Makes the shards what the catalog wants, and lets those that are full or old give way, and
     /// the one that the entry `rolls` has opened.
-    public func openStreams(rolls: UInt64? = nil, _ turn: inout Turn) {
+    func openStreams(rolls: UInt64? = nil, _ turn: inout Turn) {
         guard self.serves, let partition = self.partition, partition.descriptor.entriesOf == nil
         else { return }
         let proposal = partition.streamProposal(
@@ -147,7 +147,7 @@ extension GroupReplica {
                     bytes += record.size
                 }
                 next = StreamPosition(entry: entry.index.value + 1)
-                logBytes += entry.payload.count + Self.entryOverhead
+                logBytes += entry.size
                 if isFull { break reading }
             }
         }
@@ -155,9 +155,6 @@ extension GroupReplica {
         page.next = isWhole && !page.hasMore ? nil : next
         return page
     }
-
-    /// What an entry costs beside its payload.
-    private static let entryOverhead = 32
 
     private static func records(of entry: Entry) throws(StreamReadError) -> [StreamRecord] {
         guard entry.kind == .command else { return [] }

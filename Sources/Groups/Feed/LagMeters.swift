@@ -65,13 +65,8 @@ public struct IndexMeters {
 
     mutating func applied(_ id: TableID, _ committedAt: [Instant], now: Instant) {
         guard !committedAt.isEmpty else { return }
-        let place: Int
-        if let known = self.entries.firstIndex(where: { $0.id == id }) {
-            place = known
-        } else {
-            place = self.entries.count
-            self.entries.append(Entry(id: id))
-        }
+        let place = self.entries.firstIndex { $0.id == id } ?? self.entries.count
+        if place == self.entries.count { self.entries.append(Entry(id: id)) }
         for instant in committedAt {
             self.entries[place].meter.applied(committedAt: instant, appliedAt: now)
         }

@@ -82,14 +82,20 @@ public struct Peers {
 
     /// The next node of a region that is connected, so that each has its turn.
     func reachable(in region: RegionID, after node: NodeID) -> NodeID? {
-        let nodes = self.regions.indices.filter { self.regions[$0] == region && self.connected[$0] }
-        return (nodes.first { $0 > Int(node.index) } ?? nodes.first).map { NodeID(UInt16($0)) }
+        let nodes = self.connectedNodes(in: region)
+        return nodes.first { $0 > node } ?? nodes.first
     }
 
     /// Any node of a region that is connected, by chance.
     public func reachable(in region: RegionID, _ random: inout SplitMix64) -> NodeID? {
-        let nodes = self.regions.indices.filter { self.regions[$0] == region && self.connected[$0] }
+        let nodes = self.connectedNodes(in: region)
         guard !nodes.isEmpty else { return nil }
-        return NodeID(UInt16(nodes[Int(random.below(UInt64(nodes.count)))]))
+        return nodes[Int(random.below(UInt64(nodes.count)))]
+    }
+
+    private func connectedNodes(in region: RegionID) -> [NodeID] {
+        self.regions.indices.compactMap {
+            self.regions[$0] == region && self.connected[$0] ? NodeID(UInt16($0)) : nil
+        }
     }
 }

@@ -211,11 +211,7 @@ extension GroupReplica {
         guard let partition = self.partition, let closedAt = partition.handover?.closedAt else {
             return false
         }
-        return partition.indexes.allSatisfy { index in
-            self.feed.indexes.contains {
-                $0.id == index.id && $0.phase == .following && $0.read >= closedAt
-            }
-        }
+        return partition.indexes.allSatisfy { self.feed.hasFed($0.id, through: closedAt) }
     }
 
     /// The same of other regions; one that leaves the table may stay after all.
