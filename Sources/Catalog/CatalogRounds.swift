@@ -319,7 +319,7 @@ public struct CatalogRounds {
             return true
         }
         let isOccupied = self.reports[next.id]?.contains {
-            $0.progress == .occupied && $0.joined.time == global.id.createdAt.nanoseconds
+            $0.progress == .occupied && $0.joined.time == global.id.sharedLog
         }
         guard isOccupied == true, !global.isLast(self.region) else { return false }
         next.global?.leave(to: self.region)
@@ -331,7 +331,7 @@ public struct CatalogRounds {
     /// Nothing else has the other regions of a table leave that has ever served.
     public func survival(of table: TableRecord, by report: PartitionReport) -> CatalogCommand? {
         guard let global = table.global, table.isStrong, !global.isLast(self.region),
-            report.joined.time == global.id.createdAt.nanoseconds
+            report.joined.time == global.id.sharedLog
         else { return nil }
         var next = table
         next.global?.leave(to: self.region)

@@ -15,6 +15,9 @@ public struct GlobalTableID: Hashable, Sendable {
         self.table = table
         self.createdAt = createdAt
     }
+
+    /// Of a strong table: tells the log that its regions share from others that it had before.
+    public var sharedLog: UInt64 { self.createdAt.nanoseconds }
 }
 
 /// The regions of a global table, and which of its changes a copy has seen.

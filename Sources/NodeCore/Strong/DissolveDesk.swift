@@ -61,7 +61,7 @@ struct DissolveDesk {
         return (self.waiting.compactMap { catalog.table($0.table) } + vacant).compactMap { table in
             guard let first = catalog.partitions(of: table.id).first, let global = table.global
             else { return nil }
-            return (first, global.id.createdAt.nanoseconds)
+            return (first, global.id.sharedLog)
         }
     }
 

@@ -59,7 +59,7 @@ extension Readership.Quorum {
         guard let global = table.global, let strong = global.strong, global.sharesLog(in: region)
         else { return nil }
         let electorate = Electorate(voters: strong.voters, present: global.replicas.map(\.region))
-        self.init(id: global.id.createdAt.nanoseconds, electorate)
+        self.init(id: global.id.sharedLog, electorate)
         self.isWitness = strong.witness == region
         self.mayOpen = table.status != .creating
         self.isEnding = global.isLast(region)
