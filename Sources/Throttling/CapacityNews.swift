@@ -77,18 +77,12 @@ public struct CapacityNews: Equatable, Sendable {
     }
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
-        guard let kind = Kind(rawValue: try reader.u8()) else {
-            throw DecodingError(offset: reader.offset)
-        }
+        let kind: Kind = try reader.choice()
         var entries: [Entry] = []
         for _ in 0..<(try reader.count()) {
-            let table = TableID(try reader.varint())
-            guard let use = CapacityUse(rawValue: try reader.u8()) else {
-                throw DecodingError(offset: reader.offset)
-            }
             var entry = Entry(
-                table,
-                use,
+                TableID(try reader.varint()),
+                try reader.choice(),
                 whole: try Self.amount(&reader),
                 peak: try reader.varint()
             )
