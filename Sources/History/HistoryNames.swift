@@ -107,6 +107,7 @@ public struct HistoryNames: Sendable {
 
     public var keyCount: Int { self.keys.count }
     public var writeCount: Int { self.writes.count }
+    public var nodeCount: Int { self.nodes.count }
 
     public func bytes(of name: WriteName) -> [UInt8] { Array(self.writes[name.number]) }
     public func bytes(of name: TextName) -> [UInt8] { Array(self.texts[name.number]) }
