@@ -40,9 +40,7 @@ public enum AgentCommand {
         _ settings: AgentSettings,
         in path: String,
         on loop: EventLoop
-    )
-        async -> ClusterError?
-    {
+    ) async -> ClusterError? {
         do throws(TLSError) {
             loop.hostBook = try HostsKey.book(of: settings.hosts, listensAt: settings.address)
         } catch {

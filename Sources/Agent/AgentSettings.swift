@@ -17,20 +17,17 @@ struct AgentSettings: Sendable {
     let fileDigest: String
 
     init(_ command: ParsedCommand) throws(ClusterError) {
-        do throws(TopologyError) {
-            self.topology = try Topology.load(nameOrPath: command.positionals[0])
-        } catch {
-            throw ClusterError(error.description, hint: "Check a file: atoll topology check FILE")
-        }
-        guard self.topology.hasHosts, let text = try? Files.read(self.topology.path) else {
+        let source = try TopologySource.named(command.positionals[0])
+        self.topology = source.topology
+        guard self.topology.hasHosts else {
             throw ClusterError(
                 "\(self.topology.path) names no hosts",
                 hint: "Write 'hosts:' into it; or run all its nodes here: atoll up"
             )
         }
-        self.text = text
+        self.text = source.bytes
         self.shape = AgentReport.shape(of: self.topology)
-        self.fileDigest = TopologyFiles.digest(text)
+        self.fileDigest = source.digest
         self.node = try Self.node(command, self.topology)
         self.address = try Self.value("--listen", command, "0.0.0.0", ListenAddress.init)
         self.patience = try Self.value("--heal-after", command, "60s") { text in

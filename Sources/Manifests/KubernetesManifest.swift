@@ -56,7 +56,7 @@ struct KubernetesManifest {
         immutable: true
         data:
           \(Container.topologyName): |
-        \(self.source.text.indented(by: 4))
+        \(String(decoding: self.source.bytes, as: UTF8.self).indented(by: 4))
         """
     }
 

@@ -28,7 +28,7 @@ public enum ManifestCommands {
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         let kind = try self.kind(of: command)
         let image = try self.image(of: command, for: kind)
-        let source = try TopologySource(command.positional(0) ?? StartCommand.defaultTopology)
+        let source = try TopologySource.named(command.positional(0) ?? StartCommand.defaultTopology)
         let manifest =
             switch kind {
             case .kubernetes: try KubernetesManifest(source, image: image).manifest

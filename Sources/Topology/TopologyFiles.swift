@@ -112,9 +112,27 @@ extension Topology {
         defaultName: String? = nil,
         files: TopologyFiles = .standard
     ) throws(TopologyError) -> Topology {
-        let path = try files.path(of: nameOrPath)
-        let bytes = try TopologyFiles.bytes(of: path)
-        return try Topology(yaml: bytes, path: path, defaultName: defaultName)
+        try TopologySource(nameOrPath: nameOrPath, defaultName: defaultName, files: files).topology
+    }
+}
+
+/// A topology with the text that it was read from.
+public struct TopologySource: Sendable {
+    public let topology: Topology
+    public let bytes: [UInt8]
+
+    public init(yaml: [UInt8], path: String, defaultName: String? = nil) throws(TopologyError) {
+        self.topology = try Topology(yaml: yaml, path: path, defaultName: defaultName)
+        self.bytes = yaml
     }
 
+    /// As ``Topology/load(nameOrPath:defaultName:files:)``.
+    public init(
+        nameOrPath: String,
+        defaultName: String? = nil,
+        files: TopologyFiles = .standard
+    ) throws(TopologyError) {
+        let path = try files.path(of: nameOrPath)
+        try self.init(yaml: try TopologyFiles.bytes(of: path), path: path, defaultName: defaultName)
+    }
 }

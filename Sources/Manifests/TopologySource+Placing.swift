@@ -1,26 +1,7 @@
 import CommandKit
 import Topology
 
-/// A topology with the text that it was read from.
-struct TopologySource {
-    let topology: Topology
-    let bytes: [UInt8]
-
-    var text: String { String(decoding: self.bytes, as: UTF8.self) }
-    var digest: String { TopologyFiles.digest(self.bytes) }
-}
-
 extension TopologySource {
-    init(_ nameOrPath: String) throws(ClusterError) {
-        do {
-            let path = try TopologyFiles.standard.path(of: nameOrPath)
-            let bytes = try TopologyFiles.bytes(of: path)
-            self.init(topology: try Topology(yaml: bytes, path: path), bytes: bytes)
-        } catch {
-            throw ClusterError(error.description, hint: "Check a file: atoll topology check FILE")
-        }
-    }
-
     /// The same cluster on these hosts, with its name written out: a copy has another file name.
     ///
     /// The text is made from the file's values and not from its lines, which may have any style.
@@ -38,10 +19,8 @@ extension TopologySource {
             \(self.topology.nodes.lines { "  \($0.name): \(host($0))" })
 
             """
-        let bytes = Array(text.utf8)
         do throws(TopologyError) {
-            let path = self.topology.path
-            return TopologySource(topology: try Topology(yaml: bytes, path: path), bytes: bytes)
+            return try TopologySource(yaml: Array(text.utf8), path: self.topology.path)
         } catch {
             // Without lines, which are those of a text that nobody has seen.
             let faults = error.faults.lines { "\($0.path): \($0.message)" }

@@ -1,0 +1,14 @@
+public import Topology
+
+extension TopologySource {
+    public var digest: String { TopologyFiles.digest(self.bytes) }
+
+    /// The one that a word of the command line means.
+    public static func named(_ word: String) throws(ClusterError) -> TopologySource {
+        do throws(TopologyError) {
+            return try TopologySource(nameOrPath: word)
+        } catch {
+            throw ClusterError(error.description, hint: "Check a file: atoll topology check FILE")
+        }
+    }
+}
