@@ -189,12 +189,8 @@ import Topology
         guard self.keeper.process?.isFrozen == false else { return }
         for page in self.owed.sorted() {
             self.owed.remove(page)
-            let request = HTTPClient.Request(
-                "POST",
-                page,
-                port: self.settings.clientPort,
-                body: [:]
-            )
+            let port = self.settings.clientPort
+            let request = HTTPClient.Request("POST", page, port: port, body: [:])
             if (try? await self.http.send(request).get())?.status != 200 { self.owed.insert(page) }
             if page == Self.healPage { self.healings += 1 }
         }

@@ -51,11 +51,9 @@ import Glibc
         self.isDamaged = signal == 0 && status == Int64(ExitCode.damagedData)
         self.hasFailed = !self.isEnding && !self.isDamaged
         let said = Files.lastLine(self.log, after: self.logStart) ?? "?"
-        self.lastEnd =
-            signal != 0
-            ? "killed by signal \(signal)"
-            : (self.isDamaged ? "its data are damaged: " : "exit status \(status): ")
-                + said.trimmingPrefix("atoll: ")
+        let end = ChildProcess.end(status: status, signal: signal)
+        let cause = self.isDamaged ? "its data are damaged" : end
+        self.lastEnd = signal != 0 ? end : "\(cause): \(said.trimmingPrefix("atoll: "))"
         self.passOnLog()
         for waiter in self.waiters { waiter.resume() }
         self.waiters = []

@@ -4,6 +4,11 @@ import Glibc
 /// A child process; this one holds its standard input open unless it gets another, so that the
 /// child can tell our end from its own.
 public final class ChildProcess: LoopHandle {
+    /// How one has ended, for people.
+    public static func end(status: Int64, signal: Int32) -> String {
+        signal != 0 ? "killed by signal \(signal)" : "exit status \(status)"
+    }
+
     /// What to start and how.
     public struct Command: Sendable {
         public var program: String

@@ -54,7 +54,7 @@ import Primitives
         (self.startedAt, self.hasAnswered, self.isKilled) = (loop.now, false, false)
         self.child = try loop.spawn(command) { status, signal in
             (self.child, self.status, self.isStopped) = (nil, nil, false)
-            self.lastExit = signal != 0 ? "killed by signal \(signal)" : "exit status \(status)"
+            self.lastExit = ChildProcess.end(status: status, signal: signal)
             onExit(self.isKilled)
         }
     }

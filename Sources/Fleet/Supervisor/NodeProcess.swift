@@ -86,10 +86,8 @@ import Topology
             self.endedAt = loop.now
             self.isStopped = false
             self.isDamaged = signal == 0 && status == Int64(ExitCode.damagedData)
-            self.lastExit =
-                signal != 0
-                ? "killed by signal \(signal)"
-                : self.isDamaged ? "its data are damaged" : "exit status \(status)"
+            let end = ChildProcess.end(status: status, signal: signal)
+            self.lastExit = self.isDamaged ? "its data are damaged" : end
             let wasExpected = self.condition == .stopping
             self.condition = .dead
             let waiters = self.exitWaiters

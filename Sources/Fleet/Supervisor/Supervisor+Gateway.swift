@@ -62,7 +62,7 @@ extension Supervisor {
             }
             let command = ChildProcess.Command(program, arguments, output: log)
             return try self.loop.spawn(command) { status, signal in
-                onExit(signal != 0 ? "killed by signal \(signal)" : "exit status \(status)")
+                onExit(ChildProcess.end(status: status, signal: signal))
             }
         } catch {
             throw ClusterError(
