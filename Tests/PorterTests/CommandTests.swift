@@ -1,4 +1,5 @@
 import CommandKit
+import Commands
 import HTTP
 import Porter
 import Testing
