@@ -441,7 +441,11 @@ let package = Package(
             ["HTTP", "NodeCore", "DataModel", "Primitives", "Replication", "Service"]
         ),
         tests("TidyTests", []),
-        tests("PorterTests", ["Porter", "DataModel", "CommandKit", "Commands", "HTTP"], fixtures: ["Dumps"]),
+        tests(
+            "PorterTests",
+            ["Porter", "DataModel", "CommandKit", "Commands", "HTTP"],
+            fixtures: ["Dumps"]
+        ),
         tests("FaultInjectionTests", ["FaultInjection", "Protocols", "HTTP", "Primitives"]),
         tests("ViewsTests", ["Views", "HTTP"]),
         tests("TerminalTests", ["Terminal", "Views", "HTTP"], fixtures: ["Screens"]),

@@ -85,25 +85,26 @@ public enum ServerAnswer {
         var parser = RequestParser(limits: limits)
         var isBusy = false
         func advance() {
-            guard !isBusy, tcp.isOpen else { return }
             do throws(HTTPError) {
-                guard let request = try parser.next() else {
-                    if parser.takeContinue() {
-                        tcp.append { ResponseWriter.appendContinue(to: &$0) }
+                while !isBusy, tcp.isOpen {
+                    guard let request = try parser.next() else {
+                        if parser.takeContinue() {
+                            tcp.append { ResponseWriter.appendContinue(to: &$0) }
+                        }
+                        return
                     }
-                    return
-                }
-                if let refusal = self.refusal(request, parser.bytes, on: tcp) {
-                    self.answer(.control(refusal), to: request, on: tcp)
-                    return advance()
-                }
-                isBusy = true
-                let question = Self.request(request, parser.bytes) { tcp.isOpen }
-                FleetLoop.start {
-                    let answer = await self.handler(question)
-                    isBusy = false
-                    self.answer(answer, to: request, on: tcp)
-                    advance()
+                    if let refusal = self.refusal(request, parser.bytes, on: tcp) {
+                        self.answer(.control(refusal), to: request, on: tcp)
+                        continue
+                    }
+                    isBusy = true
+                    let question = Self.request(request, parser.bytes) { tcp.isOpen }
+                    FleetLoop.start {
+                        let answer = await self.handler(question)
+                        isBusy = false
+                        self.answer(answer, to: request, on: tcp)
+                        advance()
+                    }
                 }
             } catch {
                 tcp.append { self.writer.append(error, to: &$0) }
