@@ -5,7 +5,8 @@ import Glibc
 ///
 /// The directory itself is locked, so that no file tells of a lock that nobody holds any more.
 public struct DirectoryLock: Sendable {
-    private let descriptor: Int32
+    /// For a process that goes on with it: ``ChildProcess/Command/shared``.
+    public let file: Int32
     /// What was made for the lock alone, the inner one first.
     private let made: [String]
 
@@ -26,7 +27,7 @@ public struct DirectoryLock: Sendable {
         if self.isOpen(self.shared, directory), flock(self.shared, LOCK_EX | LOCK_NB) == 0 {
             // The nodes must not hold it, too.
             _ = fcntl(self.shared, F_SETFD, FD_CLOEXEC)
-            return DirectoryLock(descriptor: self.shared, made: [])
+            return DirectoryLock(file: self.shared, made: [])
         }
         let parent = directory.path.split(separator: "/").dropLast().joined(separator: "/")
         let made = [directory.path, "/" + parent].filter { !Files.exists($0) }
@@ -59,7 +60,7 @@ public struct DirectoryLock: Sendable {
         do throws(ClusterError) {
             let file = try self.open(directory)
             if flock(file, LOCK_EX | LOCK_NB) == 0, self.isOpen(file, directory) {
-                return .done(DirectoryLock(descriptor: file, made: made))
+                return .done(DirectoryLock(file: file, made: made))
             }
             close(file)
         } catch {
@@ -93,7 +94,7 @@ public struct DirectoryLock: Sendable {
     /// Whether the directory was deleted, moved or replaced since it was locked.
     public func hasLost(_ directory: ClusterDirectory) -> Bool {
         Files.isGone(directory.path)
-            || Files.exists(directory.path) && !Self.isOpen(self.descriptor, directory)
+            || Files.exists(directory.path) && !Self.isOpen(self.file, directory)
     }
 
     /// Whether somebody starts or runs a cluster there.
@@ -104,12 +105,9 @@ public struct DirectoryLock: Sendable {
         return flock(file, LOCK_SH | LOCK_NB) != 0
     }
 
-    /// For a process that goes on with it: ``ChildProcess/Command/shared``.
-    public var file: Int32 { self.descriptor }
-
     /// Keeps it for the program that this process is about to become.
     public func passOn() {
-        dup2(self.descriptor, Self.shared)
+        dup2(self.file, Self.shared)
         _ = fcntl(Self.shared, F_SETFD, 0)
     }
 
@@ -117,7 +115,7 @@ public struct DirectoryLock: Sendable {
     public func release() {
         // Fails where anything is in them.
         for path in self.made { rmdir(path) }
-        close(self.descriptor)
+        close(self.file)
     }
 }
 

@@ -59,6 +59,14 @@ public enum HTTPFailure: Error, Equatable, Sendable {
 
 public typealias HTTPResult = Result<HTTPAnswer, HTTPFailure>
 
+extension HTTPResult {
+    /// The body of an answer that says 200.
+    public var okJSON: JSONValue? {
+        guard case .success(let answer) = self, answer.status == 200 else { return nil }
+        return answer.json
+    }
+}
+
 /// Asks processes of a cluster, one connection a question, so that a process that hangs with an
 /// earlier question cannot hold up a later one.
 public final class HTTPClient {
@@ -98,11 +106,7 @@ public final class HTTPClient {
 
     public init(_ loop: EventLoop) { self.loop = loop }
 
-    public func send(_ request: Request) async -> HTTPResult {
-        await withCheckedContinuation { continuation in
-            self.ask(request) { continuation.resume(returning: $0) }
-        }
-    }
+    public func send(_ request: Request) async -> HTTPResult { await self.gather([request])[0] }
 
     /// Asks everybody at once; the answers come in the order of the questions.
     public func gather(_ requests: [Request]) async -> [HTTPResult] {
@@ -207,12 +211,6 @@ public final class HTTPClient {
         return await self.dynamoDB([question], timeoutMilliseconds: timeoutMilliseconds)[0]
     }
 
-    private func ask(_ request: Request, _ done: @escaping (HTTPResult) -> Void) {
-        let host = "127.0.0.1:\(request.port)"
-        self.ask(request, .control(request.method, request.target, host: host), done)
-    }
-
-    @discardableResult
     private func ask(
         _ request: Request,
         _ question: HTTPRequestBuilder,

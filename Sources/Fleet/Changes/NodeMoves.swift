@@ -95,14 +95,8 @@ import Views
     private func dismiss(_ node: NodeProcess, version: UInt64) async throws(ClusterError) {
         let (fleet, name) = (self.fleet, node.name)
         if node.answers {
-            let drain = GatewayDrain(
-                node: name,
-                port: fleet.ports.gateway,
-                http: fleet.http,
-                loop: fleet.loop
-            )
             // What it has not answered by then, it never will.
-            _ = await drain.begin(forMilliseconds: 10_000)
+            _ = await GatewayDrain(node: name, fleet: fleet).begin(forMilliseconds: 10_000)
         }
         try await fleet.dismiss([node]) { if $0.version == version { $0.set(name, .gone) } }
         if node.isGone { fleet.note("\(name) has left", .node) }

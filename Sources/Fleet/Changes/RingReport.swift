@@ -90,10 +90,7 @@ extension RingReport {
             nodes.map { HTTPClient.Request("GET", page, port: $0.port, timeoutMilliseconds: 1_000) }
         )
         var answers: [Int: JSONValue] = [:]
-        for case (let node, .success(let answer)) in zip(nodes, results) where answer.status == 200
-        {
-            answers[node.index] = answer.json
-        }
+        for (node, result) in zip(nodes, results) { answers[node.index] = result.okJSON }
         self.init(answers)
     }
 }

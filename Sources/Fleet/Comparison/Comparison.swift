@@ -174,9 +174,9 @@ struct ComparisonRequest {
             }
             guard !asked.isEmpty else { return keys }
             for (asked, result) in zip(asked, await self.fleet.http.gather(asked.map(\.request))) {
-                guard case .success(let answer) = result, answer.status == 200,
-                    let json = answer.json, keys[asked.region].count < Self.keysMax
-                else { return nil }
+                guard let json = result.okJSON, keys[asked.region].count < Self.keysMax else {
+                    return nil
+                }
                 keys[asked.region] += json.list("keys").compactMap(KeyState.init(json:))
                 next[asked.region] = json["next"]?.string ?? asked.end
             }

@@ -29,10 +29,8 @@ extension LedgerNodes {
         self.page = { node, partition, after in
             let page = "/_atoll/conflicts?partition=\(partition)&after=\(after)"
             let request = HTTPClient.Request("GET", page, port: changes.nodes[node].port)
-            guard case .success(let answer) = await http.send(request), answer.status == 200,
-                let entries = answer.json?["conflicts"]?.array, !entries.isEmpty
-            else { return nil }
-            return entries
+            let entries = await http.send(request).okJSON?.list("conflicts") ?? []
+            return entries.isEmpty ? nil : entries
         }
     }
 }

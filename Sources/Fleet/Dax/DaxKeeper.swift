@@ -191,10 +191,7 @@ import Primitives
             asked.map { .init("GET", target, port: nodes[$0].port, timeoutMilliseconds: 1_000) }
         )
         var answers = [JSONValue?](repeating: nil, count: nodes.count)
-        for (index, result) in zip(asked, results) {
-            guard case .success(let answer) = result, answer.status == 200 else { continue }
-            answers[index] = answer.json
-        }
+        for (index, result) in zip(asked, results) { answers[index] = result.okJSON }
         return answers
     }
 

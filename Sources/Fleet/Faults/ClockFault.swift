@@ -197,8 +197,7 @@ extension Supervisor {
         _ nodes: [Int],
         _ before: [ClockReading?]
     ) async throws(FaultError) -> [Measurement] {
-        let problems = await self.apply(toNodes: Set(nodes))
-        guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
+        try await self.enforce(nodes: Set(nodes))
         var measurements = await self.measureClocks(nodes, before)
         // A process that was held up between two readings looks like a drift; not twice.
         if !measurements.allSatisfy(\.isAsExpected) {

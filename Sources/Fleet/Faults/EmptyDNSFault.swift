@@ -42,8 +42,7 @@ public struct EmptyDNSFault: Fault {
     {
         let before = await self.lookUp(in: fleet)
         change(&fleet.plan)
-        let problems = await fleet.apply(toNodes: [], endpoints: [self.region])
-        guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
+        try await fleet.enforce(endpoints: [self.region])
         let after = await self.lookUp(in: fleet)
         let expected = Self.text(
             records: fleet.plan.endpoint(of: self.region).hasEmptyRecord ? 0 : 1

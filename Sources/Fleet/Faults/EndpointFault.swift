@@ -114,8 +114,7 @@ extension Supervisor {
         _ before: EndpointLook,
         besides id: Int
     ) async throws(FaultError) -> [Measurement] {
-        let problems = await self.apply(toNodes: [], endpoints: [region])
-        guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
+        try await self.enforce(endpoints: [region])
         return try [await self.measureEndpoint(region, before, besides: id)]
             .proven(or: "the endpoint does not behave as asked")
     }

@@ -69,8 +69,7 @@ extension Supervisor {
         _ survey: LinkSurvey
     ) async throws(FaultError) -> [Measurement] {
         let ends = Set(links.flatMap { [$0.source, $0.target] })
-        let problems = await self.apply(toNodes: ends)
-        guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
+        try await self.enforce(nodes: ends)
         return try await self.measure(survey).proven(or: "the links are not as they should be")
     }
 }

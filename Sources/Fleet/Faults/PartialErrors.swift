@@ -64,8 +64,7 @@ public struct PartialErrors: Hashable, Sendable {
     ) async throws(FaultError) -> [Measurement] {
         let before = await self.count(region, fleet)
         change(&fleet.plan)
-        let problems = await fleet.apply(toNodes: [], endpoints: [region])
-        guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
+        try await fleet.enforce(endpoints: [region])
         let after = await self.count(region, fleet)
         let expected = fleet.plan.endpoint(of: region).partial.count
         let text = { (count: Int?) in count.map { Figures.count($0, "rule") } ?? "no answer" }

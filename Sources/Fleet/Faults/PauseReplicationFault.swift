@@ -86,8 +86,7 @@ extension Supervisor {
         _ nodes: [Int],
         _ before: [[String]?]
     ) async throws(FaultError) -> [Measurement] {
-        let problems = await self.apply(toNodes: Set(nodes))
-        guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
+        try await self.enforce(nodes: Set(nodes))
         return try await self.measureReplication(nodes, before)
             .proven(or: "not every node replicates as it should")
     }

@@ -52,8 +52,7 @@ extension Supervisor {
         let unborn = freed.filter { self.hosts != nil && self.nodes[$0].condition == .starting }
         if !unborn.isEmpty { try await self.startAgain(unborn) }
         // What changed while they could not listen.
-        let problems = await self.apply(toNodes: Set(freed))
-        guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
+        try await self.enforce(nodes: Set(freed))
     }
 
     /// Holds what processes answer against what the plan says; `id` is the fault in question.

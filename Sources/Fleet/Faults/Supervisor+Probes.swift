@@ -193,11 +193,3 @@ private struct Burst {
     var bytes: Int
     var spanMilliseconds: UInt64
 }
-
-extension HTTPResult {
-    /// The body of an answer that says 200.
-    fileprivate var okJSON: JSONValue? {
-        guard case .success(let answer) = self, answer.status == 200 else { return nil }
-        return answer.json
-    }
-}

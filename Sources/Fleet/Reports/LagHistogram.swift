@@ -42,9 +42,9 @@ public struct LagHistogram: Equatable, Sendable {
         guard self.total > 0 else { return nil }
         let rank = max(1, (self.total * perMille + 999) / 1_000)
         var seen: UInt64 = 0
-        for (bucket, count) in self.counts.sorted(by: { $0.key < $1.key }) {
+        for (value, count) in self.filled {
             seen += count
-            if seen >= rank { return LogLinearBuckets.middle(of: bucket) }
+            if seen >= rank { return value }
         }
         return nil
     }

@@ -72,12 +72,8 @@ public struct LagReport: Equatable, Sendable {
                 continue
             }
             var windows = self.windows[route] ?? []
-            let index =
-                windows.firstIndex { $0.seconds == seconds }
-                ?? {
-                    windows.append(Window(seconds: seconds))
-                    return windows.count - 1
-                }()
+            let index = windows.firstIndex { $0.seconds == seconds } ?? windows.count
+            if index == windows.count { windows.append(Window(seconds: seconds)) }
             windows[index].count += entry["count"]?.uint64 ?? 0
             windows[index].max = max(windows[index].max, entry["maxUs"]?.uint64 ?? 0)
             windows[index].histogram.merge(LagHistogram(json: entry["histogram"] ?? .null))

@@ -25,6 +25,8 @@ public struct NodeState: Sendable {
     @FleetLoop mutating func take(_ node: NodeProcess) {
         self.isRunning = node.pid != nil || node.isOutOfReach
         self.isFrozen = node.isStopped && !node.isOutOfReach
+        self.isRefilled = !node.lacksCopies
+        self.filling = node.filling
     }
 
     public var text: String {

@@ -132,8 +132,7 @@ import Topology
         let result = await self.fleet.http.send(
             .init(method, "/_atoll/route", port: port, body: body, timeoutMilliseconds: patience)
         )
-        guard case .success(let answer) = result, answer.status == 200, var json = answer.json
-        else { return nil }
+        guard var json = result.okJSON else { return nil }
         let withheld = self.withheld
         let regions = json.list("regions").map { region in
             let reason = withheld[region["region"]?.string ?? ""]

@@ -64,7 +64,7 @@ extension Supervisor {
 
     func announce() async {
         let trips = await self.measureRoundTrips()
-        self.say(Self.endpointTable(self))
+        self.say(self.endpointTable)
         if let hosts = self.hosts?.report(self.nodes) {
             self.say(String(HostView(["hosts": hosts], self.style).text(indent: 2).dropLast()))
         }
@@ -161,7 +161,7 @@ extension Supervisor {
         }
     }
 
-    private static func endpointTable(_ fleet: Supervisor) -> String {
+    private var endpointTable: String {
         func count(_ nodes: [NodeProcess]) -> TableCell {
             let ready = nodes.count { $0.condition == .ready }
             return ready == nodes.count
@@ -170,20 +170,18 @@ extension Supervisor {
         var table = ReportTable(indent: 2, headings: ["region", "endpoint", "nodes", "zones"])
         table.row([
             .plain("all, by signature"),
-            .plain("\(fleet.scheme)://127.0.0.1:\(fleet.ports.gateway)"),
-            count(fleet.members), .plain(""),
+            .plain("\(self.scheme)://127.0.0.1:\(self.ports.gateway)"),
+            count(self.members), .plain(""),
         ])
-        for region in fleet.topology.presentRegions {
+        for region in self.topology.presentRegions {
             table.row([
                 .plain(region.name),
-                .plain("\(fleet.scheme)://127.0.0.1:\(fleet.ports.regions[Int(region.id.rank)])"),
-                count(fleet.members.filter { $0.region == region.name }),
+                .plain("\(self.scheme)://127.0.0.1:\(self.ports.regions[Int(region.id.rank)])"),
+                count(self.members.filter { $0.region == region.name }),
                 .plain(region.zones.joined(separator: " ")),
             ])
         }
-        var text = table.rendered(fleet.style)
-        text.removeLast()
-        return text
+        return String(table.rendered(self.style).dropLast())
     }
 
     private func firstRunning(in region: Int) -> Int {

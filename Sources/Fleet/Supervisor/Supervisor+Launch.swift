@@ -56,9 +56,7 @@ extension Supervisor {
         try self.writeState()
         Arrival.forget(in: self.directory)
         let count = Figures.count(self.regionNames.count, "region")
-        self.camera.add(
-            FilmEvent(at: self.camera.time(self.loop.now), .note, "\(count) ready")
-        )
+        self.camera.add(.note, "\(count) ready")
         self.camera.run { self.isStopping }
         self.services.run { self.isStopping }
         self.trafficWatch.begin()
@@ -134,7 +132,8 @@ extension Supervisor {
         // It would be a process that nobody ends.
         guard !self.isStopping else { throw ClusterError("the cluster is stopping", hint: "") }
         try self.prepareFiles(of: node)
-        let program = try self.programs.file(toStart: self.programs.program(of: node.name))
+        let chosen = self.programs.program(of: node.name)
+        let program = try self.programs.file(toStart: chosen)
         do throws(LoopError) {
             let log = try Files.openLog(self.directory.nodeLog(node.name))
             defer { close(log) }
@@ -151,16 +150,14 @@ extension Supervisor {
             if !self.charter.isSettled(node.region) || node.isNew {
                 arguments.append("--bootstrap")
             }
-            if self.programs.program(of: node.name).formats.newest >= Formats.capacityAndTraces {
+            if chosen.formats.newest >= Formats.capacityAndTraces {
                 arguments += self.options.traces?.nodeWords ?? []
             }
             if isTogether { arguments.append("--together") }
-            if self.programs.program(of: node.name).formats.newest >= Formats.backups {
+            if chosen.formats.newest >= Formats.backups {
                 arguments += ["--vault", self.directory.vault]
             }
-            if let time = self.options.time,
-                self.programs.program(of: node.name).formats.newest >= Formats.longRules
-            {
+            if let time = self.options.time, chosen.formats.newest >= Formats.longRules {
                 arguments += ["--time", time.text]
             }
             node.revision = self.revision

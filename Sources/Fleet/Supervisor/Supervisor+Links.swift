@@ -51,6 +51,12 @@ extension Supervisor {
         return problems
     }
 
+    /// As ``apply(toNodes:endpoints:)``, for a fault: it fails unless all have taken it.
+    func enforce(nodes: Set<Int> = [], endpoints: [Int] = []) async throws(FaultError) {
+        let problems = await self.apply(toNodes: nodes, endpoints: endpoints)
+        guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
+    }
+
     /// The requests that set links, clock and replication of a node.
     private func settings(of node: Int) -> [(target: String, body: JSONValue)] {
         let inbound = self.plan.links.inbound(to: node).filter { !self.nodes[$0.source].isGone }

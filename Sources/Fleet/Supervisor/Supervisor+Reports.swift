@@ -94,8 +94,6 @@ extension Supervisor {
         var state = NodeState(phase: node.condition.rawValue, report: answer)
         state.take(node)
         state.hasCatalog = hasCatalog
-        state.isRefilled = !node.lacksCopies
-        state.filling = node.filling
         return [
             "name": .string(node.name), "zone": .string(node.node.zone),
             "port": .integer(node.port), "pid": node.pid.map { .integer($0) } ?? .null,

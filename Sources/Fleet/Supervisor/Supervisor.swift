@@ -8,34 +8,34 @@ public import Tracing
 import Views
 
 /// What `atoll up` was asked for.
-public struct SupervisorOptions: Sendable {
-    public var cluster: String
+struct SupervisorOptions: Sendable {
+    var cluster: String
     /// Under which numbers the data go on, or begin.
-    public var admission: Admission
+    var admission: Admission
     /// Of the cluster's directory.
-    public var lock: DirectoryLock
+    var lock: DirectoryLock
     /// The command that asked.
-    public var start: StartCommand
-    public var portOffset: Int
+    var start: StartCommand
+    var portOffset: Int
     /// This binary, which the gateway runs too, and the nodes until they are upgraded.
-    public var program: String
+    var program: String
     /// Where all that happens is written down, absolute.
-    public var recording: Recording?
+    var recording: Recording?
     /// Where clients may come from beside this machine.
-    public var address = ListenAddress.loopback
+    var address = ListenAddress.loopback
     /// Whether everything ends when standard input closes.
-    public var diesWithParent = false
+    var diesWithParent = false
     /// Goes over what any file says.
-    public var replication: ReplicationDelay?
+    var replication: ReplicationDelay?
     /// A value of `global-endpoint`, which does so too.
-    public var routing: String?
+    var routing: String?
     /// Likewise.
-    public var time: TimeScale?
+    var time: TimeScale?
     /// Where gateway and nodes send spans.
-    public var traces: TraceSettings?
+    var traces: TraceSettings?
     /// The processes must be gone so soon after they were asked to stop.
-    public var graceMilliseconds: UInt64 = 5_000
-    public var readyMilliseconds: UInt64 = 60_000
+    var graceMilliseconds: UInt64 = 5_000
+    var readyMilliseconds: UInt64 = 60_000
 }
 
 /// Runs a cluster: starts its processes, watches them, breaks and heals them when asked, and ends
@@ -126,7 +126,7 @@ public struct SupervisorOptions: Sendable {
     private var stopWaiter: CheckedContinuation<Void, Never>?
     private static let eventsMax = 100
 
-    public init(
+    init(
         _ file: Topology,
         _ ports: ClusterPorts,
         _ options: SupervisorOptions,
@@ -170,7 +170,7 @@ public struct SupervisorOptions: Sendable {
     }
 
     /// Starts everything, serves until told to stop, ends everything; returns the exit status.
-    public func run() async -> Int32 {
+    func run() async -> Int32 {
         do throws(LoopError) {
             for number in Inheritance.stopSignals {
                 try self.loop.onSignal(number) { self.requestStop() }
@@ -180,7 +180,7 @@ public struct SupervisorOptions: Sendable {
             }
         } catch {
             Console().error(error.description)
-            return 1
+            return ExitCode.failed
         }
         do throws(ClusterError) {
             try await self.start()
@@ -190,7 +190,7 @@ public struct SupervisorOptions: Sendable {
                 Console().error(error.message, hint: error.hint)
             }
             await self.stop(phase: self.isStopping ? .stopped : .failed)
-            return 1
+            return ExitCode.failed
         }
         if !self.isStopping {
             await withCheckedContinuation { self.stopWaiter = $0 }
@@ -252,9 +252,7 @@ public struct SupervisorOptions: Sendable {
         await self.gateway.exited()
         insist.cancel()
         if isOrderly { self.starts.note(served) }
-        self.camera.add(
-            FilmEvent(at: self.camera.time(self.loop.now), .end, "the cluster was stopped")
-        )
+        self.camera.add(.end, "the cluster was stopped")
         self.server?.close()
         self.phase = phase
         self.saveState()

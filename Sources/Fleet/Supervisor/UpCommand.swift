@@ -287,7 +287,7 @@ public enum Detachment {
             // On a full disk it could not even say why.
             if output.isEmpty, !Files.write([0x0A], to: log) {
                 let path = directory.supervisorLog
-                throw ClusterError(FileError(operation: "write", path: path, code: errno))
+                throw ClusterError(FileError("write", path))
             }
             throw self.failure(output, log: directory.supervisorLog)
         }

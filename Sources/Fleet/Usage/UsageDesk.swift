@@ -103,21 +103,12 @@ final class UsageDesk {
         let at = TimeText.now
         let results = await self.http.gather(
             asked.map { self.question($0.node, withKeys) }
-                + [
-                    .init(
-                        "GET",
-                        "/_atoll/usage",
-                        port: self.gatewayPort,
-                        timeoutMilliseconds: 1_500
-                    )
-                ]
+                + [Self.request("/_atoll/usage", at: self.gatewayPort)]
         )
         var answers: [Int: JSONValue] = [:]
-        for (question, result) in zip(asked, results) {
-            guard case .success(let answer) = result, answer.status == 200,
-                question.node.startedAt == question.startedAt
-            else { continue }
-            answers[question.node.index] = answer.json
+        for (question, result) in zip(asked, results)
+        where question.node.startedAt == question.startedAt {
+            answers[question.node.index] = result.okJSON
         }
         let changed = await self.followCatalogs(nodes, answers, isAwaited: isAwaited)
 
@@ -141,7 +132,11 @@ final class UsageDesk {
     private func question(_ node: NodeProcess, _ withKeys: Bool) -> HTTPClient.Request {
         let mark = self.bookmarks[node.index].map { "&boot=\($0.boot)&through=\($0.through)" }
         let target = "/_atoll/usage?keys=\(withKeys ? 1 : 0)" + (mark ?? "")
-        return HTTPClient.Request("GET", target, port: node.port, timeoutMilliseconds: 1_500)
+        return Self.request(target, at: node.port)
+    }
+
+    private static func request(_ target: String, at port: UInt16) -> HTTPClient.Request {
+        HTTPClient.Request("GET", target, port: port, timeoutMilliseconds: 1_500)
     }
 
     private func take(_ answer: JSONValue?, of node: NodeProcess, into round: inout UsageRound) {
@@ -202,14 +197,11 @@ final class UsageDesk {
                 && (isAwaited || listing.restsUntil < self.loop.now)
         }.map { $0.node }
         let results = await self.http.gather(
-            asked.map {
-                .init("GET", "/_atoll/resources", port: $0.port, timeoutMilliseconds: 1_500)
-            }
+            asked.map { Self.request("/_atoll/resources", at: $0.port) }
         )
         var changed: Set<String> = []
         for (node, result) in zip(asked, results) {
-            guard case .success(let answer) = result, answer.status == 200, let json = answer.json
-            else { continue }
+            guard let json = result.okJSON else { continue }
             let resources = json.list("resources").compactMap {
                 CapacityResource($0, in: node.region)
             }

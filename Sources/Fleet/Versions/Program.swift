@@ -77,7 +77,7 @@ public struct Program: Equatable, Sendable {
         let answer = "\(path).\(getpid()).\(loop.now)"
         let output = open(answer, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
         guard output >= 0 else {
-            throw ClusterError(FileError(operation: "write", path: answer, code: errno))
+            throw ClusterError(FileError("write", answer))
         }
         defer {
             close(output)

@@ -198,14 +198,7 @@ import Views
         try self.check(program, beside: before)
         let names = nodes.map(\.name).joined(separator: ", ")
         var result: JSONValue = ["nodes": .array(nodes.map { .string($0.name) })]
-        let drains = nodes.map {
-            GatewayDrain(
-                node: $0.name,
-                port: self.fleet.ports.gateway,
-                http: self.fleet.http,
-                loop: self.fleet.loop
-            )
-        }
+        let drains = nodes.map { GatewayDrain(node: $0.name, fleet: self.fleet) }
         if nodes.count == 1, before.doubts.isEmpty {
             let isSpare = await self.fleet.copies.losses(without: [nodes[0].index]).isEmpty
             let isDrained = await drains[0].begin(forMilliseconds: Self.orderMilliseconds)

@@ -159,8 +159,7 @@ import Views
             do throws(ClusterError) {
                 try await self.sample.make()
             } catch {
-                let text = "the sample item could not be made: \(error.message)"
-                self.add(FilmEvent(at: self.time(self.loop.now), .table, text))
+                self.add(.table, "the sample item could not be made: \(error.message)")
             }
             self.viewers.send("sample", self.sample.json)
         }
@@ -187,6 +186,11 @@ import Views
     func add(_ event: FilmEvent) {
         self.film.add(event)
         self.viewers.send("event", event.json)
+    }
+
+    /// Adds what happens now.
+    func add(_ kind: FilmEvent.Kind, _ text: String) {
+        self.add(FilmEvent(at: self.time(self.loop.now), kind, text))
     }
 
     /// Adds what was heard of late; not what happened before the film began.

@@ -32,8 +32,6 @@ extension Supervisor {
                 states: cast.nodes.map { self.nodes[$0] }.map { node in
                     var state = NodeState(phase: node.condition.rawValue, report: nil)
                     state.take(node)
-                    state.isRefilled = !node.lacksCopies
-                    state.filling = node.filling
                     return state
                 },
                 outages: cast.regions.map { region in
@@ -79,7 +77,7 @@ extension Supervisor {
         } tell: { [unowned self] kind, text in
             // Under load items are stale again and again: that is for the film, not for the log.
             guard kind != .node else { return self.note(text, kind) }
-            self.camera.add(FilmEvent(at: self.camera.time(self.loop.now), kind, text))
+            self.camera.add(kind, text)
         }
     }
 

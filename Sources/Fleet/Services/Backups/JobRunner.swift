@@ -56,7 +56,7 @@ import HTTP
         }
         let output = open(path + ".log", O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0o644)
         guard output >= 0 else {
-            throw ClusterError(FileError(operation: "write", path: path + ".log", code: errno))
+            throw ClusterError(FileError("write", path + ".log"))
         }
         defer { close(output) }
         var command = ChildProcess.Command(program, ["job", path + ".json"], output: output)
