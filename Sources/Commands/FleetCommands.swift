@@ -25,23 +25,24 @@ public struct FleetCommands {
     }
 
     private func run(_ reader: DataReader) throws(ClusterError) -> Int32 {
-        switch self.command.spec.name {
-        case "up": return UpCommand(command: self.command, console: self.console).run(reader)
-        case "down": return try DownCommand.run(self.command, self.console)
+        let (command, console) = (self.command, self.console)
+        switch command.spec.name {
+        case "up": return try UpCommand(command: command, console: console).run(reader)
+        case "down": return try DownCommand.run(command, console)
         case "status":
             return try self.show("/v1/status") { json, style in
                 var view = StatusView(json, style)
-                view.hasPartitions = self.command.has("--partitions")
-                view.choice = self.command.choice
+                view.hasPartitions = command.has("--partitions")
+                view.choice = command.choice
                 return view.text
             }
-        case "cluster upgrade": return try UpgradeCommand.run(self.command, self.console)
+        case "cluster upgrade": return try UpgradeCommand.run(command, console)
         case "lag": return try self.lag()
         case "conflicts": return try self.conflicts()
         case "transactions":
             return try self.show("/v1/transactions") { TransactionView($0, $1).text }
         case "streams":
-            let table = self.command.positional(0).map { "?table=" + PercentCoding.encoded($0) }
+            let table = command.positional(0).map { "?table=" + PercentCoding.encoded($0) }
             return try self.show("/v1/streams" + (table ?? "")) { StreamTable($0, $1).text }
         case "stream roll": return try self.rollShards()
         case "partitions": return try self.partitions()
@@ -51,50 +52,34 @@ public struct FleetCommands {
         case "route on", "route off": return try self.switchRoute()
         case "capacity": return try self.capacity()
         case "partition split", "partition merge":
-            let client = try Self.client(self.command)
-            return try ReshapeCommand(command: self.command, console: self.console, client: client)
-                .run()
+            return try ReshapeCommand(command: command, console: console, client: self.client).run()
         case "alarms":
             return try self.show("/v1/alarms") {
-                AlarmsCommand.text($0, $1, choice: self.command.choice)
+                AlarmsCommand.text($0, $1, choice: command.choice)
             }
         case "alarm route":
-            let client = try Self.client(self.command)
-            return try AlarmsCommand(command: self.command, console: self.console, client: client)
+            return try AlarmsCommand(command: command, console: console, client: self.client)
                 .route()
         case "triggers":
-            let client = try Self.client(self.command)
-            return try TriggersCommand(
-                command: self.command,
-                console: self.console,
-                client: client
-            ).run()
+            return try TriggersCommand(command: command, console: console, client: self.client)
+                .run()
         case "trigger add", "trigger remove":
-            let cluster = try ClusterDirectory.running(named: self.command.value("--cluster"))
-            return try TriggerCommand(
-                command: self.command,
-                console: self.console,
-                cluster: cluster
-            ).run()
+            let cluster = try self.client.cluster
+            return try TriggerCommand(command: command, console: console, cluster: cluster).run()
         case "node add", "node remove", "node replace", "cluster plan", "cluster apply",
             "cluster wait":
-            let client = try Self.client(self.command)
-            return try ChangeCommand(command: self.command, console: self.console, client: client)
-                .run()
+            return try ChangeCommand(command: command, console: console, client: self.client).run()
         case "diff": return try self.diff()
         case "faults":
-            return try self.show("/v1/faults") { json, style in
-                FaultView(style, choice: self.command.choice).list(json)
-            }
+            return try self.show("/v1/faults") { FaultView($1, choice: command.choice).list($0) }
         case "heal": return try self.heal()
-        case "topology check", "topology show":
-            return TopologyCommand.run(self.command, self.console)
-        default: return try FaultCommand.run(self.command, self.console)
+        case "topology check", "topology show": return TopologyCommand.run(command, console)
+        default: return try FaultCommand.run(command, console)
         }
     }
 
-    static func client(_ command: ParsedCommand) throws(ClusterError) -> ControlClient {
-        ControlClient(cluster: try ClusterDirectory.running(named: command.value("--cluster")))
+    private var client: ControlClient {
+        get throws(ClusterError) { try ControlClient(for: self.command) }
     }
 
     private func show(
@@ -102,11 +87,7 @@ public struct FleetCommands {
         _ view: (JSONValue, TextStyle) -> String
     ) throws(ClusterError) -> Int32 {
         let json = try self.ask(target)
-        if self.command.has("--json") {
-            self.console.print(json)
-        } else {
-            self.console.print(view(json, self.console.style))
-        }
+        self.console.print(json, for: self.command, or: view(json, self.console.style))
         return ExitCode.done
     }
 
@@ -115,11 +96,7 @@ public struct FleetCommands {
         _ target: String,
         timeoutMilliseconds: Int = 60_000
     ) throws(ClusterError) -> JSONValue {
-        let answer = try Self.client(self.command).send(
-            "GET",
-            target,
-            timeoutMilliseconds: timeoutMilliseconds
-        )
+        let answer = try self.client.send("GET", target, timeoutMilliseconds: timeoutMilliseconds)
         guard answer.status == 200 else {
             if self.command.has("--json") { self.console.print(answer.json) }
             throw ControlClient.error(answer.json, answer.status)
@@ -183,12 +160,8 @@ public struct FleetCommands {
         var body: JSONValue = [:]
         body["table"] = self.command.positional(0).map { .string($0) }
         body["region"] = self.command.value("--region").map { .string($0) }
-        let json = try Self.client(self.command).ask("POST", "/v1/dax/flush", body)
-        if self.command.has("--json") {
-            self.console.print(json)
-        } else {
-            self.console.print(CacheView.flushed(json, self.console.style))
-        }
+        let json = try self.client.ask("POST", "/v1/dax/flush", body)
+        self.console.print(json, for: self.command, or: CacheView.flushed(json, self.console.style))
         return json.list("unconfirmed").isEmpty ? ExitCode.done : ExitCode.failed
     }
 
@@ -198,12 +171,9 @@ public struct FleetCommands {
             "on": .bool(self.command.spec.name == "route on"),
             "force": .bool(self.command.has("--force")),
         ]
-        let json = try Self.client(self.command).ask("POST", "/v1/route", body)
-        if self.command.has("--json") {
-            self.console.print(json)
-        } else {
-            self.console.print(RouteView(json: json, style: self.console.style).text)
-        }
+        let json = try self.client.ask("POST", "/v1/route", body)
+        let text = RouteView(json: json, style: self.console.style).text
+        self.console.print(json, for: self.command, or: text)
         return ExitCode.done
     }
 
@@ -218,16 +188,12 @@ public struct FleetCommands {
     private func rollShards() throws(ClusterError) -> Int32 {
         var body: JSONValue = ["table": .string(self.command.positionals[0])]
         if let region = self.command.value("--region") { body["region"] = .string(region) }
-        let json = try Self.client(self.command).ask("POST", "/v1/streams/roll", body)
-        guard !self.command.has("--json") else {
-            self.console.print(json)
-            return ExitCode.done
-        }
-        for region in json.list("rolled") {
+        let json = try self.client.ask("POST", "/v1/streams/roll", body)
+        let lines = json.list("rolled").map { region in
             let shards = Figures.count(region["shards"]?.int ?? 0, "shard")
-            let name = region["region"]?.string ?? "?"
-            self.console.print("\(name): \(shards) closed, as many opened\n")
+            return "\(region["region"]?.string ?? "?"): \(shards) closed, as many opened\n"
         }
+        self.console.print(json, for: self.command, or: lines.joined())
         return ExitCode.done
     }
 
@@ -248,18 +214,14 @@ public struct FleetCommands {
             "/v1/diff?" + parameters.joined(separator: "&"),
             timeoutMilliseconds: Int(wait) + 60_000
         )
-        if self.command.has("--json") {
-            self.console.print(json)
-        } else {
-            let among = self.command.value("--among").map { " --among \($0)" } ?? ""
-            let view = ComparisonView(
-                json: json,
-                style: self.console.style,
-                asked: (self.command.positional(0).map { " \($0)" } ?? "") + among,
-                choice: self.command.choice
-            )
-            self.console.print(view.text)
-        }
+        let among = self.command.value("--among").map { " --among \($0)" } ?? ""
+        let view = ComparisonView(
+            json: json,
+            style: self.console.style,
+            asked: (self.command.positional(0).map { " \($0)" } ?? "") + among,
+            choice: self.command.choice
+        )
+        self.console.print(json, for: self.command, or: view.text)
         switch json["result"]?.string {
         case "equal": return ExitCode.done
         case "different": return ExitCode.failed
@@ -276,7 +238,7 @@ public struct FleetCommands {
             )
         }
         let body: JSONValue = id.map { ["id": .string($0)] } ?? [:]
-        let client = try Self.client(self.command)
+        let client = try self.client
         let answer = try client.send("POST", "/v1/heal", body, timeoutMilliseconds: 180_000)
         guard answer.json["healed"] != nil else {
             throw ControlClient.error(answer.json, answer.status)

@@ -13,7 +13,7 @@ enum DaxNodeCommand {
             """
     )
 
-    static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError) -> Int32 {
+    static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         guard let place = Int(try command.required("--place")) else {
             throw UsageError("--place takes a number", hint: "For example: --place 0")
         }
@@ -25,11 +25,10 @@ enum DaxNodeCommand {
             )
             return ExitCode.done
         } catch {
-            console.error(
+            throw ClusterError(
                 error.message,
                 hint: "A topology with dax: {nodes: 3} has \"atoll up\" do this."
             )
-            return ExitCode.failed
         }
     }
 }

@@ -32,7 +32,7 @@ enum GatewayCommand {
             """
     )
 
-    static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError) -> Int32 {
+    static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         let files = Source(
             topology: try command.required("--topology"),
             charter: command.value("--charter"),
@@ -40,38 +40,34 @@ enum GatewayCommand {
             routing: command.value("--global-endpoint")
         )
         let traces = try command.traces()
-        do throws(ClusterError) {
-            let (topology, first) = try files.read()
-            var configuration = first
-            configuration.traces = traces
-            configuration.hosts = topology.hosts(portOffset: files.portOffset)
-            configuration.isClosedInside = topology.security.inside == .closed
-            if topology.security.tls != .off {
-                configuration.certificates = command.value("--certificates") ?? "tls"
-            }
-            configuration.reload = { () throws(GatewayError) in
-                do throws(ClusterError) {
-                    return try files.read().configuration
-                } catch {
-                    throw .malformed(error.message)
-                }
-            }
-            let history = command.value("--record").map { folder in
-                HistorySettings(
-                    file: Recording(folder).clients,
-                    recording: command.value("--recording"),
-                    topology: topology.name,
-                    regions: topology.regions.map(\.name)
-                )
-            }
-            if let address = command.value("--listen").flatMap({ ListenAddress($0) }) {
-                configuration.address = address
-            }
-            return self.serve(configuration, history, topology.security, command, console)
-        } catch {
-            console.error(error.message, hint: error.hint)
-            return ExitCode.failed
+        let (topology, first) = try files.read()
+        var configuration = first
+        configuration.traces = traces
+        configuration.hosts = topology.hosts(portOffset: files.portOffset)
+        configuration.isClosedInside = topology.security.inside == .closed
+        if topology.security.tls != .off {
+            configuration.certificates = command.value("--certificates") ?? "tls"
         }
+        configuration.reload = { () throws(GatewayError) in
+            do throws(ClusterError) {
+                return try files.read().configuration
+            } catch {
+                throw .malformed(error.message)
+            }
+        }
+        let history = command.value("--record").map { folder in
+            HistorySettings(
+                file: Recording(folder).clients,
+                recording: command.value("--recording"),
+                topology: topology.name,
+                regions: topology.regions.map(\.name)
+            )
+        }
+        if let address = command.value("--listen").flatMap({ ListenAddress($0) }) {
+            configuration.address = address
+        }
+        try self.serve(configuration, history, topology.security, command)
+        return ExitCode.done
     }
 
     /// The files that say whom the gateway serves.
@@ -112,9 +108,8 @@ enum GatewayCommand {
         _ configuration: GatewayConfiguration,
         _ history: HistorySettings?,
         _ security: SecuritySettings,
-        _ command: ParsedCommand,
-        _ console: Console
-    ) -> Int32 {
+        _ command: ParsedCommand
+    ) throws(ClusterError) {
         do throws(GatewayError) {
             var configuration = configuration
             if let faults = command.value("--endpoints") { try configuration.setFaults(faults) }
@@ -138,10 +133,8 @@ enum GatewayCommand {
                 },
                 diesWithParent: command.has("--die-with-parent")
             )
-            return ExitCode.done
         } catch {
-            console.error(error.message, hint: "Other ports: --port-offset 1000")
-            return ExitCode.failed
+            throw ClusterError(error.message, hint: "Other ports: --port-offset 1000")
         }
     }
 

@@ -7,6 +7,11 @@ public struct ControlClient: Sendable {
 
     public init(cluster: ClusterState) { self.cluster = cluster }
 
+    /// For the cluster that a command means.
+    public init(for command: ParsedCommand) throws(ClusterError) {
+        self.cluster = try ClusterDirectory.running(named: command.value("--cluster"))
+    }
+
     /// - Throws: ``ClusterError`` with what the supervisor said, or why it said nothing.
     public func ask(
         _ method: String,

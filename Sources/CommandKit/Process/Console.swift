@@ -46,6 +46,15 @@ public struct Console: Sendable {
 
     public func print(_ json: JSONValue) { self.print(json.pretty() + "\n") }
 
+    /// JSON where the command says `--json`, else the text for people.
+    public func print(
+        _ json: JSONValue,
+        for command: ParsedCommand,
+        or text: @autoclosure () -> String
+    ) {
+        self.print(command.has("--json") ? json.pretty() + "\n" : text())
+    }
+
     /// `atoll: message`, then what to do next.
     public func error(_ message: String, hint: String = "") {
         var text = self.errorStyle.red("atoll: ") + message + "\n"

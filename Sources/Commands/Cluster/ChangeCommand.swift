@@ -5,7 +5,7 @@ import Glibc
 import HTTP
 import Topology
 
-/// `atoll node add`, `node remove`, `node replace`, `plan`, `apply` and `wait`.
+/// `atoll node add`, `node remove`, `node replace`, `cluster plan`, `apply` and `wait`.
 ///
 /// The supervisor carries a change out; these only ask for it and look on, so ending them ends
 /// nothing.
@@ -64,7 +64,7 @@ struct ChangeCommand {
     }
 
     private func show(_ text: String, _ json: JSONValue) {
-        if self.isForPeople { self.console.print(text) } else { self.console.print(json) }
+        self.console.print(json, for: self.command, or: text)
     }
 
     /// What follows from a plan that was not begun.

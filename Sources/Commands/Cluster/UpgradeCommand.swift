@@ -20,17 +20,12 @@ struct UpgradeCommand {
                 hint: "For example: atoll cluster upgrade --binary .build/release/atoll"
             )
         }
-        var upgrade = UpgradeCommand(command, console, try FleetCommands.client(command))
+        let client = try ControlClient(for: command)
+        var upgrade = UpgradeCommand(command: command, console: console, client: client)
         var failure: ClusterError?
         do throws(ClusterError) { try upgrade.run(file) } catch { failure = error }
         upgrade.end(failure)
         return failure == nil ? ExitCode.done : ExitCode.failed
-    }
-
-    private init(_ command: ParsedCommand, _ console: Console, _ client: ControlClient) {
-        self.command = command
-        self.console = console
-        self.client = client
     }
 
     private mutating func run(_ file: String) throws(ClusterError) {

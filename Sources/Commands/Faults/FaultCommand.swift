@@ -7,7 +7,7 @@ import Topology
 public enum FaultCommand {
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
         let request = try self.request(command)
-        let client = try FleetCommands.client(command)
+        let client = try ControlClient(for: command)
         let answer = try client.send("POST", "/v1/faults", request, timeoutMilliseconds: 120_000)
         let view = FaultView(console.style, choice: command.choice)
         guard answer.status == 200 else {

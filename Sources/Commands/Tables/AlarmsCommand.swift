@@ -19,11 +19,8 @@ struct AlarmsCommand {
         var body: JSONValue = ["action": .string(action)]
         body["address"] = address.map { .string($0) }
         let json = try self.client.ask("POST", "/v1/alarms/route", body)
-        if self.command.has("--json") {
-            self.console.print(json)
-        } else {
-            self.console.print("messages for \(action) go to \(address ?? "nobody")\n")
-        }
+        let text = "messages for \(action) go to \(address ?? "nobody")\n"
+        self.console.print(json, for: self.command, or: text)
         return ExitCode.done
     }
 

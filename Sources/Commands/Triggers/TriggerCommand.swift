@@ -29,9 +29,8 @@ struct TriggerCommand {
     private func add() throws(ClusterError) {
         let table = self.command.positionals[0]
         let region = try self.region(self.command.value("--region"))
-        let settings = try TriggerSettingWords(self.command).json
+        var request = try TriggerSettingWords(self.command).json
         let function = try self.function()
-        var request = settings
         request["EventSourceArn"] = .string(try self.stream(of: table, in: region))
         request["FunctionName"] = .string(function)
         if let file = self.command.value("--on-failure") {

@@ -131,9 +131,9 @@ struct TriggerView {
         let time = TimeText.moment(call["atNs"]?.uint64 ?? 0)
         let changes = Figures.count(call["changes"]?.int ?? 0, "change")
         let took = Figures.duration(call["tookNs"]?.uint64 ?? 0)
-        let where_ = "\(call["region"]?.string ?? "") \(call["table"]?.string ?? "")"
+        let place = "\(call["region"]?.string ?? "") \(call["table"]?.string ?? "")"
         let function = KeyText.line(call["function"]?.string ?? "")
-        let what = "\(time)  \(where_) → \(function): \(changes) in \(took)"
+        let what = "\(time)  \(place) → \(function): \(changes) in \(took)"
         guard let error = call["error"]?.string else { return what + "\n" }
         return what + self.style.yellow(", failed") + ": \(Self.line(error))\n"
     }

@@ -13,14 +13,8 @@ struct TriggersCommand {
         let view = TriggerView(style: self.console.style)
         let json = try self.client.ask("GET", "/v1/triggers")
         guard self.command.has("--follow") else {
-            if self.command.has("--json") {
-                self.console.print(json)
-            } else {
-                let functions = FunctionFolder(
-                    ClusterDirectory(path: self.client.cluster.directory)
-                )
-                self.console.print(view.list(json, logs: functions.log))
-            }
+            let functions = FunctionFolder(ClusterDirectory(path: self.client.cluster.directory))
+            self.console.print(json, for: self.command, or: view.list(json, logs: functions.log))
             return ExitCode.done
         }
         var known = Set(json.list("calls").map { $0.serialized() })

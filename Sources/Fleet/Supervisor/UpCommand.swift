@@ -15,89 +15,82 @@ public struct UpCommand {
         self.console = console
     }
 
-    public func run(_ reader: DataReader) -> Int32 {
+    public func run(_ reader: DataReader) throws(ClusterError) -> Int32 {
+        let file = try self.file()
+        try self.checkCanRun(file)
+        let time = try self.timeScale()
+        let topology = try self.routed(self.delayed(file)).scaled(by: time)
+        let (offset, traces) = (try self.portOffset(), try self.traces())
+        _ = try ClusterPorts.checked(topology, offset: offset)
+        let name = self.command.value("--cluster") ?? topology.name
+        try Self.check(clusterName: name)
+        let directory = ClusterDirectory(cluster: name)
+        let start = StartCommand(self.command)
+        let beside = { start.beside(name, topology, offset: offset) }
+        let lock = try DirectoryLock.take(directory, beside: beside)
+        defer { lock.release() }
+        try self.checkNothingRuns(in: directory, start, beside: beside)
+        self.warnOfLosses(in: directory, topology, start)
+        do throws(FileError) {
+            try Replacement(in: directory).finish()
+        } catch {
+            throw ClusterError(error)
+        }
+        // Before --fresh deletes anything.
+        let recording = self.command.value("--record").map { Recording(Files.absolute($0)) }
+        try recording?.checkIsFree()
+        let admission = try Admission(
+            topology,
+            cluster: name,
+            in: directory,
+            isFresh: self.command.has("--fresh"),
+            renewed: self.command.values("--fresh-region"),
+            reader
+        )
+        if recording != nil,
+            let region = admission.charter.regions.first(where: { $0.standing == .leaving })
+        {
+            throw ClusterError(
+                "\(region.name) cannot leave while a history is recorded: its first line names "
+                    + "the regions",
+                hint: "Start once without: \(start.line(without: ["--record"]))"
+            )
+        }
+        let options = SupervisorOptions(
+            cluster: name,
+            admission: admission,
+            lock: lock,
+            start: start,
+            portOffset: offset,
+            program: Self.program,
+            recording: recording,
+            address: try self.address(),
+            diesWithParent: self.command.has("--die-with-parent"),
+            replication: self.command.has("--replication") ? topology.replication : nil,
+            routing: self.command.value("--global-endpoint"),
+            time: time,
+            traces: traces
+        )
+        let ports = try ClusterPorts.checked(
+            topology.numbered(by: admission.charter),
+            offset: offset
+        )
+        if self.command.has("--detach") { return try Detachment.run(options, self.console) }
+        return try self.supervise(topology, ports, options)
+    }
+
+    private func file() throws(ClusterError) -> Topology {
         do throws(TopologyError) {
-            let topology = try Topology.load(
+            return try Topology.load(
                 nameOrPath: self.command.positional(0) ?? StartCommand.defaultTopology
             )
-            return self.run(topology, reader)
         } catch {
-            self.console.error(
+            throw ClusterError(
                 "this topology cannot be started"
                     + error.faults.map { "\n  \($0.description)" }.joined(),
                 hint: "Check a file: atoll topology check FILE; names are those of topologies in "
                     + "$ATOLL_HOME, which scripts/atoll sets, or here."
             )
-            return ExitCode.failed
-        }
-    }
-
-    private func run(_ topology: Topology, _ reader: DataReader) -> Int32 {
-        do throws(ClusterError) {
-            try self.checkCanRun(topology)
-            let time = try self.timeScale()
-            let topology = try self.routed(self.delayed(topology)).scaled(by: time)
-            let (offset, traces) = (try self.portOffset(), try self.traces())
-            _ = try ClusterPorts.checked(topology, offset: offset)
-            let name = try self.clusterName(topology)
-            let directory = ClusterDirectory(cluster: name)
-            let start = StartCommand(self.command)
-            let beside = { start.beside(name, topology, offset: offset) }
-            let lock = try DirectoryLock.take(directory, beside: beside)
-            defer { lock.release() }
-            try self.checkNothingRuns(in: directory, start, beside: beside)
-            self.warnOfLosses(in: directory, topology, start)
-            do throws(FileError) {
-                try Replacement(in: directory).finish()
-            } catch {
-                throw ClusterError(error)
-            }
-            // Before --fresh deletes anything.
-            let recording = self.command.value("--record").map { Recording(Files.absolute($0)) }
-            try recording?.checkIsFree()
-            let admission = try Admission(
-                topology,
-                cluster: name,
-                in: directory,
-                isFresh: self.command.has("--fresh"),
-                renewed: self.command.values("--fresh-region"),
-                reader
-            )
-            if recording != nil,
-                let region = admission.charter.regions.first(where: { $0.standing == .leaving })
-            {
-                throw ClusterError(
-                    "\(region.name) cannot leave while a history is recorded: its first line names "
-                        + "the regions",
-                    hint: "Start once without: \(start.line(without: ["--record"]))"
-                )
-            }
-            let options = SupervisorOptions(
-                cluster: name,
-                admission: admission,
-                lock: lock,
-                start: start,
-                portOffset: offset,
-                program: Self.program,
-                recording: recording,
-                address: try self.address(),
-                diesWithParent: self.command.has("--die-with-parent"),
-                replication: self.command.has("--replication") ? topology.replication : nil,
-                routing: self.command.value("--global-endpoint"),
-                time: time,
-                traces: traces
-            )
-            let ports = try ClusterPorts.checked(
-                topology.numbered(by: admission.charter),
-                offset: offset
-            )
-            if self.command.has("--detach") {
-                return try Detachment.run(options, self.console)
-            }
-            return try self.supervise(topology, ports, options)
-        } catch {
-            self.console.error(error.message, hint: error.hint)
-            return ExitCode.failed
         }
     }
 
@@ -230,12 +223,6 @@ public struct UpCommand {
             )
         }
         return address
-    }
-
-    private func clusterName(_ topology: Topology) throws(ClusterError) -> String {
-        let name = self.command.value("--cluster") ?? topology.name
-        try Self.check(clusterName: name)
-        return name
     }
 
     /// Refuses what cannot be the name of a cluster and its directory.
