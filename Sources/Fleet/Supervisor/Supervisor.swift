@@ -1,10 +1,10 @@
 public import CommandKit
-public import EventLoop
+import EventLoop
 import Glibc
 import HTTP
-public import Primitives
-public import Topology
-public import Tracing
+import Primitives
+import Topology
+import Tracing
 import Views
 
 /// What `atoll up` was asked for.
