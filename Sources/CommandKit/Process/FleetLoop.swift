@@ -21,7 +21,19 @@ import Glibc
     }
 
     /// Runs a loop on this thread until `body` has returned; one at a time per process.
-    public static func run<Result: Sendable>(
+    public static func run<Value: Sendable>(
+        _ body: @escaping @FleetLoop (EventLoop) async throws(ClusterError) -> Value
+    ) throws(ClusterError) -> Value {
+        try self.turn { loop -> Result<Value, ClusterError> in
+            do throws(ClusterError) {
+                return .success(try await body(loop))
+            } catch {
+                return .failure(error)
+            }
+        }.get()
+    }
+
+    private static func turn<Result: Sendable>(
         _ body: @escaping @FleetLoop (EventLoop) async -> Result
     ) throws(ClusterError) -> Result {
         let executor = FleetLoop.shared.executor

@@ -130,7 +130,9 @@ struct ChangeCommand {
     // MARK: Looking on
 
     private func follow(_ change: JSONValue, of plan: JSONValue) throws(ClusterError) -> Int32 {
-        let end = try FleetLoop.run { loop in await self.end(of: change, loop) }.get()
+        let end = try FleetLoop.run { loop throws(ClusterError) in
+            try await self.end(of: change, loop)
+        }
         var json = plan
         json["change"] = end
         self.show(ChangeView(json: end, style: self.console.style).result, json)
@@ -147,9 +149,9 @@ struct ChangeCommand {
         }
     }
 
-    @FleetLoop private func end(of first: JSONValue, _ loop: EventLoop) async -> Result<
-        JSONValue, ClusterError
-    > {
+    @FleetLoop private func end(of first: JSONValue, _ loop: EventLoop) async throws(ClusterError)
+        -> JSONValue
+    {
         let isTerminal = isatty(STDOUT_FILENO) == 1
         let erase = isTerminal ? "\r\u{1B}[K" : ""
         var (change, told, toldAt) = (first, Set<String>(), loop.now)
@@ -173,9 +175,9 @@ struct ChangeCommand {
             } catch {
                 let hint =
                     "The change goes on when the cluster does; follow it then: atoll cluster wait"
-                return .failure(ClusterError(error.message, hint: hint + self.command.choice))
+                throw ClusterError(error.message, hint: hint + self.command.choice)
             }
         }
-        return .success(change)
+        return change
     }
 }

@@ -30,13 +30,9 @@ struct UpgradeCommand {
 
     private mutating func run(_ file: String) throws(ClusterError) {
         let shelf = ProgramShelf(ClusterDirectory(path: self.client.cluster.directory))
-        let program = try FleetLoop.run { loop -> Result<Program, ClusterError> in
-            do throws(ClusterError) {
-                return .success(try await shelf.add(file, on: loop))
-            } catch {
-                return .failure(error)
-            }
-        }.get()
+        let program = try FleetLoop.run { loop throws(ClusterError) in
+            try await shelf.add(file, on: loop)
+        }
         self.report["program"] = program.json
         var wish: JSONValue = ["build": .string(program.build)]
         if let only = self.command.value("--only") { wish["only"] = .string(only) }

@@ -21,22 +21,17 @@ struct RefillView {
     /// - Throws: when the supervisor does not answer.
     func follow(_ fault: JSONValue) throws(ClusterError) -> JSONValue {
         let names = fault.list("measurements").compactMap { $0["what"]?.string }
-        return try FleetLoop.run { loop in await self.follow(names, loop) }.get()
+        return try FleetLoop.run { loop throws(ClusterError) in try await self.follow(names, loop) }
     }
 
     @FleetLoop private func follow(
         _ names: [String],
         _ loop: EventLoop
-    ) async -> Result<JSONValue, ClusterError> {
+    ) async throws(ClusterError) -> JSONValue {
         let start = loop.now
         var progress = RefillProgress(of: names, now: start)
         while true {
-            let json: JSONValue
-            do throws(ClusterError) {
-                json = try self.client.ask("GET", "/v1/copies")
-            } catch {
-                return .failure(error)
-            }
+            let json = try self.client.ask("GET", "/v1/copies")
             let now = loop.now
             let elapsed = now - start
             switch progress.take(json, now: now) {
@@ -45,13 +40,13 @@ struct RefillView {
                     "refilled \(progress.total), in \(Figures.duration(elapsed)) "
                         + self.console.style.green("✓")
                 )
-                return .success(Self.json(progress.nodes, isWhole: true, elapsed))
+                return Self.json(progress.nodes, isWhole: true, elapsed)
             case .stuck(let obstacles):
                 self.show(
                     self.console.style.red("not refilled: ") + progress.text
                         + obstacles.map { "\n  " + $0 }.joined()
                 )
-                return .success(Self.json(progress.nodes, isWhole: false, elapsed))
+                return Self.json(progress.nodes, isWhole: false, elapsed)
             case .underWay: self.show("refilling: " + progress.text, isLast: false)
             }
             await loop.sleep(milliseconds: Self.intervalMilliseconds)

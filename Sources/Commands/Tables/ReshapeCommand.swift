@@ -18,13 +18,9 @@ struct ReshapeCommand {
         let begun = try self.begin()
         let region = begun["region"]?.string ?? ""
         let heirs = begun["succession"]?.list("heirs") ?? []
-        let table = try FleetLoop.run { loop -> Result<JSONValue, ClusterError> in
-            do throws(ClusterError) {
-                return .success(try await self.follow(.array(heirs), in: region, loop))
-            } catch {
-                return .failure(error)
-            }
-        }.get()
+        let table = try FleetLoop.run { loop throws(ClusterError) in
+            try await self.follow(.array(heirs), in: region, loop)
+        }
         let done = table.list("history").first { $0.list("heirs") == heirs } ?? .null
         let partitions = table.list("partitions")
         let made = partitions.filter { heirs.contains($0["id"] ?? .null) }
