@@ -10,13 +10,13 @@ public import Topology
 /// machine. Proved by comparing each node's wall clock with the machine's, over the monotonic clock
 /// that all processes of a machine share: once for the offset, and again half a second later for
 /// the drift.
-public struct ClockFault: Fault {
-    public static let kind = "clock"
-    public let title: String
+struct ClockFault: Fault {
+    static let kind = "clock"
+    let title: String
     private let nodes: [Int]
     private let effect: ClockSettings
 
-    public init(_ arguments: FaultArguments) throws(FaultError) {
+    init(_ arguments: FaultArguments) throws(FaultError) {
         self.nodes = try arguments.nodes("target")
         let offset = try arguments.signed("offsetNs")
         let drift = try arguments.signed("driftPpm")
@@ -36,13 +36,13 @@ public struct ClockFault: Fault {
         self.title = "clock \(try arguments.text("target")) \(parts.joined(separator: ", "))"
     }
 
-    public func enter(_ id: Int, into plan: inout FaultPlan) {
+    func enter(_ id: Int, into plan: inout FaultPlan) {
         var clocks: [Int: ClockSettings] = [:]
         for node in self.nodes { clocks[node] = self.effect }
         plan.add(fault: id, clocks: clocks)
     }
 
-    public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         let alive = self.nodes.filter { fleet.nodes[$0].answers }
         let before = await fleet.clocks(of: alive)
         self.enter(id, into: &fleet.plan)
@@ -55,7 +55,7 @@ public struct ClockFault: Fault {
         }
     }
 
-    public func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         let alive = self.nodes.filter { fleet.nodes[$0].answers }
         let before = await fleet.clocks(of: alive)
         fleet.plan.remove(fault: id)

@@ -6,13 +6,13 @@ import Topology
 /// Takes the address out of a region's DNS record, as happened to us-east-1 in October 2025.
 ///
 /// Nodes, links and open connections are well: only whoever looks the name up is lost.
-public struct EmptyDNSFault: Fault {
-    public static let kind = "empty-dns"
-    public let title: String
+struct EmptyDNSFault: Fault {
+    static let kind = "empty-dns"
+    let title: String
     private let region: Int
     private let name: RouteName
 
-    public init(_ arguments: FaultArguments) throws(FaultError) {
+    init(_ arguments: FaultArguments) throws(FaultError) {
         self.region = try arguments.region("region")
         self.name = .regional(try arguments.text("region"))
         self.title = "empty-dns \(try arguments.text("region"))"
@@ -21,7 +21,7 @@ public struct EmptyDNSFault: Fault {
         }
     }
 
-    public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         var effect = EndpointEffect.none
         effect.hasEmptyRecord = true
         return try await self.settle(id, in: fleet) {
@@ -29,7 +29,7 @@ public struct EmptyDNSFault: Fault {
         }
     }
 
-    public func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         try await self.settle(id, in: fleet) { $0.remove(fault: id) }
     }
 

@@ -4,13 +4,13 @@ import Primitives
 import Topology
 
 /// Makes a region's endpoint fail its clients while the nodes behind it are well.
-public struct EndpointFault: Fault {
-    public static let kind = "endpoint"
-    public let title: String
+struct EndpointFault: Fault {
+    static let kind = "endpoint"
+    let title: String
     private let region: Int
     private let effect: EndpointEffect
 
-    public init(_ arguments: FaultArguments) throws(FaultError) {
+    init(_ arguments: FaultArguments) throws(FaultError) {
         self.region = try arguments.region("region")
         let outage = try Outage(arguments, among: OutageShape.ofEndpoints)
         var title = "endpoint \(try arguments.text("region")) \(outage.text)"
@@ -24,7 +24,7 @@ public struct EndpointFault: Fault {
         self.title = title
     }
 
-    public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         guard self.effect.partial.isEmpty else {
             let nodes = fleet.members.filter { $0.answers && $0.node.region.rank == self.region }
             let tables = self.effect.partial.compactMap(\.table)
@@ -38,7 +38,7 @@ public struct EndpointFault: Fault {
         return try await fleet.settleEndpoint(self.region, before, besides: id)
     }
 
-    public func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         guard self.effect.partial.isEmpty else {
             return try await PartialErrors.settle(self.region, in: fleet) { $0.remove(fault: id) }
         }

@@ -1,16 +1,16 @@
 /// Stops processes with SIGSTOP: they keep their connections and answer nothing, as in a long
 /// collection of garbage or a frozen virtual machine.
-public struct FreezeFault: Fault {
-    public static let kind = "freeze"
-    public let title: String
+struct FreezeFault: Fault {
+    static let kind = "freeze"
+    let title: String
     private let nodes: [Int]
 
-    public init(_ arguments: FaultArguments) throws(FaultError) {
+    init(_ arguments: FaultArguments) throws(FaultError) {
         self.nodes = try arguments.nodes("target")
         self.title = "freeze \(try arguments.text("target"))"
     }
 
-    public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         try fleet.hosts?.checkAgents(of: self.nodes)
         // What a fault killed runs again once that heals, and is frozen then.
         let isThere = self.nodes.contains {
@@ -25,7 +25,7 @@ public struct FreezeFault: Fault {
         return try await fleet.inject(id, .stopped, self.nodes)
     }
 
-    public func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         try await fleet.healProcesses(id, self.nodes, startsDead: false)
     }
 }

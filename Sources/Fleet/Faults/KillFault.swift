@@ -3,20 +3,20 @@ import HTTP
 
 /// Kills processes with SIGKILL; healing starts them again with the data that they left, with
 /// `wipe` without any.
-public struct KillFault: Fault {
-    public static let kind = "kill"
-    public let title: String
-    public var wipes: Bool { self.wipe != nil }
+struct KillFault: Fault {
+    static let kind = "kill"
+    let title: String
+    var wipes: Bool { self.wipe != nil }
     private let nodes: [Int]
     private let wipe: DiskWipe?
 
-    public init(_ arguments: FaultArguments) throws(FaultError) {
+    init(_ arguments: FaultArguments) throws(FaultError) {
         self.nodes = try arguments.nodes("target")
         self.wipe = try DiskWipe(self.nodes, arguments)
         self.title = "kill \(try arguments.text("target"))" + (self.wipe == nil ? "" : " wiped")
     }
 
-    public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         try fleet.hosts?.checkAgents(of: self.nodes)
         guard self.nodes.contains(where: { fleet.nodes[$0].pid != nil }) else {
             throw FaultError(
@@ -30,7 +30,7 @@ public struct KillFault: Fault {
         return measurements + DiskWipe.measurements(losses)
     }
 
-    public func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         try await fleet.healProcesses(id, self.nodes, startsDead: true)
     }
 }

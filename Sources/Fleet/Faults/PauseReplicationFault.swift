@@ -5,14 +5,14 @@ import Topology
 
 /// Stops the replicators between regions; what is written meanwhile queues and is sent after
 /// healing.
-public struct PauseReplicationFault: Fault {
-    public static let kind = "pause-replication"
-    public let title: String
+struct PauseReplicationFault: Fault {
+    static let kind = "pause-replication"
+    let title: String
     private let pairs: Set<RegionPair>
     /// None means all.
     private let tables: [String]
 
-    public init(_ arguments: FaultArguments) throws(FaultError) {
+    init(_ arguments: FaultArguments) throws(FaultError) {
         let a = try arguments.region("a")
         let hasOther = arguments.json["b"]?.string != nil
         let others =
@@ -36,11 +36,11 @@ public struct PauseReplicationFault: Fault {
         self.title = "pause-replication \(name) \(arrow) \(other)\(only)"
     }
 
-    public func enter(_ id: Int, into plan: inout FaultPlan) {
+    func enter(_ id: Int, into plan: inout FaultPlan) {
         plan.add(fault: id, pausing: self.pairs, of: self.tables)
     }
 
-    public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         let nodes = fleet.sources(of: self.pairs)
         try await NamedTables.check(self.tables, areGlobal: true, at: nodes, in: fleet)
         let before = await fleet.pausedReplication(of: nodes)
@@ -55,7 +55,7 @@ public struct PauseReplicationFault: Fault {
         }
     }
 
-    public func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         let nodes = fleet.sources(of: self.pairs)
         let before = await fleet.pausedReplication(of: nodes)
         fleet.plan.remove(fault: id)

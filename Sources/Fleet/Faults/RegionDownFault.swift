@@ -6,9 +6,9 @@ import Topology
 /// Takes a whole region down: processes, network, replication and endpoint, as the shape says.
 ///
 /// All of it is in force at the same instant and heals as one; each part is proved by itself.
-public struct RegionDownFault: Fault {
-    public static let kind = "region-down"
-    public let title: String
+struct RegionDownFault: Fault {
+    static let kind = "region-down"
+    let title: String
     private let region: Int
     private let name: String
     private let nodes: [Int]
@@ -19,7 +19,7 @@ public struct RegionDownFault: Fault {
     /// Of replication, likewise.
     private var paused: Set<RegionPair> = []
 
-    public init(_ arguments: FaultArguments) throws(FaultError) {
+    init(_ arguments: FaultArguments) throws(FaultError) {
         let region = try arguments.region("region")
         self.region = region
         self.name = arguments.topology.regions[region].name
@@ -51,12 +51,12 @@ public struct RegionDownFault: Fault {
         }
     }
 
-    public func enter(_ id: Int, into plan: inout FaultPlan) {
+    func enter(_ id: Int, into plan: inout FaultPlan) {
         if !self.links.isEmpty { plan.links.add(fault: id, self.links) }
         if !self.paused.isEmpty { plan.add(fault: id, pausing: self.paused) }
     }
 
-    public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         if self.process != nil { try fleet.hosts?.checkAgents(of: self.nodes) }
         let before = await self.look(at: fleet)
         fleet.plan.add(fault: id, endpoint: self.region, self.outage.endpoint)
@@ -74,7 +74,7 @@ public struct RegionDownFault: Fault {
         return try await self.measure(id, fleet, before).proven()
     }
 
-    public func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         let before = await self.look(at: fleet)
         fleet.plan.remove(fault: id)
         var problems: [String] = []

@@ -6,12 +6,12 @@ import Topology
 /// Delay is proved by round trips, loss and bandwidth by bursts: so many small frames that a loss
 /// shows two dozen times, if it is not rarer than one in 300; so many large ones as the limit takes
 /// a third of a second for.
-public struct SlowFault: Fault {
-    public static let kind = "slow"
-    public let title: String
+struct SlowFault: Fault {
+    static let kind = "slow"
+    let title: String
     private let links: [DirectedLink: LinkSettings]
 
-    public init(_ arguments: FaultArguments) throws(FaultError) {
+    init(_ arguments: FaultArguments) throws(FaultError) {
         let loss = try arguments.count("lossPpm")
         guard loss <= UInt64(TopologyLimits.lossPerMillionMax) else {
             throw FaultError(
@@ -47,15 +47,15 @@ public struct SlowFault: Fault {
         self.title = "slow \(try arguments.sidesText()) \(parts.joined(separator: ", "))"
     }
 
-    public func enter(_ id: Int, into plan: inout FaultPlan) {
+    func enter(_ id: Int, into plan: inout FaultPlan) {
         plan.links.add(fault: id, self.links)
     }
 
-    public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         try await fleet.inject(id, links: self.links)
     }
 
-    public func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
         try await fleet.heal(id, links: Array(self.links.keys))
     }
 }
