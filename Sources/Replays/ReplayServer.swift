@@ -10,19 +10,17 @@ enum ReplayServer {
     static func serve(_ film: [UInt8], _ console: Console) throws(ClusterError) {
         let stop = StopSignals()
         defer { stop.release() }
-        let result = try FleetLoop.run { loop -> Result<Void, ClusterError> in
+        try FleetLoop.run { loop throws(ClusterError) in
             do throws(LoopError) {
                 let nonce = PageGuard().token
                 let server = try HTTPServer(loop, port: 0) { self.answer($0, film, nonce: nonce) }
                 console.print("watch  http://127.0.0.1:\(server.port)\n")
                 while !stop.haveCome { await loop.sleep(milliseconds: 100) }
                 server.close()
-                return .success(())
             } catch {
-                return .failure(ClusterError(error.description, hint: "See ulimit -n."))
+                throw ClusterError(error.description, hint: "See ulimit -n.")
             }
         }
-        try result.get()
     }
 
     private static func answer(

@@ -21,13 +21,9 @@ public enum TablesCommand {
         if let standstill = cluster.standstill { throw standstill }
         let files = try self.read(command, cluster.regions.map(\.name))
         let tables = files.flatMap(\.tables)
-        let outcomes = try FleetLoop.run { loop -> Result<[TableMaker.Outcome], ClusterError> in
-            do throws(ClusterError) {
-                return .success(try await TableMaker(cluster, on: loop).make(tables))
-            } catch {
-                return .failure(error)
-            }
-        }.get()
+        let outcomes = try FleetLoop.run { loop throws(ClusterError) in
+            try await TableMaker(cluster, on: loop).make(tables)
+        }
         let view = TablesView(
             tables: Array(zip(tables, outcomes)),
             notes: files.flatMap(\.notes),

@@ -66,14 +66,9 @@ struct ReportCommand {
             throw ClusterError("--since \(text) is no duration", hint: "For example: --since 10m")
         }
         let name = self.command.value("--cluster")
-        let found = try FleetLoop.run { loop -> Result<(RunCluster, Nanoseconds), ClusterError> in
-            do throws(ClusterError) {
-                return .success((try await RunCluster.running(name, on: loop), loop.now))
-            } catch {
-                return .failure(error)
-            }
+        let (cluster, now) = try FleetLoop.run { loop throws(ClusterError) in
+            (try await RunCluster.running(name, on: loop), loop.now)
         }
-        let (cluster, now) = try found.get()
         let measures = try RealRun.measures(
             cluster.records,
             RunEvents(),
