@@ -1,8 +1,31 @@
 import CommandKit
 import Primitives
 
-/// What the faults on links share: all of them change the plan, bring the nodes on both ends into
-/// that state and probe a sample of the links.
+/// A fault on links alone: it changes the plan, brings the nodes on both ends into that state and
+/// probes a sample of the links.
+protocol LinkFault: Fault {
+    var links: [DirectedLink: LinkSettings] { get }
+}
+
+extension LinkFault {
+    func enter(_ id: Int, into plan: inout FaultPlan) { plan.links.add(fault: id, self.links) }
+
+    @FleetLoop func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError)
+        -> [Measurement]
+    {
+        let survey = await fleet.survey(self.links.keys)
+        self.enter(id, into: &fleet.plan)
+        return try await fleet.settle(self.links.keys, survey)
+    }
+
+    @FleetLoop func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement]
+    {
+        let survey = await fleet.survey(self.links.keys, count: 2)
+        fleet.plan.links.remove(fault: id)
+        return try await fleet.settle(self.links.keys, survey)
+    }
+}
+
 extension Supervisor {
     /// Links of which a sample was probed before they change.
     struct LinkSurvey {
@@ -11,21 +34,6 @@ extension Supervisor {
         var before: [LinkProbe?]
         /// For links at whose end nobody answers.
         var unmeasured: [Measurement]
-    }
-
-    func inject(
-        _ id: Int,
-        links: [DirectedLink: LinkSettings]
-    ) async throws(FaultError) -> [Measurement] {
-        let survey = await self.survey(links.keys)
-        self.plan.links.add(fault: id, links)
-        return try await self.settle(links.keys, survey)
-    }
-
-    func heal(_ id: Int, links: [DirectedLink]) async throws(FaultError) -> [Measurement] {
-        let survey = await self.survey(links, count: 2)
-        self.plan.links.remove(fault: id)
-        return try await self.settle(links, survey)
     }
 
     func survey(_ links: some Sequence<DirectedLink>, count: Int = 5) async -> LinkSurvey {
@@ -64,7 +72,7 @@ extension Supervisor {
         }
     }
 
-    private func settle(
+    fileprivate func settle(
         _ links: some Sequence<DirectedLink>,
         _ survey: LinkSurvey
     ) async throws(FaultError) -> [Measurement] {

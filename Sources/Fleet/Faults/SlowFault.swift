@@ -6,10 +6,10 @@ import Topology
 /// Delay is proved by round trips, loss and bandwidth by bursts: so many small frames that a loss
 /// shows two dozen times, if it is not rarer than one in 300; so many large ones as the limit takes
 /// a third of a second for.
-struct SlowFault: Fault {
+struct SlowFault: LinkFault {
     static let kind = "slow"
     let title: String
-    private let links: [DirectedLink: LinkSettings]
+    let links: [DirectedLink: LinkSettings]
 
     init(_ arguments: FaultArguments) throws(FaultError) {
         let loss = try arguments.count("lossPpm")
@@ -45,17 +45,5 @@ struct SlowFault: Fault {
         if loss > 0 { parts.append("loss " + Quantity.text(partsPerMillion: UInt32(loss))) }
         if let bandwidth = effect.bandwidth { parts.append(Quantity.text(bandwidth: bandwidth)) }
         self.title = "slow \(try arguments.sidesText()) \(parts.joined(separator: ", "))"
-    }
-
-    func enter(_ id: Int, into plan: inout FaultPlan) {
-        plan.links.add(fault: id, self.links)
-    }
-
-    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        try await fleet.inject(id, links: self.links)
-    }
-
-    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        try await fleet.heal(id, links: Array(self.links.keys))
     }
 }
