@@ -1,7 +1,6 @@
 public import CommandKit
 public import Fleet
 import HTTP
-import Topology
 
 /// The commands that talk to a running supervisor.
 public struct FleetCommands {

@@ -1,6 +1,5 @@
 import EventLoop
 import Glibc
-import HTTP
 import Primitives
 
 /// Times of the wall clock for people, in their own time zone.

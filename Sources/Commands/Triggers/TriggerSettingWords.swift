@@ -1,5 +1,4 @@
 import CommandKit
-import Fleet
 import Glibc
 import HTTP
 

@@ -1,6 +1,5 @@
 import CommandKit
 import EventLoop
-import HTTP
 
 /// How long to wait between two rounds of questions.
 public enum ListeningPace {

@@ -1,6 +1,5 @@
 import CommandKit
 import HTTP
-import Primitives
 import Topology
 
 /// What somebody wants changed about a cluster that runs: the body of `POST /v1/change` and of

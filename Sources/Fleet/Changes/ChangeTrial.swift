@@ -1,6 +1,5 @@
 import CommandKit
 import HTTP
-import Primitives
 import Topology
 
 /// A plan, held against the cluster as it is now: what would move, and what stands in the way.

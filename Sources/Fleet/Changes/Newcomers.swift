@@ -1,7 +1,6 @@
 import CommandKit
 import EventLoop
 import Primitives
-import Topology
 
 /// Starts the nodes that join, and starts them again when they end: unlike others, whose death may
 /// be what somebody wants to see, they hold up a change.

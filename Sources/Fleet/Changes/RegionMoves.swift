@@ -1,6 +1,5 @@
 import CommandKit
 import HTTP
-import Primitives
 import Topology
 import Views
 

@@ -1,6 +1,5 @@
 import HTTP
 import Placement
-import Primitives
 import Topology
 
 /// What has moved in a region since a change began, beside what had to.

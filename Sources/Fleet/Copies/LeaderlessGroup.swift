@@ -1,6 +1,5 @@
 import CommandKit
 public import HTTP
-import Primitives
 
 /// A partition, or a region's catalog, that nobody who answers leads.
 public struct LeaderlessGroup: Equatable, Sendable {

@@ -3,7 +3,6 @@ import EventLoop
 import HTTP
 import Pricing
 import Primitives
-import Topology
 
 /// Keeps of each round of usage what a bill is made of, and tells it: `GET /v1/traffic`.
 @FleetLoop final class TrafficWatch {

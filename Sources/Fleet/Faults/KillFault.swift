@@ -1,6 +1,3 @@
-import EventLoop
-import HTTP
-
 /// Kills processes with SIGKILL; healing starts them again with the data that they left, with
 /// `wipe` without any.
 struct KillFault: Fault {

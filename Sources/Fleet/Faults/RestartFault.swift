@@ -1,8 +1,6 @@
 import CommandKit
 import EventLoop
 import HTTP
-import Primitives
-import Topology
 
 /// Kills nodes and starts them again at once; with `wipe` without their disks.
 ///

@@ -1,6 +1,5 @@
 import CommandKit
 public import HTTP
-import Primitives
 public import Topology
 
 /// What an agent says of itself and of its node, to its supervisor and to other agents.

@@ -1,6 +1,5 @@
 import CommandKit
 import HTTP
-import Primitives
 import Topology
 
 /// Where the real network is cut between hosts that the supervisor reaches: no fault tells of it.

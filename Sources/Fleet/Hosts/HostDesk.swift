@@ -1,7 +1,6 @@
 import CommandKit
 import EventLoop
 import Glibc
-import HTTP
 import Primitives
 import Topology
 import Views

@@ -1,7 +1,5 @@
 import EventLoop
 public import HTTP
-import Primitives
-import Topology
 import Views
 
 /// What is known of the hosts, and of their clocks.

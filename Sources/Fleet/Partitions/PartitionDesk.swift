@@ -1,7 +1,6 @@
 import CommandKit
 import EventLoop
 import HTTP
-import Topology
 
 /// What the control API does for `atoll partitions`.
 @FleetLoop struct PartitionDesk {

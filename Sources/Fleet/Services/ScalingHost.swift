@@ -5,7 +5,6 @@ import Monitoring
 import Primitives
 import Protocols
 import Scaling
-import Topology
 
 /// The Application Auto Scaling of every region: answers its API, looks at the tables that it
 /// scales, and makes the updates that it wants.

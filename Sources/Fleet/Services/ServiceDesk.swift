@@ -1,6 +1,5 @@
 import CommandKit
 import EventLoop
-import HTTP
 import Primitives
 import Protocols
 

@@ -1,7 +1,6 @@
 import CommandKit
 import EventLoop
 import HTTP
-import Topology
 
 /// What operators see of streams, and how they steer them.
 extension Supervisor {

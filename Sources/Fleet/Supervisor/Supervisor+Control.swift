@@ -1,4 +1,3 @@
-import CommandKit
 import EventLoop
 import HTTP
 import Topology

@@ -4,7 +4,6 @@ import Glibc
 import HTTP
 import Primitives
 import Topology
-import Tracing
 import Views
 
 /// What the supervisor does for its gateway: starts it with all that is in force, and tells of it.

@@ -4,7 +4,6 @@ import Glibc
 import HTTP
 import Primitives
 import Topology
-import Tracing
 import Views
 
 /// Bringing a cluster up.

@@ -1,6 +1,4 @@
 import CommandKit
-import EventLoop
-import Primitives
 import Topology
 
 /// Taking on a later charter, or another file, while the cluster runs.

@@ -1,5 +1,4 @@
 import CommandKit
-import EventLoop
 import HTTP
 
 /// Whoever watches the film: streams of server-sent events, which a browser opens again by itself.

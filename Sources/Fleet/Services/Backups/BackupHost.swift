@@ -1,6 +1,5 @@
 import Backups
 import CommandKit
-import EventLoop
 import HTTP
 import Primitives
 import Protocols

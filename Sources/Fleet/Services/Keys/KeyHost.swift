@@ -1,5 +1,4 @@
 import CommandKit
-import EventLoop
 import HTTP
 import KeyService
 import Primitives
