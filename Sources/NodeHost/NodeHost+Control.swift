@@ -154,10 +154,12 @@ extension NodeHost {
             else { throw ControlFault(400, "each of 'tables' needs 'table' and 'to'") }
             tables.append(TablePause(of: table, to: region.id))
         }
-        self.take(.pauseReplication(to: regions))
-        self.take(.pauseTables(tables))
         let denied = (body["denied"]?.array ?? []).compactMap(\.string)
-        self.take(.deny(body["denied"] == "all" ? .all : .named(denied)))
+        self.replicationOrders = [
+            .pauseReplication(to: regions), .pauseTables(tables),
+            .deny(body["denied"] == "all" ? .all : .named(denied)),
+        ]
+        for order in self.replicationOrders { self.take(order) }
         return ["paused": .array(names.map { .string($0) })]
     }
 

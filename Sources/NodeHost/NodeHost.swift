@@ -62,6 +62,8 @@ public final class NodeHost {
     @exclusivity(unchecked) var usagePages = UsagePages()
     /// Somebody waits for a copy of the store.
     var isCopying = false
+    /// What faults have last said of replication; a core that replaces this one is told it too.
+    var replicationOrders: [Event] = []
     let startedAt: UInt64
     /// Why the node cannot go on.
     private var failure: NodeHostError?
@@ -555,8 +557,9 @@ public final class NodeHost {
             return self.loop.stop()
         }
         log("came back empty; now incarnation \(incarnation)")
-        // What the former core was told of them has gone with it.
+        // What the former core was told has gone with it.
         self.readKeys()
+        for order in self.replicationOrders { self.take(order) }
         for other in self.topology.nodes where self.network.isConnected(to: other.id) {
             self.take(.connected(other.id))
         }
