@@ -7,6 +7,12 @@ public struct ProcessUsage: Equatable, Sendable {
     public var cpuNanoseconds: UInt64
     public var residentBytes: UInt64
 
+    /// What the C library has handed out and not got back; it knows nothing of other allocators.
+    public static var heapBytes: Int {
+        let heap = mallinfo2()
+        return heap.uordblks + heap.hblkhd
+    }
+
     /// This process.
     public static func current() -> ProcessUsage {
         var usage = rusage()

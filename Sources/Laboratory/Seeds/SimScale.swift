@@ -1,5 +1,5 @@
 import CommandKit
-import Glibc
+import EventLoop
 import HTTP
 import Primitives
 import Simulation
@@ -24,9 +24,9 @@ enum SimScale {
             return ExitCode.failed
         }
         let (streams, record) = (study.streams, study.recordBytes)
-        let before = self.heapBytes()
+        let before = ProcessUsage.heapBytes
         study.endProcesses()
-        let freed = (before - self.heapBytes()) / (size.regions * size.nodesPerRegion)
+        let freed = (before - ProcessUsage.heapBytes) / (size.regions * size.nodesPerRegion)
         // Under another allocator nothing is seen to come back.
         let heap = freed > 0 ? freed : nil
         if options.isJSON {
@@ -79,29 +79,5 @@ enum SimScale {
             "countedNanoseconds": .integer(cost.counted),
             "processorNanoseconds": .integer(UInt64(seconds * 1e9)), "sent": .array(sent),
         ]
-    }
-
-    /// What the C library has handed out and not got back; it knows nothing of other allocators.
-    private static func heapBytes() -> Int {
-        // Swift's Glibc leaves out malloc.h.
-        typealias Report = @convention(c) (Int32, UnsafeMutablePointer<FILE>) -> Int32
-        var text: UnsafeMutablePointer<CChar>?
-        var length = 0
-        guard let symbol = dlsym(nil, "malloc_info") else { return 0 }
-        withUnsafeMutablePointer(to: &text) { text in
-            withUnsafeMutablePointer(to: &length) { length in
-                guard let file = open_memstream(text, length) else { return }
-                _ = unsafeBitCast(symbol, to: Report.self)(0, file)
-                fclose(file)
-            }
-        }
-        guard let text else { return 0 }
-        defer { free(text) }
-        // `<total type="fast" count="1" size="32"/>`; the last of a type is of all arenas.
-        let lines = String(cString: text).split(separator: "\n").map { $0.split(separator: "\"") }
-        func size(_ type: Substring) -> Int {
-            lines.last { $0.count > 3 && $0[1] == type }.flatMap { Int($0[$0.count - 2]) } ?? 0
-        }
-        return size("current") + size("mmap") - size("fast") - size("rest")
     }
 }
