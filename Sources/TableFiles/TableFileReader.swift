@@ -140,7 +140,7 @@ struct TableFileReader: FileReader {
             Self.payPerRequest(&request)
             self.note(
                 "\(name) is on demand here: of tables with a capacity the service makes replicas "
-                    + "only with auto scaling, which Atoll has not"
+                    + "only with auto scaling, which is not read from files"
             )
         }
         self.tables.append(
