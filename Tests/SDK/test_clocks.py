@@ -1,6 +1,6 @@
 """What clocks that are wrong do to last writer wins."""
 import pytest
-from conftest import regions_text, unique
+from conftest import regions_text, unique, wait_until
 
 US, EU = "us-east-1", "eu-west-1"
 
@@ -117,3 +117,17 @@ def test_a_clock_fault_on_a_running_cluster(cluster_factory):
     assert cluster.reports()["eu-west-1-a"]["clock"]["driftPpm"] == 0
     cluster.heal(drift)
     assert cluster.reports()["us-east-1-a"]["clock"] == {"offsetNs": 0, "driftPpm": 0}
+
+
+def test_a_drift_of_the_topology_and_a_pause_hold_also_on_a_node_that_came_back_empty(cluster_factory):
+    cluster = cluster_factory(text=regions_text(US, EU, nodes=3) + f"clocks: {{{US}: {{drift: 100000ppm}}}}\n")
+
+    def ahead():
+        report = cluster.reports()["us-east-1-a"]
+        return report["wallTimeNs"] - report["monotonicNs"]
+    first = ahead()
+    wait_until(lambda: ahead() - first > 50e6, what="a clock that gains")
+    cluster.fault("pause-replication", US)
+    cluster.fault("restart", "us-east-1-a", "--wipe")
+    report = cluster.reports()["us-east-1-a"]
+    assert (report["incarnation"], report["pausedReplication"]) == (2, [EU])
