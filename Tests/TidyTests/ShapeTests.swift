@@ -64,13 +64,28 @@ import Testing
         }
     }
 
+    @Test("the list of targets has the sentence with which each one's page begins")
+    func targetsAreListed() throws {
+        func text(_ path: String) throws -> String {
+            try String(contentsOf: SourceTree.root.appendingPathComponent(path), encoding: .utf8)
+        }
+        let (list, picture) = (try text("Sources/README.md"), try text("docs/ARCHITECTURE.md"))
+        for target in SourceTree.targets {
+            let sentence = try text("Sources/\(target)/README.md").split(separator: "\n\n")[1]
+                .replacing("\n", with: " ").replacing("](../", with: "](")
+            #expect(list.contains("- [\(target)](\(target)/README.md): \(sentence)\n"))
+            #expect(picture.contains(" \(target)"))
+        }
+    }
+
     @Test("one top title a Markdown file, and no dead link to a file")
     func markdownIsSound() throws {
         let names = try FileManager.default.contentsOfDirectory(
             atPath: SourceTree.root.appendingPathComponent("docs").path
         )
         let pages =
-            ["README.md"] + names.filter { $0.hasSuffix(".md") }.map { "docs/" + $0 }
+            ["README.md", "Sources/README.md"]
+            + names.filter { $0.hasSuffix(".md") }.map { "docs/" + $0 }
             + SourceTree.targets.map { "Sources/\($0)/README.md" }
         for page in pages {
             let url = SourceTree.root.appendingPathComponent(page)

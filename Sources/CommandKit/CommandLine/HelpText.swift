@@ -5,7 +5,7 @@ import Topology
 /// `--help` fits a screen, so specifications name first what is needed most; `atoll help` is whole.
 public struct HelpText {
     public static let screenRows = 24
-    static let purpose = "a DynamoDB-compatible, multi-region cluster that you can break on purpose"
+    static let purpose = "a DynamoDB-compatible, multi-region cluster to break on purpose"
     static let exits = "0 done, 1 failed, 2 not understood, or not decided by a check"
 
     /// What does nine tenths of the work; these alone may be verbs without a noun.
@@ -129,7 +129,9 @@ public struct HelpText {
     }
 
     private func flowing(_ words: [String]) -> String {
-        ReportTable.broken(words.joined(separator: " "), at: self.width - 2).map { "  \($0)\n" }
-            .joined()
+        ReportTable.broken(words.joined(separator: " "), at: min(self.width, 80) - 2).map {
+            "  \($0)\n"
+        }
+        .joined()
     }
 }

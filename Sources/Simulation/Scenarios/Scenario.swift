@@ -53,7 +53,7 @@ extension Scenario {
     }
 }
 
-/// How a run is watched; none of it changes what happens.
+/// How a run is watched; only a bug, and doing without the history, change what happens.
 public struct SimulationOptions: Sendable {
     /// A mistake of the core to be found.
     public var bug: Bug?
