@@ -210,6 +210,7 @@ public final class NodeHost {
                 let others = self.topology.presentRegions.map(\.id).filter {
                     $0 != self.member.region
                 }
+                self.replicationOrders = [.pauseReplication(to: others)]
                 self.take(.pauseReplication(to: others))
                 self.take(.startedTogether)
             }
