@@ -2,7 +2,7 @@ import CommandKit
 import Glibc
 
 /// Holds back the signals that ask a process to end, so that it can finish what it is at.
-public struct StopSignals {
+public struct StopSignals: Sendable {
     private var signals = sigset_t()
 
     /// From now on they wait.

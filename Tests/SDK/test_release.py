@@ -13,6 +13,7 @@ from conftest import BINARY, ROOT, port_offset, wait_until
 
 # Commands without a noun: the cluster is meant.
 DAILY = ["up", "down", "status", "top", "fault", "heal", "lag", "diff", "run", "demo"]
+INTERNAL = ["gateway", "dax-node", "job", "terminal-guardian", "complete", "manual"]
 
 
 class Installed:
@@ -77,14 +78,14 @@ def test_a_cluster_serves_and_is_broken_saved_and_healed(installed):
 
 def test_help_fits_a_screen_and_its_examples_are_understood(installed):
     commands = installed.commands()
-    assert len(commands) > 60
+    assert len(set(commands)) == len(commands) > 60
     overview = installed.run("atoll", "--help")
     assert re.findall(r"^  (\w+)  ", overview, re.MULTILINE) == DAILY
     assert {command.split()[0] for command in commands} <= set(overview.split())
     for command in ["", *commands]:
         lines = installed.run("atoll", *command.split(), "--help").splitlines()
         assert len(lines) <= 24 and max(map(len, lines)) <= (100 if command else 80), command
-    for command in commands:
+    for command in commands + INTERNAL:
         whole = installed.run("atoll", "help", *command.split())
         examples = re.findall(r"^  atoll (.*?)(?: -- .*)?(?:  +#.*)?$", whole, re.MULTILINE)
         assert examples, command

@@ -252,7 +252,7 @@ def test_refusals_say_why(cluster):
         (["split", table, "--partition", 1, "--region", EU], f"no table {table} in {EU}"),
         (["merge", table, "--partition", 2], "is the last"),
     ]:
-        done = cluster.atoll("partitions", *arguments, check=False)
+        done = cluster.atoll("partition", *arguments, check=False)
         assert done.returncode == 1 and words in done.stderr, (arguments, done.stderr)
     assert cut(cluster, table)["history"] == []
 

@@ -11,7 +11,7 @@ import Testing
         "Checkers", "Measures", "Simulation", "Pricing", "Interchange",
         "Protocols", "Monitoring", "Backups",
         "Scaling", "FaultInjection", "DaxControl", "KeyService", "DaxWire", "Routing",
-        "Signatures", "Policies", "Access", "Audit",
+        "Signatures", "Policies", "Access", "Audit", "Views",
     ]
 
     /// What each target may import; system modules included.

@@ -96,7 +96,7 @@ def measure(settings, cluster):
         # The disks are still busy with what was written.
         time.sleep(settings.seconds)
         growth = change(settings, cluster, region, "node", "add", region, "--count", "3")
-        split = change(settings, cluster, region, "partitions", "split", TABLE, "--partition", "1")
+        split = change(settings, cluster, region, "partition", "split", TABLE, "--partition", "1")
     results = {
         # Twice the nodes should hold half of all; of a partition that splits one half could stay.
         "3 to 6 nodes": evaluate(load, growth, growth["before"] / 2),
