@@ -8,9 +8,13 @@ struct HostBookTests {
 
     /// A loop to which a free port is one of `host`, and that port.
     private static func loop(host: String) throws -> (EventLoop, UInt16) {
-        // It stays bound, so nobody else is given it; all of 127.0.0.0/8 is this machine.
-        let loop = try EventLoop()
-        let port = try loop.listen(port: 0, at: #require(ListenAddress("127.0.0.2"))) { _ in }.port
+        // Below those that the kernel hands out. It stays bound at another address of this machine,
+        // so the next test takes another.
+        let (loop, aside) = (try EventLoop(), try #require(ListenAddress("127.0.0.2")))
+        let free = (UInt16(7_700)..<7_800).first {
+            (try? loop.listen(port: $0, at: aside) { _ in }) != nil
+        }
+        let port = try #require(free)
         let key = [UInt8](repeating: 7, count: 32)
         loop.hostBook = try HostBook(hosts: [port: host], listensAt: .loopback, key: key)
         return (loop, port)
