@@ -283,7 +283,7 @@ def test_the_other_services_ask_for_a_key_too(cluster, service, operation):
 
 def test_the_aws_cli_takes_what_keys_env_prints(cluster, table):
     user = cluster.user(allow("ListTables"))
-    script = 'eval "$("$1" keys env "$2")" && exec "$3" -m awscli dynamodb list-tables'
+    script = 'eval "$("$1" key env "$2")" && exec "$3" -m awscli dynamodb list-tables'
     done = subprocess.run(
         ["sh", "-c", script, "sh", BINARY, user.name, sys.executable], cwd=cluster.directory,
         env={**cluster.environment, **cluster.client_environment(AWS_SESSION_TOKEN="of another day")},

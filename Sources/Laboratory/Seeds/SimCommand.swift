@@ -32,7 +32,7 @@ public enum SimCommand {
             --scale RxN: what R regions of N nodes cost in messages and memory, step by step
             --replicas N: with --scale: regions of the table that is written to (default: all)
             --idle N: with --scale: so many more tables in the first region
-            --stride N: run only every Nth of the seeds
+            (--stride N): run only every Nth of the seeds
             (--worker): print records for a parent process
             $ atoll sim --seeds 1..100 --jobs 2 # a hundred clusters, two at a time
             $ atoll sim three-regions --for 10m --rate 100 # a topology's own links
