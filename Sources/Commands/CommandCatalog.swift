@@ -35,7 +35,6 @@ public enum CommandCatalog {
         --trust: with --snapshot: let its triggers run the commands that it names
         --cluster NAME: name of the cluster (default: the topology's)
         --record FOLDER: write down what clients ask and replicas do, for "atoll history check"
-        ~ --history
         --listen ADDRESS: let others in, such as at 0.0.0.0 (default: this machine alone)
         --replication DELAY: changes wait so long before they are sent: aws, none, 400ms, \
         400ms+300ms
@@ -264,7 +263,6 @@ public enum CommandCatalog {
         $ atoll alarm route on-call --remove # no more
 
         diff: compare all regions, down to the keys that differ; clients may write on
-        ~ verify
         [TABLE]: one table (default: all)
         --wait DURATION: how long what was written may take to arrive (default: as the links are)
         --among REGION,REGION: compare only these
@@ -289,7 +287,6 @@ public enum CommandCatalog {
         $ atoll fault kill us-east-1-dax-a # a node of DAX; us-east-1-dax: all
 
         fault freeze: stop a node's process in its tracks (SIGSTOP)
-        ~ fault pause
         \(target)
         \(duration)
         \(clusterAndJSON)

@@ -5,7 +5,6 @@ public enum ExperimentCommands {
     public static let all = CommandSpec.all(
         in: """
             run: break a cluster while a program uses it, measure, and give a verdict
-            ~ agree
             [EXPERIMENT]: a file, a template of AWS FIS, or a name under scripts/experiments/ \
             (default: a region falls silent for 30 s)
             -- PROGRAM …: what uses the cluster, in place of the file's program

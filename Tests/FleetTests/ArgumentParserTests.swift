@@ -77,17 +77,17 @@ private func refusal(_ line: String) -> UsageError? {
 
     @Test("a word of an earlier version is answered with today's, and all that followed it")
     func formerNames() throws {
-        let error = try #require(refusal("verify music --wait 30s"))
-        #expect(error.message == "\"atoll verify\" is called \"atoll diff\" now")
-        #expect(error.hint == "Write: atoll diff music --wait 30s")
+        let error = try #require(refusal("apply five-regions --json"))
+        #expect(error.message == "\"atoll apply\" is called \"atoll cluster apply\" now")
+        #expect(error.hint == "Write: atoll cluster apply five-regions --json")
     }
 
     @Test("an option's earlier name is answered with the whole line as it is written today")
     func formerOptions() throws {
-        for line in ["up two-small --history a.b --detach", "up two-small --history=a.b --detach"] {
+        for line in ["capacity music --last 15m --json", "capacity music --last=15m --json"] {
             let error = try #require(refusal(line))
-            #expect(error.message == "\"--history\" is called \"--record\" now")
-            let today = line.replacingOccurrences(of: "history", with: "record")
+            #expect(error.message == "\"--last\" is called \"--since\" now")
+            let today = line.replacingOccurrences(of: "last", with: "since")
             #expect(error.hint == "Write: atoll \(today)")
         }
     }

@@ -22,7 +22,6 @@ public enum SimCommand {
             --trace: print a line for every event
             --draw: draw who told whom what at the end of a run
             --record FOLDER: write down what clients ask and replicas do, for "atoll history check"
-            ~ --history
             --shrink: make a failing seed small, and tell its story
             --output FILE: where --shrink writes (default seed-N.json)
             --replay FILE: run a scenario that --shrink wrote
