@@ -265,11 +265,12 @@ public enum CommandCatalog {
         diff: compare all regions, down to the keys that differ; clients may write on
         [TABLE]: one table (default: all)
         --wait DURATION: how long what was written may take to arrive (default: as the links are)
-        --among REGION,REGION: compare only these
+        --regions REGION,REGION: compare only these
+        ~ --among
         \(clusterAndJSON)
         $ atoll diff # is everything written by now in all regions?
         $ atoll diff music --wait 30s # give replication up to 30 s
-        $ atoll diff --among eu-west-1,ap-northeast-1 # one region is down
+        $ atoll diff --regions eu-west-1,ap-northeast-1 # one region is down
         = the regions hold the same
         = they differ
         = not decided: a region does not answer, or nothing differs and changes are still to arrive

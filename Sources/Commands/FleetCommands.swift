@@ -206,14 +206,14 @@ public struct FleetCommands {
         if let table = self.command.positional(0) {
             parameters.append("table=\(PercentCoding.encoded(table))")
         }
-        if let regions = self.command.value("--among") {
+        if let regions = self.command.value("--regions") {
             parameters.append("among=\(PercentCoding.encoded(regions))")
         }
         let json = try self.ask(
             "/v1/diff?" + parameters.joined(separator: "&"),
             timeoutMilliseconds: Int(wait) + 60_000
         )
-        let among = self.command.value("--among").map { " --among \($0)" } ?? ""
+        let among = self.command.value("--regions").map { " --regions \($0)" } ?? ""
         let view = ComparisonView(
             json: json,
             style: self.console.style,

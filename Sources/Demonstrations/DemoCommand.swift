@@ -9,7 +9,7 @@ public enum DemoCommand {
         in: """
             demo: show colleagues what happens between regions, on a cluster of its own
             [NAME]: of a demonstration (default: list them)
-            --auto: go on without keys, in time to read, as for a recording
+            --auto: go on without keys, in time to read, as for a video
             (--pace PERCENT): of the time that a reader gets
             $ atoll demo # what there is to see
             $ atoll demo lost-update # acknowledged, and gone

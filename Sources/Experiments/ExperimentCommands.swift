@@ -8,7 +8,7 @@ public enum ExperimentCommands {
             [EXPERIMENT]: a file, a template of AWS FIS, or a name under scripts/experiments/ \
             (default: a region falls silent for 30 s)
             -- PROGRAM …: what uses the cluster, in place of the file's program
-            --cluster NAME: a cluster that runs with a record (default: one of its own)
+            --cluster NAME: a cluster that runs with --record (default: one of its own)
             --expect LIMIT: in place of the file's: such as "unavailable < 5s"; may be repeated
             --wait: let the program end by itself, also after everything is healed
             --minute DURATION: of a template: how long its minutes take, such as 2s

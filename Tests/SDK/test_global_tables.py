@@ -579,7 +579,7 @@ def test_what_a_dead_region_had_alone_is_told(healthy):
     done = healthy.atoll("diff", name, check=False)
     assert done.returncode == 2, "not different, and not proven equal"
     assert re.search(told, done.stdout) and "us-east-1, which does not answer" in done.stdout
-    done = healthy.atoll("diff", name, "--among", f"{EU},{AP}")
+    done = healthy.atoll("diff", name, "--regions", f"{EU},{AP}")
     assert "equal" in done.stdout
 
     # Back, it counts exactly again; replication is still paused.
@@ -592,11 +592,11 @@ def test_what_a_dead_region_had_alone_is_told(healthy):
 
 
 def test_diff_explains_what_it_is_not_told(healthy, table):
-    done = healthy.atoll("diff", table, "--among", US, check=False)
+    done = healthy.atoll("diff", table, "--regions", US, check=False)
     assert done.returncode == 2 and f"only {US} has it" in done.stdout
-    done = healthy.atoll("diff", "--among", "", check=False)
+    done = healthy.atoll("diff", "--regions", "", check=False)
     assert done.returncode == 2 and f"regions are {US}, " in done.stderr
-    done = healthy.atoll("diff", "--among", "us-east-1,eu-wets-1", check=False)
+    done = healthy.atoll("diff", "--regions", "us-east-1,eu-wets-1", check=False)
     assert done.returncode == 2 and "did you mean 'eu-west-1'?" in done.stderr
     done = healthy.atoll("diff", "no-such-table", check=False)
     assert done.returncode == 2 and "no table" in done.stderr

@@ -14,7 +14,7 @@ public enum SimCommand {
             [TOPOLOGY]: a file, or a name under topologies/ (default: drawn)
             --seed N: run this seed (default 1)
             --seeds A..B: run these seeds; stop at the first that is wrong
-            --jobs J: in so many processes at once
+            --jobs N: in so many processes at once
             \(SimOptions.scenarioHelp)
             --keep-going: do not stop at a seed that is wrong
             --check WHAT: all (default), history (no invariants), none
