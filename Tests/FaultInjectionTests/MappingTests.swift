@@ -184,7 +184,7 @@ import Testing
             let id = try rig.start(Sample.template(["a": Sample.pause()], targets: target))
             let listed = rig.call("GET", "/experiments/\(id)/resolvedTargets")["resolvedTargets"]
             let arn = try #require(listed?.array?.first?["targetInformation"]?["arn"]?.string)
-            let table = try #require(ResourceName(arn)?.name)
+            let table = try #require(ARNParts(arn)?.name)
             #expect(listed?.array?.count == 1)
             #expect(rig.injected.last?.what == .pauseReplication(of: [table], in: "us-east-1"))
             chosen.insert(table)

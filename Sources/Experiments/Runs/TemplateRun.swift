@@ -137,8 +137,8 @@ import Primitives
     }
 
     private func state(of arn: String) async throws(ClusterError) -> String? {
-        let region = ResourceName(arn)?.region ?? self.region
-        guard let name = ResourceName(arn)?.name,
+        let region = ARNParts(arn)?.region ?? self.region
+        guard let name = ARNParts(arn)?.name,
             self.cluster.state.regions.contains(where: { $0.name == region })
         else { return nil }
         let answer = try await self.cluster.call(

@@ -88,7 +88,7 @@ extension FaultInjector {
         _ arn: String,
         _ change: (inout JSONValue) -> Void
     ) throws(ServiceFailure) -> JSONValue {
-        let name = ResourceName(arn)?.name ?? ""
+        let name = ARNParts(arn)?.name ?? ""
         let isTemplate = self.templates.contains { $0.id == name }
         var records = isTemplate ? self.templates : self.experiments
         guard let index = records.firstIndex(where: { $0.id == name }) else {

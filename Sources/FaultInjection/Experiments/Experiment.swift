@@ -77,7 +77,7 @@ struct Experiment: Sendable {
         if self.state.status == .initiating, self.resolved != nil { self.begin(alarms, at: now) }
         guard self.state.status == .running else { return }
         if let arn = self.template.stopAlarms.first(where: { alarms[$0] == "ALARM" }) {
-            self.tell("the alarm \(ResourceName(arn)?.name ?? arn) halts it")
+            self.tell("the alarm \(ARNParts(arn)?.name ?? arn) halts it")
             return self.stop(Finding.halted, at: now)
         }
         // Without its guard it must not go on.

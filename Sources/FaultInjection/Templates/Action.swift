@@ -72,7 +72,7 @@ struct Action: Sendable {
         case .assertAlarms: self.intent = try Self.assertion(parameters)
         case .disrupt: self.intent = try Self.disruption(parameters)
         case .disruptRegions:
-            self.intent = .disruptRegions(other: ResourceName.filled(parameters["region"]?.string))
+            self.intent = .disruptRegions(other: ARNParts.filled(parameters["region"]?.string))
         case .apiError(let error): self.intent = try Self.errors(error, parameters)
         case .automation: try self.readAutomation(parameters)
         }
@@ -85,7 +85,7 @@ struct Action: Sendable {
     private static func assertion(_ parameters: Members) throws(ServiceFailure) -> Intent {
         let arns = self.words(parameters["alarmArns"])
         guard (1...Quotas.arnsMax).contains(arns.count),
-            arns.allSatisfy({ ResourceName($0) != nil })
+            arns.allSatisfy({ ARNParts($0) != nil })
         else { throw .invalid("'alarmArns' must be 1 to \(Quotas.arnsMax) ARNs of alarms.") }
         let states = self.words(parameters["alarmStates"])
         guard !states.isEmpty, states.allSatisfy(["OK", "ALARM", "INSUFFICIENT_DATA"].contains)
@@ -128,7 +128,7 @@ struct Action: Sendable {
 
     private mutating func readAutomation(_ parameters: Members) throws(ServiceFailure) {
         let document = parameters["documentArn"]?.string ?? ""
-        guard ResourceName(document)?.name == ActionType.impairment else {
+        guard ARNParts(document)?.name == ActionType.impairment else {
             self.intent = .foreign("Atoll knows no document but \(ActionType.impairment).")
             return
         }
@@ -136,7 +136,7 @@ struct Action: Sendable {
         let given = try Members(try? JSONValue(parsing: Array(text.utf8)), "'documentParameters'")
         self.seconds = try Spans.duration(try given.text("duration", max: 32) ?? "PT10M")
         var plan = ErrorPlan("AccessDeniedException", operations: Self.denied)
-        plan.table = ResourceName.filled(given["tableName"]?.string)
-        self.intent = .errors(plan, region: ResourceName.filled(given["targetRegion"]?.string))
+        plan.table = ARNParts.filled(given["tableName"]?.string)
+        self.intent = .errors(plan, region: ARNParts.filled(given["targetRegion"]?.string))
     }
 }

@@ -22,7 +22,7 @@ struct Target: Sendable {
 
     let name: String
     let type: String
-    private(set) var arns: [ResourceName] = []
+    private(set) var arns: [ARNParts] = []
     let tags: [Tag]
     private let selection: Selection
     /// The zones that it keeps to; none means all.
@@ -42,7 +42,7 @@ struct Target: Sendable {
         let arns = try members.texts("resourceArns")
         guard arns.count <= Quotas.arnsMax else { throw .tooLong("resourceArns") }
         for arn in arns {
-            guard let name = ResourceName(arn) else { throw .invalid("Invalid ARN: \(arn)") }
+            guard let name = ARNParts(arn) else { throw .invalid("Invalid ARN: \(arn)") }
             self.arns.append(name)
         }
         guard arns.isEmpty || self.tags.isEmpty else {
@@ -108,7 +108,7 @@ struct Target: Sendable {
     /// `use1-az2` is taken for the second zone, and a placeholder for the first.
     private static func word(_ word: String, means zone: String, at place: Int) -> Bool {
         word == zone || word.hasSuffix("-az\(place + 1)")
-            || ResourceName.filled(word) == nil && place == 0
+            || ARNParts.filled(word) == nil && place == 0
     }
 
     private func tagged(_ inventory: Inventory) -> Resolution {

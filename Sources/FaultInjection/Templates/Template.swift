@@ -68,7 +68,7 @@ public struct Template: Sendable {
             let source = try condition.word("source", among: ["none", "aws:cloudwatch:alarm"])
             guard source != "none" else { continue }
             let arn = try condition.required("value", max: 2_048)
-            guard ResourceName(arn) != nil else { throw .invalid("Invalid ARN: \(arn)") }
+            guard ARNParts(arn) != nil else { throw .invalid("Invalid ARN: \(arn)") }
             self.stopAlarms.append(arn)
         }
     }
@@ -117,7 +117,7 @@ public struct Template: Sendable {
 
     /// The region that its ARNs are of; nil where none tells.
     public var region: String? {
-        let arns = self.targets.flatMap(\.arns) + self.alarms.compactMap { ResourceName($0) }
+        let arns = self.targets.flatMap(\.arns) + self.alarms.compactMap { ARNParts($0) }
         return arns.compactMap(\.region).first
     }
 

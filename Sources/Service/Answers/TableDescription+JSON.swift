@@ -11,7 +11,7 @@ extension JSONWriter {
     /// Keys, indexes and date are left out of the answer to DeleteTable (ScyllaDB's
     /// `test/alternator`, run against the service).
     mutating func write(_ table: TableDescription, hasDefinition: Bool = true) {
-        let arn = "arn:aws:dynamodb:\(table.region):\(table.accountID):table/\(table.table)"
+        let arn = "arn:aws:dynamodb:\(table.region):\(OwnAccount.id):table/\(table.table)"
         self.beginObject()
         if hasDefinition { self.writeKeys(table) }
         self.member("TableName", table.table)
@@ -140,7 +140,7 @@ extension JSONWriter {
             }
             writer.name("ReplicaArn")
             writer.string(
-                "arn:aws:dynamodb:\(replica.region):\(table.accountID):table/\(table.table)"
+                "arn:aws:dynamodb:\(replica.region):\(OwnAccount.id):table/\(table.table)"
             )
             if let key = table.encryption?.arn(in: replica.region),
                 table.encryption?.isEnabled == true, KeyARN.region(of: key) == replica.region

@@ -47,13 +47,11 @@ public struct StreamDescription: Equatable, Sendable {
 
 /// What CreateTable, UpdateTable, DeleteTable and DescribeTable answer.
 ///
-/// The ARN is made when the response is encoded: from `region`, `accountID` and the name.
+/// The ARN is made when the response is encoded: from `region` and the name.
 public struct TableDescription: Equatable, Sendable {
     public var table: String
     /// The region that answers.
     public var region: String
-    /// Twelve digits.
-    public var accountID = OwnAccount.id
     /// `TableId`.
     public var id = ResourceID(high: 0, low: 0)
     public var status: TableStatus

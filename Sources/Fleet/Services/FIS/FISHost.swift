@@ -94,7 +94,7 @@ import Protocols
         var states: [String: String] = [:]
         let present = self.context.regions()
         for arn in arns {
-            guard let parts = ResourceName(arn), let name = parts.name,
+            guard let parts = ARNParts(arn), let name = parts.name,
                 present.contains(parts.region ?? own)
             else { continue }
             states[arn] = self.monitoring[parts.region ?? own].alarm(named: name)?.state.rawValue

@@ -1,5 +1,6 @@
 import DataModel
 import HTTP
+import Primitives
 
 extension ServiceOperation {
     public static let describeTableReplicaAutoScaling = ServiceOperation(
@@ -60,18 +61,19 @@ extension JSONWriter {
             if settings == nil || table.billingMode == .payPerRequest {
                 self.member("AutoScalingDisabled", true)
             }
-            if let settings { self.write(settings, account: table.accountID) }
+            if let settings { self.write(settings) }
             self.endObject()
         }
     }
 
-    private mutating func write(_ settings: ScalingSettings, account: String) {
+    private mutating func write(_ settings: ScalingSettings) {
         self.member("MinimumUnits", settings.unitsMin)
         self.member("MaximumUnits", settings.unitsMax)
         self.member(
             "AutoScalingRoleArn",
-            "arn:aws:iam::\(account):role/aws-service-role/dynamodb.application-autoscaling."
-                + "amazonaws.com/AWSServiceRoleForApplicationAutoScaling_DynamoDBTable"
+            "arn:aws:iam::\(OwnAccount.id):role/aws-service-role/"
+                + "dynamodb.application-autoscaling.amazonaws.com/"
+                + "AWSServiceRoleForApplicationAutoScaling_DynamoDBTable"
         )
         self.objects("ScalingPolicies", [settings]) { writer, settings in
             writer.member("PolicyName", settings.policy)

@@ -1,5 +1,5 @@
 /// The parts of an ARN that matter here; its account never does.
-public struct ResourceName: Equatable, Sendable {
+public struct ARNParts: Equatable, Sendable {
     /// Nil where it has none, or a placeholder.
     public let region: String?
     /// Of the table, the alarm or the document; nil where it is a placeholder.
