@@ -42,11 +42,6 @@ enum Container {
 }
 
 extension String {
-    /// Whether it has nothing but ASCII's letters and digits and these marks.
-    func isWord(with marks: String) -> Bool {
-        self.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || marks.contains($0)) }
-    }
-
     func indented(by count: Int) -> String {
         let blanks = String(repeating: " ", count: count)
         return self.split(separator: "\n").map { blanks + $0 }.joined(separator: "\n")

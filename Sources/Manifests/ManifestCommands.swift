@@ -1,5 +1,6 @@
 public import CommandKit
 import Glibc
+import Primitives
 import Topology
 
 /// The command that writes what Kubernetes, Compose or systemd need to run a topology's nodes.
@@ -79,7 +80,7 @@ public enum ManifestCommands {
         guard kind != .systemd else {
             throw UsageError("--systemd takes no --image", hint: "Its script copies the program.")
         }
-        guard (1...512).contains(image.utf8.count), image.isWord(with: "._-/:@") else {
+        guard (1...512).contains(image.utf8.count), PlainName.isPlain(image, marks: "._-/:@") else {
             throw UsageError(
                 "--image is not the name of an image",
                 hint: "For example: --image registry.example.com/atoll:1"

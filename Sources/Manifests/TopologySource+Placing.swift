@@ -1,4 +1,5 @@
 import CommandKit
+import Primitives
 import Topology
 
 extension TopologySource {
@@ -53,9 +54,9 @@ extension TopologySource {
 
     /// In ASCII and on one line, so that it can stand in a block of another YAML file.
     private static func scalar(_ text: String) -> String {
-        if text.isWord(with: "._+-%"), !["", "-"].contains(text), text.first != "%" { return text }
+        if PlainName.isPlain(text, marks: "._+-%"), !["", "-"].contains(text), text.first != "%" { return text }
         let escaped = text.unicodeScalars.map { scalar in
-            if String(scalar).isWord(with: "._+-%:/ ") { return String(scalar) }
+            if PlainName.isPlain(String(scalar), marks: "._+-%:/ ") { return String(scalar) }
             let digits = String(scalar.value, radix: 16)
             return "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
         }

@@ -100,8 +100,7 @@ extension TableStep {
     }
 
     private static func isTableName(_ name: String) -> Bool {
-        (3...255).contains(name.count)
-            && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_-.".contains($0)) }
+        (3...255).contains(name.count) && PlainName.isPlain(name, marks: "_-.")
     }
 
     private static func action(_ verb: String, _ values: [String: String]) -> Action? {

@@ -1,5 +1,6 @@
 public import CommandKit
 import HTTP
+import Primitives
 public import Topology
 
 /// The functions that a cluster knows by name, as files of its directory.
@@ -21,9 +22,7 @@ public struct FunctionFolder {
         _ definition: FunctionDefinition,
         like wish: String
     ) throws(FileError) -> String {
-        let letters = wish.filter {
-            $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0))
-        }
+        let letters = wish.filter { PlainName.isPlain(String($0), marks: "-_") }
         let stem = letters.isEmpty ? "function" : String(letters.prefix(48))
         var name = stem
         var number = 2
