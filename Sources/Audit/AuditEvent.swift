@@ -110,8 +110,8 @@ public struct AuditEvent: Sendable {
                 "errorMessage": "The client left before anybody was asked",
             ]
         }
-        let type = answer?["__type"]?.string?.split(separator: "#").last.map(String.init)
-        var message = (answer?["message"] ?? answer?["Message"])?.string ?? ""
+        let type = answer?.errorName
+        var message = answer?.errorMessage ?? ""
         let hasValues = self.isOnData || self.name == "ExportTableToPointInTime"
         // Some of these quote the value that they refuse.
         if hasValues, type == "ValidationException" || type == "SerializationException" {

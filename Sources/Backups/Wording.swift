@@ -33,12 +33,7 @@ extension JSONValue {
         )
     }
 
-    /// The name of the error that this answer is.
-    var errorName: String? {
-        self["__type"]?.string.map { String($0.split(separator: "#").last ?? "") }
-    }
-
-    var errorText: String { self["message"]?.string ?? self.text("Message") }
+    var errorText: String { self.errorMessage ?? "" }
 
     /// Of a time that is given in nanoseconds, as files and jobs have it.
     var time: WallTime? { self.uint64.map { WallTime(nanoseconds: $0) } }

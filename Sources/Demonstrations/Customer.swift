@@ -53,7 +53,7 @@ import HTTP
         let answer = try? result.get()
         if answer?.status == 200 { return nil }
         guard let json = answer?.json,
-            let error = json["__type"]?.string?.split(separator: "#").last,
+            let error = json.errorName,
             let reason = json.list("throttlingReasons").first?["reason"]?.string
         else {
             throw ClusterError(

@@ -95,14 +95,13 @@ final class JobContext {
         let answer = try self.retry { () throws(JobFailure) -> JSONValue? in
             let place = self.favourites[region, default: 0]
             let answer = self.exchange(request, ports[place % ports.count])
-            let code = answer?.json["__type"]?.string?.split(separator: "#").last.map(String.init)
+            let code = answer?.json.errorName
             guard let answer, answer.status < 500, code != "ThrottlingException" else {
                 self.favourites[region] = place + 1
                 return nil
             }
             guard let code else { return answer.json }
-            let message = answer.json["message"] ?? answer.json["Message"]
-            throw JobFailure(code, message?.string ?? code)
+            throw JobFailure(code, answer.json.errorMessage ?? code)
         }
         guard let answer else {
             let text = "\(region) has not carried out \(operation) for 30 s; see: atoll status"

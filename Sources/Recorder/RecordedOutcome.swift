@@ -115,8 +115,7 @@ struct AnswerReader {
     /// What a response other than 200 says.
     func refusal(_ response: HTTPResponse, _ bytes: [UInt8]) -> RecordedOutcome {
         let body = try? JSONValue(parsing: bytes, in: response.body)
-        let type = body?["__type"]?.string ?? "status \(response.status)"
-        let name = type.split(separator: "#").last.map(String.init) ?? type
+        let name = body?.errorName ?? "status \(response.status)"
         let isCertain = (400..<500).contains(response.status)
         var outcome = RecordedOutcome(verdict: isCertain ? .refused : .unknown, error: name)
         // Only a condition looks at the item.

@@ -94,7 +94,6 @@ final class TableSchemas {
     private static func finding(_ response: HTTPResponse, _ bytes: [UInt8]) -> Finding? {
         guard let json = try? JSONValue(parsing: bytes, in: response.body) else { return nil }
         if response.status == 200, let keys = TableKeys(json["Table"]) { return .known(keys) }
-        let isAbsent = json["__type"]?.string?.hasSuffix("#ResourceNotFoundException") == true
-        return isAbsent ? .absent : nil
+        return json.errorName == "ResourceNotFoundException" ? .absent : nil
     }
 }

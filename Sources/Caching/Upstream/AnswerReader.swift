@@ -18,9 +18,9 @@ public struct AnswerReader {
 
     public static func error(status: Int, body: [UInt8]) -> ServiceError {
         let json = (try? JSONValue(parsing: body)) ?? .null
-        let type = json["__type"]?.string?.split(separator: "#").last ?? ""
+        let type = json.errorName ?? ""
         let kind = ServiceError.Kind.allCases.first { $0.typeName.hasSuffix("#" + type) }
-        let message = (json["message"] ?? json["Message"])?.string ?? ""
+        let message = json.errorMessage ?? ""
         let item = { (json: JSONValue) in
             json["Item"].flatMap { try? ItemJSON.read($0.serialized()) }
         }

@@ -34,8 +34,7 @@ public import HTTP
         in region: String
     ) async throws(ClusterError) -> JSONValue? {
         let answer = try await self.send("DescribeTable", ["TableName": .string(table)], in: region)
-        let type = answer.json?["__type"]?.string ?? ""
-        if answer.status == 400, type.hasSuffix("ResourceNotFoundException") { return nil }
+        if answer.status == 400, answer.json?.errorName == "ResourceNotFoundException" { return nil }
         return try self.result(of: answer, "DescribeTable", region)["Table"]
     }
 
@@ -109,7 +108,7 @@ public import HTTP
         _ region: String
     ) throws(ClusterError) -> JSONValue {
         if answer.status == 200 { return answer.json ?? .null }
-        let message = answer.json?["message"]?.string ?? answer.json?["Message"]?.string
-        throw ClusterError("\(region) refuses \(operation): \(message ?? answer.text)", hint: "")
+        let message = answer.json?.errorMessage ?? answer.text
+        throw ClusterError("\(region) refuses \(operation): \(message)", hint: "")
     }
 }

@@ -283,11 +283,8 @@ struct TriggerCommand {
         _ region: ClusterState.Region
     ) throws(ClusterError) -> JSONValue {
         guard (200..<300).contains(answer.status) else {
-            let text = answer.json["message"]?.string ?? answer.json["Message"]?.string
-            throw ClusterError(
-                "\(region.name) refuses: \(text ?? "HTTP \(answer.status)")",
-                hint: ""
-            )
+            let text = answer.json.errorMessage ?? "HTTP \(answer.status)"
+            throw ClusterError("\(region.name) refuses: \(text)", hint: "")
         }
         return answer.json
     }

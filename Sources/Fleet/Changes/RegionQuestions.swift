@@ -20,9 +20,7 @@ import HTTP
     /// Against deletion; nil when nobody says.
     func isProtected(_ table: String, in region: String) async -> Bool? {
         let answer = await self.ask("DescribeTable", ["TableName": .string(table)], in: region)
-        if answer?["__type"]?.string?.hasSuffix("ResourceNotFoundException") == true {
-            return false
-        }
+        if answer?.errorName == "ResourceNotFoundException" { return false }
         return answer?["Table"].map { $0["DeletionProtectionEnabled"] == true }
     }
 
@@ -34,10 +32,8 @@ import HTTP
         update[action] = ["RegionName": .string(region)]
         let body: JSONValue = ["TableName": .string(table), "ReplicaUpdates": [update]]
         let answer = await self.ask("UpdateTable", body, in: other)
-        guard answer?["__type"]?.string?.hasSuffix("ValidationException") == true else {
-            return nil
-        }
-        return answer?["message"]?.string ?? answer?["Message"]?.string ?? "it is refused."
+        guard answer?.errorName == "ValidationException" else { return nil }
+        return answer?.errorMessage ?? "it is refused."
     }
 
     /// The answer of the first node that has one, be it a refusal.

@@ -92,7 +92,7 @@ public struct EndpointLook: Equatable, Sendable {
     private var kind: String {
         switch self.result {
         case .success(let answer):
-            let type = answer.json?["__type"]?.string?.split(separator: "#").last ?? ""
+            let type = answer.json?.errorName ?? ""
             return "\(answer.status)" + (type.isEmpty ? "" : " \(type)")
         case .failure(let failure): return failure.description
         }

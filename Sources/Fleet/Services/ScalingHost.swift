@@ -203,7 +203,7 @@ import Scaling
             ["TableName": .string(table.name)],
             table.region
         )
-        let type = answer?["__type"]?.string ?? ""
+        let type = answer?.errorName ?? ""
         // A name that no table can have is refused.
         let isAbsent = type.hasSuffix("NotFoundException") || type.hasSuffix("ValidationException")
         guard let answer, answer["Table"] != nil || isAbsent else {
@@ -239,9 +239,9 @@ import Scaling
         self.visits[table]?.spreadsUntil =
             answer?["TableDescription"] == nil ? before : self.context.loop.now + Self.spreading
         guard let answer else { return }
-        let message = answer["message"]?.string ?? answer["Message"]?.string ?? ""
+        let message = answer.errorMessage ?? ""
         self.change(table.region) { scaling, _, now in
-            guard let type = answer["__type"]?.string else { return scaling.accepted(update) }
+            guard let type = answer.errorName else { return scaling.accepted(update) }
             let isRefused =
                 type.hasSuffix("LimitExceededException") || type.hasSuffix("ValidationException")
             // Another replica's policy, or an attempt whose answer was lost, has been faster.
@@ -340,7 +340,7 @@ import Scaling
             self.visits[table]?.hasNotes = true
             let body: JSONValue = ["TableName": .string(table.name), "Notes": .array(notes)]
             guard let answer = await self.ask("NoteAutoScaling", body, table.region),
-                answer["__type"] == nil
+                answer.errorName == nil
             else { return }
             self.visits[table]?.told = told
         }

@@ -131,8 +131,8 @@ struct BulkWriter {
             }
             return left.isEmpty ? [] : [writes.filter { left.contains($0.key) }]
         }
-        let name = String(json["__type"]?.string?.split(separator: "#").last ?? "")
-        let message = (json["message"] ?? json["Message"])?.string ?? "HTTP \(answer.status)"
+        let name = json.errorName ?? ""
+        let message = json.errorMessage ?? "HTTP \(answer.status)"
         if answer.status >= 500 || Self.passing.contains(name) { return [writes] }
         if name == "ConditionalCheckFailedException" {
             let old = Self.item(json["Item"])

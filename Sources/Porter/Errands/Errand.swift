@@ -73,10 +73,10 @@ struct Errand {
             return .failure(Denial(message: "\(region) gives no answer to \(operation)"))
         }
         guard answer.status != 200 else { return .success(answer.json) }
-        let name = answer.json.text("__type").split(separator: "#").last ?? "\(answer.status)"
-        let message = answer.json["message"]?.string ?? answer.json.text("Message")
+        let name = answer.json.errorName ?? "\(answer.status)"
+        let message = answer.json.errorMessage ?? ""
         return .failure(
-            Denial(name: String(name), message: "\(region) refuses \(operation): \(message)")
+            Denial(name: name, message: "\(region) refuses \(operation): \(message)")
         )
     }
 

@@ -89,12 +89,10 @@ struct Endpoints {
         case .success(let answer):
             let json = answer.json ?? .null
             guard answer.status == 200 else {
-                let type = json["__type"]?.string ?? ""
-                let message = json["message"]?.string ?? json["Message"]?.string
                 return .failure(
                     Refusal(
-                        name: type.split(separator: "#").last.map(String.init) ?? type,
-                        message: message ?? "status \(answer.status)",
+                        name: json.errorName ?? "",
+                        message: json.errorMessage ?? "status \(answer.status)",
                         isUnknown: answer.status >= 500
                     )
                 )

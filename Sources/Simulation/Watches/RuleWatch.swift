@@ -87,7 +87,7 @@ public struct RuleWatch: Sendable {
         let begunAt = self.begunAt ?? now
         self.begunAt = begunAt
         guard self.stages[0] == .effect else {
-            if answer != .null, answer["__type"] == nil { self.take(answer) }
+            if answer != .null, answer.errorName == nil { self.take(answer) }
             guard now.nanoseconds < begunAt.nanoseconds + Self.setupPatience else {
                 let said = answer["message"]?.string.map { ": " + $0 } ?? ""
                 let isIdle = self.rule == .replica
@@ -221,7 +221,7 @@ public struct RuleWatch: Sendable {
         switch self.rule {
         case .replica: answer["Table"] != nil && self.replica(in: answer) == nil
         case .tombstone: answer.int == 0
-        case .stream: answer["__type"]?.string?.hasSuffix("TrimmedDataAccessException") == true
+        case .stream: answer.errorName == "TrimmedDataAccessException"
         case .expiry: answer == [:]
         }
     }

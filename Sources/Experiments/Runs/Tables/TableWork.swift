@@ -241,10 +241,10 @@ import Primitives
     {
         guard let answer, answer.status < 500, let json = answer.json else { return nil }
         if answer.status == 200 { return json }
-        let error = String(json["__type"]?.string?.split(separator: "#").last ?? "")
+        let error = json.errorName ?? ""
         if Self.passing.contains(error) { return nil }
         if error == "ConditionalCheckFailedException" { return JSONValue.null }
-        let message = (json["message"] ?? json["Message"])?.string ?? ""
+        let message = json.errorMessage ?? ""
         throw ClusterError("\(self.region) refuses \(operation): \(error): \(message)", hint: "")
     }
 

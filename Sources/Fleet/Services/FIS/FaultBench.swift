@@ -55,7 +55,7 @@ import Topology
         var tags: [Tag] = []
         repeat {
             guard let page = await questions.ask("ListTagsOfResource", question, in: region),
-                page["__type"]?.string?.hasSuffix("ResourceNotFoundException") != false
+                [nil, "ResourceNotFoundException"].contains(page.errorName)
             else { return nil }
             tags += page.list("Tags").map {
                 Tag($0["Key"]?.string ?? "", $0["Value"]?.string ?? "")

@@ -126,7 +126,5 @@ import Topology
 }
 
 extension JSONValue {
-    fileprivate var isNotFound: Bool {
-        self["__type"]?.string?.hasSuffix("NotFoundException") == true
-    }
+    fileprivate var isNotFound: Bool { self.errorName?.hasSuffix("NotFoundException") == true }
 }
