@@ -309,7 +309,7 @@ let package = Package(
             "Laboratory",
             [
                 "Checkers", "CommandKit", "EventLoop", "HTTP", "History", "Measures", "Primitives",
-                "Simulation", "Topology",
+                "Simulation", "Topology", "Placement",
             ]
         ),
         module(

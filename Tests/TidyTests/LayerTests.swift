@@ -109,7 +109,7 @@ import Testing
         ],
         "Laboratory": [
             "Checkers", "CommandKit", "EventLoop", "Glibc", "HTTP", "History", "Measures",
-            "Primitives", "Simulation", "Topology",
+            "Primitives", "Simulation", "Topology", "Placement",
         ],
         "TableFiles": ["CommandKit", "EventLoop", "HTTP", "Primitives", "Service", "Topology"],
         "Experiments": [

@@ -1,6 +1,5 @@
 import CommandKit
 import HTTP
-import Simulation
 
 /// `atoll sim --placement NODES`: the ring alone, beside theory.
 enum SimPlacement {
