@@ -22,6 +22,7 @@ let offTheDataPath: Set = [
     "Protocols", "Monitoring", "FaultInjection", "Scaling", "Backups", "Pricing", "Topology",
     "Views", "DaxControl", "KeyService", "Audit", "Locksmith", "Manifests", "CommandKit", "Fleet",
     "Buckets", "Snapshots", "Terminal", "Shell", "Porter", "Laboratory", "Experiments", "Replays",
+    "YAML",
 ]
 
 /// For what does little work each time: without Swift's own optimiser it is built in a third of
@@ -198,10 +199,11 @@ let package = Package(
         module("Compression", ["CZlib", "CZstd", "HTTP"]),
         module("TLS", ["CTLS", "EventLoop"]),
         module("Ciphers", ["CCrypto", "Primitives"]),
+        module("YAML", ["CYAML"]),
         module("Tracing", ["EventLoop", "HTTP", "Primitives"]),
         module(
             "Topology",
-            ["CYAML", "HTTP", "Primitives", "Placement", "Routing"],
+            ["HTTP", "Primitives", "Placement", "Routing", "YAML"],
             files: "Data"
         ),
         module(
@@ -289,7 +291,7 @@ let package = Package(
                 "Primitives", "Topology",
             ]
         ),
-        module("Manifests", ["CommandKit", "Primitives", "Topology"]),
+        module("Manifests", ["CommandKit", "Primitives", "Topology", "YAML"]),
         module("Terminal", ["EventLoop", "HTTP", "Views", "CommandKit"]),
         module(
             "Shell",
@@ -300,7 +302,7 @@ let package = Package(
             "Porter",
             [
                 "CSQLite", "Buckets", "Compression", "DataModel", "EventLoop", "CommandKit", "HTTP",
-                "Interchange", "Primitives", "Service", "Topology",
+                "Interchange", "Primitives", "Service", "Topology", "YAML",
             ]
         ),
 
@@ -314,7 +316,7 @@ let package = Package(
         ),
         module(
             "TableFiles",
-            ["CommandKit", "EventLoop", "HTTP", "Primitives", "Service", "Topology"]
+            ["CommandKit", "EventLoop", "HTTP", "Primitives", "Service", "Topology", "YAML"]
         ),
         module(
             "Experiments",
@@ -322,7 +324,7 @@ let package = Package(
                 "Checkers", "CommandKit", "Commands", "EventLoop", "FaultInjection", "Fleet",
                 "HTTP", "History", "Laboratory", "Measures", "Monitoring", "Primitives",
                 "Protocols", "Routing", "Scaling", "Service", "Simulation", "TableFiles",
-                "Throttling", "Topology", "Views",
+                "Throttling", "Topology", "Views", "YAML",
             ],
             files: "Reports/Data"
         ),
@@ -372,7 +374,7 @@ let package = Package(
                 "DaxControl", "DaxWire", "Caching", "Interchange", "Routing", "Signatures",
                 "Policies", "Access", "History", "Compression", "Topology", "Catalog", "Placement",
                 "Consensus", "KeyService", "Audit", "Tracing", "Fleet", "Buckets", "Snapshots",
-                "Porter", "Experiments", "TableFiles",
+                "Porter", "Experiments", "TableFiles", "YAML",
             ],
             path: "Tests/Fuzzing",
             exclude: ["Seeds", "Finds"],
@@ -435,6 +437,7 @@ let package = Package(
         tests("RoutingTests", ["Routing", "Primitives"]),
         tests("BackupsTests", ["Backups", "HTTP", "Primitives"]),
         tests("PlacementTests", ["Placement", "Primitives"]),
+        tests("YAMLTests", ["YAML"]),
         tests("TopologyTests", ["Topology", "Placement", "Primitives"]),
         tests(
             "ServiceTests",

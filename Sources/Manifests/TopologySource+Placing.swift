@@ -1,6 +1,7 @@
 import CommandKit
 import Primitives
 import Topology
+import YAML
 
 extension TopologySource {
     /// The same cluster on these hosts, with its name written out: a copy has another file name.

@@ -1,5 +1,6 @@
 public import CommandKit
 import Topology
+import YAML
 
 /// What a file says of tables.
 ///

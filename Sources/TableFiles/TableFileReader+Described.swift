@@ -1,5 +1,6 @@
 import HTTP
 import Topology
+import YAML
 
 /// Tables as `aws dynamodb describe-table` prints them, or `create-table` takes them.
 extension TableFileReader {

@@ -1,5 +1,6 @@
 import HTTP
 import Topology
+import YAML
 
 /// Values of a file as a request has them.
 extension TableFileReader {

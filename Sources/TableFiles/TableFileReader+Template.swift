@@ -1,5 +1,6 @@
 import HTTP
 import Topology
+import YAML
 
 /// Tables of a CloudFormation template, also as SAM and the CDK write them.
 extension TableFileReader {

@@ -2,6 +2,7 @@ import CommandKit
 import HTTP
 import Service
 import Topology
+import YAML
 
 /// Turns a file's tree into tables, and collects every fault on the way.
 struct TableFileReader: FileReader {

@@ -1,5 +1,5 @@
 import Primitives
-import Topology
+import YAML
 
 /// Works out a CloudFormation template's functions, as far as the template itself tells.
 ///

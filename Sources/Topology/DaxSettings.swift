@@ -1,4 +1,5 @@
 public import Primitives
+public import YAML
 
 /// What a topology says of the DAX cluster of a region.
 public struct DaxSettings: Equatable, Sendable {

@@ -1,4 +1,5 @@
 public import Primitives
+public import YAML
 
 /// Reads a YAML file that people write, and collects every fault on the way.
 ///

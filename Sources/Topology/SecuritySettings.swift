@@ -1,4 +1,5 @@
 public import Primitives
+import YAML
 
 /// Which doors of a cluster's endpoints are closed, and what is written down of who passes.
 public struct SecuritySettings: Equatable, Sendable {

@@ -1,3 +1,5 @@
+import YAML
+
 extension Topology {
     /// Whether its nodes run elsewhere, kept by agents; then each of them has a host.
     public var hasHosts: Bool { self.nodes.contains { $0.host != nil } }

@@ -1,5 +1,6 @@
 public import Primitives
 import Routing
+public import YAML
 
 extension Topology {
     static let keys = [

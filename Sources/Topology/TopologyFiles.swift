@@ -1,4 +1,5 @@
 import Glibc
+import YAML
 
 /// Where topology files are looked for.
 public struct TopologyFiles: Sendable {
@@ -76,7 +77,7 @@ public struct TopologyFiles: Sendable {
             throw TopologyError(path: path, "cannot be opened: \(Self.errorText())")
         }
         defer { fclose(file) }
-        let limit = TopologyLimits.fileBytesMax + 1
+        let limit = YAMLRules.topology.bytesMax + 1
         var bytes: [UInt8] = []
         var chunk = [UInt8](repeating: 0, count: 65_536)
         while bytes.count < limit {

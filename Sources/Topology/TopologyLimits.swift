@@ -1,14 +1,11 @@
 import Placement
 public import Primitives
+import YAML
 
-/// Every bound of a topology and of the file it is read from, in one place.
+/// Every bound of a topology, in one place; those of its text are in `YAMLRules`.
 public enum TopologyLimits {
     // MARK: The file
 
-    public static let fileBytesMax = 1 << 20
-    /// Levels of lists and mappings inside one another; a topology needs five.
-    public static let depthMax = 12
-    public static let yamlNodesMax = 20_000
     /// Faults reported at once; a file with more is better begun anew.
     public static let faultsMax = 50
 

@@ -1,4 +1,5 @@
 import Primitives
+import YAML
 
 /// Which bytes a name may have: names become ports' labels, directories and words of commands.
 enum NameRule {

@@ -1,4 +1,5 @@
 import Primitives
+import YAML
 
 /// The network as written: directed links between regions by rank, and the delay between zones.
 struct NetworkDraft {

@@ -1,4 +1,5 @@
 import Primitives
+import YAML
 
 /// The first port of each kind of listener, and the line that says so.
 struct PortsDraft {

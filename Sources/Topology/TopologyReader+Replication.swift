@@ -1,4 +1,5 @@
 public import Primitives
+import YAML
 
 extension ReplicationDelay {
     /// As late as the real service, with the way between most regions.

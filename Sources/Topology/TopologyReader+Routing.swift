@@ -1,5 +1,6 @@
 import Primitives
 public import Routing
+public import YAML
 
 extension Topology {
     /// The regions that are there, as a global endpoint knows them.

@@ -1,4 +1,5 @@
 import Primitives
+import YAML
 
 /// Turns a YAML tree into a ``Topology`` and collects every fault on the way.
 struct TopologyReader: FileReader {

@@ -6,6 +6,7 @@ import Journaling
 import Primitives
 import Tables
 import Topology
+import YAML
 
 /// Files that people bring, and Atoll's own after somebody or something has changed them.
 extension Harness {
@@ -18,7 +19,7 @@ extension Harness {
             }
             try Self.records($0, .csv(delimiter: 0x2C, header: nil, keys: keys))
         },
-        Harness("topology", "Topology") { input in
+        Harness("topology", "Topology YAML") { input in
             _ = try? YAMLParser.document(in: input, .template)
             _ = try Topology(yaml: input, path: "some.yaml", defaultName: "some")
         },

@@ -87,7 +87,8 @@ import Testing
             "CRocksDB", "Primitives", "Tables", "Journaling", "Glibc", "Synchronization",
             "CRocksCipher", "Ciphers",
         ],
-        "Topology": ["CYAML", "HTTP", "Primitives", "Placement", "Routing", "Glibc"],
+        "YAML": ["CYAML"],
+        "Topology": ["HTTP", "Primitives", "Placement", "Routing", "Glibc", "YAML"],
         "NodeHost": [
             "Primitives", "DataModel", "Placement", "Journaling", "Groups", "Service", "Catalog",
             "NodeCore", "Tables", "HTTP", "EventLoop", "RocksStore", "Topology", "Replication",
@@ -111,12 +112,14 @@ import Testing
             "Checkers", "CommandKit", "EventLoop", "Glibc", "HTTP", "History", "Measures",
             "Primitives", "Simulation", "Topology", "Placement",
         ],
-        "TableFiles": ["CommandKit", "EventLoop", "HTTP", "Primitives", "Service", "Topology"],
+        "TableFiles": [
+            "CommandKit", "EventLoop", "HTTP", "Primitives", "Service", "Topology", "YAML",
+        ],
         "Experiments": [
             "Checkers", "CommandKit", "Commands", "EventLoop", "FaultInjection", "Fleet", "Glibc",
             "HTTP", "History", "Laboratory", "Measures", "Monitoring", "Primitives", "Protocols",
             "Routing", "Scaling", "Service", "Simulation", "Synchronization", "TableFiles",
-            "Throttling", "Topology", "Views",
+            "Throttling", "Topology", "Views", "YAML",
         ],
         "Replays": [
             "Checkers", "CommandKit", "EventLoop", "Experiments", "Fleet", "HTTP", "History",
@@ -149,13 +152,13 @@ import Testing
         ],
         "Porter": [
             "CSQLite", "Buckets", "Compression", "DataModel", "EventLoop", "CommandKit", "HTTP",
-            "Interchange", "Primitives", "Service", "Topology", "Glibc",
+            "Interchange", "Primitives", "Service", "Topology", "Glibc", "YAML",
         ],
         "Jobs": [
             "Primitives", "DataModel", "Tables", "Archive", "RocksStore", "EventLoop", "HTTP",
             "Service", "CommandKit", "Interchange", "Buckets", "Compression", "Glibc", "Ciphers",
         ],
-        "Manifests": ["CommandKit", "Primitives", "Topology", "Glibc"],
+        "Manifests": ["CommandKit", "Primitives", "Topology", "Glibc", "YAML"],
         "Terminal": ["EventLoop", "HTTP", "Views", "CommandKit", "Glibc"],
         "Shell": [
             "CEdit", "EventLoop", "HTTP", "CommandKit", "PartiQL", "Primitives", "Topology",
@@ -214,9 +217,9 @@ import Testing
         }
     }
 
-    @Test("only EventLoop sees libuv, only RocksStore RocksDB, only Topology libyaml")
+    @Test("only EventLoop sees libuv, only RocksStore RocksDB, only YAML libyaml")
     func librariesStayAtTheEdge() throws {
-        let owners = ["CUV": "EventLoop", "CRocksDB": "RocksStore", "CYAML": "Topology"]
+        let owners = ["CUV": "EventLoop", "CRocksDB": "RocksStore", "CYAML": "YAML"]
         for target in SourceTree.targets {
             for file in try SourceTree.swiftFiles(of: target) {
                 for name in file.imports {

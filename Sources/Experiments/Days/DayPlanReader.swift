@@ -2,6 +2,7 @@ import HTTP
 import Measures
 import Primitives
 import Topology
+import YAML
 
 /// Turns a YAML tree into a ``DayPlan`` and collects every fault on the way.
 struct DayPlanReader: FileReader {

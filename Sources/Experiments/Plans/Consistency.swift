@@ -1,6 +1,7 @@
 import Measures
 import TableFiles
 import Topology
+import YAML
 
 /// How the regions of a global table keep each other up to date.
 public enum Consistency: String, CaseIterable, Sendable {

@@ -2,6 +2,7 @@ import HTTP
 import Monitoring
 import Protocols
 import Topology
+import YAML
 
 /// `alarms`: inputs of `PutMetricAlarm`, each with a `Region`.
 extension PlanReader {

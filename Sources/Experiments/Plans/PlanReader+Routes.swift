@@ -1,5 +1,6 @@
 import Primitives
 import Topology
+import YAML
 
 /// What a file says of a global endpoint.
 extension PlanReader {

@@ -4,6 +4,7 @@ import Fleet
 import HTTP
 import Primitives
 import Topology
+import YAML
 
 extension PlanReader {
     /// In the order of time, each with those that follow it; what is said of one moment stays in

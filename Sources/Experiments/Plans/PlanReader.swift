@@ -3,6 +3,7 @@ import HTTP
 import Measures
 public import Primitives
 public import Topology
+import YAML
 
 /// Turns a YAML tree into an ``ExperimentPlan`` and collects every fault on the way.
 public struct PlanReader: FileReader {

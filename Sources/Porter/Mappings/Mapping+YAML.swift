@@ -1,6 +1,7 @@
 public import CommandKit
 import DataModel
 import Topology
+import YAML
 
 extension Mapping {
     private static let width = 100

@@ -1,5 +1,5 @@
 import Testing
-import Topology
+import YAML
 
 private func parse(_ text: String) throws(YAMLError) -> YAMLNode? {
     try YAMLParser.document(in: Array(text.utf8))
@@ -79,15 +79,15 @@ struct YAMLParserTests {
 
     @Test("depth, count and size are bounded")
     func bounds() {
-        let depth = TopologyLimits.depthMax
+        let depth = YAMLRules.topology.depthMax
         let deepest = String(repeating: "[", count: depth) + String(repeating: "]", count: depth)
         #expect(throws: Never.self) { try parse(deepest) }
         for text in [
             "[" + deepest + "]", String(repeating: "[", count: 900_000),
             String(repeating: "{a: ", count: 200_000), String(repeating: "- ", count: 500_000),
             "a: " + String(repeating: "&a [*a, ", count: 100_000),
-            "[" + String(repeating: "1,", count: TopologyLimits.yamlNodesMax) + "]",
-            String(repeating: " ", count: TopologyLimits.fileBytesMax + 1),
+            "[" + String(repeating: "1,", count: YAMLRules.topology.nodesMax) + "]",
+            String(repeating: " ", count: YAMLRules.topology.bytesMax + 1),
         ] {
             #expect(throws: YAMLError.self) { try parse(text) }
         }

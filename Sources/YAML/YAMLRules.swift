@@ -2,10 +2,10 @@
 public struct YAMLRules: Sendable {
     /// What the file is, for messages.
     public var subject: String
-    public var bytesMax = TopologyLimits.fileBytesMax
-    /// Levels of lists and mappings inside one another.
-    public var depthMax = TopologyLimits.depthMax
-    public var nodesMax = TopologyLimits.yamlNodesMax
+    public var bytesMax = 1 << 20
+    /// Levels of lists and mappings inside one another; a topology needs five.
+    public var depthMax = 12
+    public var nodesMax = 20_000
     /// Whether tags are functions, so that `!Ref x` is read as `{Ref: x}`; else they are refused.
     public var hasFunctions = false
 
