@@ -233,10 +233,7 @@ let package = Package(
         ),
         module(
             "Recorder",
-            [
-                "Gateway", "EventLoop", "HTTP", "DataModel", "Service", "PartiQL", "NodeCore",
-                "History",
-            ]
+            ["Gateway", "EventLoop", "HTTP", "DataModel", "Service", "PartiQL", "History"]
         ),
         module(
             "Doorkeeper",

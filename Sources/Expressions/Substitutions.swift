@@ -190,3 +190,31 @@ private struct KeyTable: Sendable {
 
 /// Bytes for an error text; what is not UTF-8 is repaired.
 func text(_ bytes: some Collection<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
+
+extension Substitutions {
+    /// The condition that a text or, without one, the older parameter means.
+    public mutating func condition(
+        _ text: [UInt8]?,
+        _ legacy: LegacyConditions?,
+        kind: ExpressionKind = .condition
+    ) throws(ExpressionError) -> ConditionExpression? {
+        guard let text else { return legacy.flatMap { ConditionExpression($0) } }
+        return try ConditionExpression(parsing: text, kind: kind, &self)
+    }
+
+    public mutating func projection(
+        _ text: [UInt8]?,
+        _ attributes: [[UInt8]]?
+    ) throws(ExpressionError) -> ProjectionExpression? {
+        guard let text else { return attributes.map { ProjectionExpression(attributes: $0) } }
+        return try ProjectionExpression(parsing: text, &self)
+    }
+
+    public mutating func update(
+        _ text: [UInt8]?,
+        _ legacy: [LegacyUpdate]
+    ) throws(ExpressionError) -> UpdateExpression? {
+        guard let text else { return UpdateExpression(legacy) }
+        return try UpdateExpression(parsing: text, &self)
+    }
+}

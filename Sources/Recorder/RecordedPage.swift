@@ -1,7 +1,6 @@
 import DataModel
 import HTTP
 import History
-import NodeCore
 import Service
 
 /// A request for a page of a query or scan, as a history tells it.

@@ -105,8 +105,7 @@ import Testing
             "Signatures",
         ],
         "Recorder": [
-            "Gateway", "EventLoop", "HTTP", "DataModel", "Service", "PartiQL", "NodeCore",
-            "History", "Glibc",
+            "Gateway", "EventLoop", "HTTP", "DataModel", "Service", "PartiQL", "History", "Glibc",
         ],
         "Laboratory": [
             "Checkers", "CommandKit", "EventLoop", "Glibc", "HTTP", "History", "Measures",

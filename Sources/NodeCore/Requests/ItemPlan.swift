@@ -173,35 +173,6 @@ extension ProjectionExpression {
     }
 }
 
-extension Substitutions {
-
-    /// The condition that a text or, without one, the older parameter means.
-    mutating func condition(
-        _ text: [UInt8]?,
-        _ legacy: LegacyConditions?,
-        kind: ExpressionKind = .condition
-    ) throws(ExpressionError) -> ConditionExpression? {
-        guard let text else { return legacy.flatMap { ConditionExpression($0) } }
-        return try ConditionExpression(parsing: text, kind: kind, &self)
-    }
-
-    mutating func projection(
-        _ text: [UInt8]?,
-        _ attributes: [[UInt8]]?
-    ) throws(ExpressionError) -> ProjectionExpression? {
-        guard let text else { return attributes.map { ProjectionExpression(attributes: $0) } }
-        return try ProjectionExpression(parsing: text, &self)
-    }
-
-    mutating func update(
-        _ text: [UInt8]?,
-        _ legacy: [LegacyUpdate]
-    ) throws(ExpressionError) -> UpdateExpression? {
-        guard let text else { return UpdateExpression(legacy) }
-        return try UpdateExpression(parsing: text, &self)
-    }
-}
-
 extension Operation {
     /// PutItem, UpdateItem and DeleteItem.
     var isItemWrite: Bool {

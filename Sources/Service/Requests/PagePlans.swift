@@ -1,15 +1,14 @@
 public import DataModel
-import Expressions
-public import Service
+public import Expressions
 
 /// A Query with its expressions parsed.
-struct QueryPlan {
-    var request: QueryRequest
-    var keyCondition: KeyConditionExpression
-    var filter: ConditionExpression?
-    var projection: ProjectionExpression?
+public struct QueryPlan: Sendable {
+    public var request: QueryRequest
+    public var keyCondition: KeyConditionExpression
+    public var filter: ConditionExpression?
+    public var projection: ProjectionExpression?
 
-    init(_ request: QueryRequest) throws(ServiceError) {
+    public init(_ request: QueryRequest) throws(ServiceError) {
         do throws(ExpressionError) {
             try self.init(parsing: request)
         } catch {
@@ -40,11 +39,11 @@ extension QueryRequest {
 }
 
 /// A Scan with its expressions parsed.
-struct ScanPlan {
-    var filter: ConditionExpression?
-    var projection: ProjectionExpression?
+public struct ScanPlan: Sendable {
+    public var filter: ConditionExpression?
+    public var projection: ProjectionExpression?
 
-    init(_ request: ScanRequest) throws(ServiceError) {
+    public init(_ request: ScanRequest) throws(ServiceError) {
         do throws(ExpressionError) {
             var names = try Substitutions(request.bindings)
             self.filter = try names.condition(request.filter, request.scanFilter, kind: .filter)
