@@ -55,7 +55,9 @@ extension TopologySource {
 
     /// In ASCII and on one line, so that it can stand in a block of another YAML file.
     private static func scalar(_ text: String) -> String {
-        if PlainName.isPlain(text, marks: "._+-%"), !["", "-"].contains(text), text.first != "%" { return text }
+        if PlainName.isPlain(text, marks: "._+-%"), !["", "-"].contains(text), text.first != "%" {
+            return text
+        }
         let escaped = text.unicodeScalars.map { scalar in
             if PlainName.isPlain(String(scalar), marks: "._+-%:/ ") { return String(scalar) }
             let digits = String(scalar.value, radix: 16)

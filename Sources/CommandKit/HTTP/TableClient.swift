@@ -34,7 +34,9 @@ public import HTTP
         in region: String
     ) async throws(ClusterError) -> JSONValue? {
         let answer = try await self.send("DescribeTable", ["TableName": .string(table)], in: region)
-        if answer.status == 400, answer.json?.errorName == "ResourceNotFoundException" { return nil }
+        if answer.status == 400, answer.json?.errorName == "ResourceNotFoundException" {
+            return nil
+        }
         return try self.result(of: answer, "DescribeTable", region)["Table"]
     }
 
