@@ -14,7 +14,8 @@ import urllib.request
 import pytest
 
 from attached import ASKED_TRIP, EAST, REAL_TRIP, WEST, WEST_CLOCK, Attached
-from conftest import BINARY, error_of, is_running, process_state, wait_until
+from conftest import BINARY, ROOT, error_of, is_running, process_state, wait_until
+from test_pages import is_alike, sessions, shape
 
 A, B, C, FAR = f"{EAST}-a", f"{EAST}-b", f"{EAST}-c", f"{WEST}-a"
 SECOND = 10**9
@@ -111,6 +112,14 @@ def test_clocks_are_measured_and_lag_is_not_fooled_by_them(far):
     )
     assert abs(ahead - WEST_CLOCK) <= error < 1 and trip >= REAL_TRIP
     assert samples[f'atoll_agent_heard{{host="{west}",node="{FAR}"}}'] == "1"
+
+
+def test_the_page_shows_what_is_printed(far):
+    page = (ROOT / "docs" / "HOSTS.md").read_text()
+    printed = far.atoll("lag").stdout
+    assert is_alike(printed, dict(sessions(page))["atoll lag"]), printed
+    (trips,) = [line for line in shape(page) if line.startswith("round trips measured")]
+    assert any(line.startswith(trips) for line in shape(far.output())), far.output()
 
 
 def test_the_age_of_a_backlog_is_told_on_one_clock(far):

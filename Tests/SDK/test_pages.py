@@ -20,11 +20,13 @@ FOLLOWED = [README, TOUR, SQL, IMPORTS, BACKUPS, SECURITY]
 CLIENTS = (ROOT / "docs" / "CLIENTS.md").read_text()
 
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
-PROGRAM = re.compile(r"`([\w-]+\.(?:py|json))`:\n\n```(?:python|json)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
+PROGRAM = re.compile(r"`([\w-]+\.(?:py|json|yaml))`:\n\n```(?:python|json|yaml)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 SECTION = re.compile(r"^## (.+?)\n.*?```(\w+)\n(.*?)```\n\n```\n(.*?)```", re.DOTALL | re.MULTILINE)
 PROGRAMS = {name: found for name, *found in SECTION.findall(CLIENTS)}
+START = next(block for _, block in BLOCK.findall(CLIENTS) if "export" in block)
 # Commands that change nothing, and show what comes about a moment after the command before them.
-LOOKS = ("atoll dax", "atoll streams", "atoll triggers", "aws dax describe-clusters")
+LOOKS = ("atoll capacity", "atoll dax", "atoll status", "atoll streams", "atoll triggers",
+         "aws dax describe-clusters")
 TOOLS = {
     "boto3": [sys.executable],
     "AWS CLI": ["sh", "-e"],
@@ -226,8 +228,7 @@ def test_the_versions_are_those_installed():
 
 def test_the_programs_print_what_the_page_says(clone):
     """In the page's order: first the cluster is started, then the first program makes the table."""
-    start = next(block for language, block in BLOCK.findall(CLIENTS) if "export" in block)
-    for command in start.splitlines():
+    for command in START.splitlines():
         clone.run(command)
     for name, tool in TOOLS.items():
         language, program, printed = PROGRAMS[name]

@@ -14,10 +14,12 @@ from conftest import BINARY, ROOT
 DOCS = ROOT / "docs"
 PAGES = [ROOT / "README.md", *sorted(DOCS.glob("*.md"))]
 FOLLOWED = [DOCS / f"{name}.md" for name in (
-    "DAX", "ELASTIC", "EXPERIMENTS", "FAULTS", "SIMULATION", "SNAPSHOTS", "STREAMS")]
+    "COST", "DAX", "ELASTIC", "EXPERIMENTS", "FAILOVER", "FAULTS", "METRICS", "SIMULATION",
+    "SNAPSHOTS", "STREAMS", "STRONG")]
 # The test that follows each of the other pages, and how many commands it expects there.
 ELSEWHERE = {
-    DOCS / "CAPACITY.md": ("test_scaling.py", 1), DOCS / "TESTING.md": ("test_plugin.py", 3)}
+    DOCS / "CAPACITY.md": ("test_scaling.py", 1), DOCS / "HOSTS.md": ("test_hosts.py", 1),
+    DOCS / "TESTING.md": ("test_plugin.py", 3)}
 
 BLOCK = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.DOTALL | re.MULTILINE)
 PROMPT = re.compile(r"^ *\$ (.*)", re.MULTILINE)
