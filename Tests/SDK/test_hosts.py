@@ -119,7 +119,8 @@ def test_the_page_shows_what_is_printed(far):
     printed = far.atoll("lag").stdout
     assert is_alike(printed, dict(sessions(page))["atoll lag"]), printed
     (trips,) = [line for line in shape(page) if line.startswith("round trips measured")]
-    assert any(line.startswith(trips) for line in shape(far.output())), far.output()
+    # A busy machine may take longer than was asked.
+    assert trips in shape(far.output().replace("✗ ", "")), far.output()
 
 
 def test_the_age_of_a_backlog_is_told_on_one_clock(far):

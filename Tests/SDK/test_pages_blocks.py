@@ -133,6 +133,7 @@ atoll() {
 interrupted() { timeout 1 "$@" || [ $? = 124 ]; }
 tail() { interrupted tail "$@"; }
 prometheus() { interrupted prometheus "$@"; }
+dig() { command dig "$@" | grep "ANSWER: 1"; }
 curl() { if [ "$1" = -sN ]; then interrupted curl --fail "$@"; else command curl --fail "$@"; fi; }
 """
 SMALL = "atoll up two-small"
@@ -180,6 +181,8 @@ FILES = {
 import boto3, time
 db = boto3.client("dynamodb")
 db.create_table(**{TABLE})
+db.get_waiter("table_exists").wait(TableName="orders", WaiterConfig={{"Delay": 1}})
+db.update_table(TableName="orders", ReplicaUpdates=[{{"Create": {{"RegionName": "eu-west-1"}}}}])
 db.get_waiter("table_exists").wait(TableName="orders", WaiterConfig={{"Delay": 1}})
 while True:
     db.put_item(TableName="orders", Item={{"pk": {{"S": "1"}}}})
