@@ -80,7 +80,8 @@ def blocks_of(path):
         yield Block(path.stem, next((kind for kind, fits in kinds.items() if fits), None), text)
 
 
-CLIENTS = {test_pages.START, *(text for _, *texts in test_pages.PROGRAMS.values() for text in texts)}
+CLIENTS = {
+    test_pages.START, *(text for _, *texts in test_pages.PROGRAMS.values() for text in texts)}
 BLOCKS = [block for path in PAGES for block in blocks_of(path)]
 
 
@@ -164,7 +165,8 @@ RUNNERS = {"SNAPSHOTS": f"ATOLL_BINARY={BINARY} PYTHONPATH={ROOT}/scripts/python
                         "python3 -Bm pytest -p pytest_atoll.plugin"}
 # Ports are the test's own, and what is long is cut short.
 INSTEAD = {
-    " --port-offset 3000": "", r"127\.0\.0\.1:11": "127.0.0.1:8", r"127\.0\.0\.1:9090": "127.0.0.1:0",
+    " --port-offset 3000": "", r"127\.0\.0\.1:11": "127.0.0.1:8",
+    r"127\.0\.0\.1:9090": "127.0.0.1:0",
     r"--seeds 1\.\.\d+": "--seeds 1..1", "--jobs 2 --for 20s": "--jobs 2 --for 1s",
     "--seed 17": "--seed 17 --for 1s", "run replica-denied": "run replica-denied --simulate"}
 TABLE = {
