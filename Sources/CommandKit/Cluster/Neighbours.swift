@@ -39,9 +39,8 @@ extension ClusterState {
     /// How to run a command for this cluster from anywhere: `cd /tmp/tour && atoll down`.
     public func command(_ words: String) -> String {
         let parts = self.directory.split(separator: "/").dropLast()
-        let root = "/" + parts.joined(separator: "/")
-        return parts.last == ".atoll"
-            ? "cd /\(parts.dropLast().joined(separator: "/")) && atoll \(words)"
-            : "ATOLL_DIR=\(root) atoll \(words)"
+        let isUsual = parts.last == ".atoll"
+        let path = StartCommand.quoted("/" + parts.dropLast(isUsual ? 1 : 0).joined(separator: "/"))
+        return isUsual ? "cd \(path) && atoll \(words)" : "ATOLL_DIR=\(path) atoll \(words)"
     }
 }

@@ -89,7 +89,7 @@ public struct UpCommand {
                 "this topology cannot be started"
                     + error.faults.map { "\n  \($0.description)" }.joined(),
                 hint: "Check a file: atoll topology check FILE; names are those of topologies in "
-                    + "$ATOLL_HOME, which scripts/atoll sets, or here."
+                    + TopologyFiles.standard.folders.joined(separator: " and ") + "/."
             )
         }
     }
