@@ -8,7 +8,7 @@ public enum DemoCommand {
     public static let all = CommandSpec.all(
         in: """
             demo: show colleagues what happens between regions, on a cluster of its own
-            [NAME]: of a demonstration (default: list them)
+            [DEMO]: the name of a demonstration (default: list them)
             --auto: go on without keys, in time to read, as for a video
             (--pace PERCENT): of the time that a reader gets
             $ atoll demo # what there is to see

@@ -2,6 +2,9 @@ public import CommandKit
 
 /// The commands that run experiments, and show their reports.
 public enum ExperimentCommands {
+    /// The experiments that are found by a name.
+    public static var names: [String] { ExperimentFiles.standard.names }
+
     public static let all = CommandSpec.all(
         in: """
             run: break a cluster while a program uses it, measure, and give a verdict

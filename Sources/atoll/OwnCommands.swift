@@ -1,4 +1,6 @@
 import CommandKit
+import Demonstrations
+import Experiments
 import Fleet
 import HTTP
 import Service
@@ -54,6 +56,8 @@ enum OwnCommands {
     private static func values(of placeholder: String, after words: [String]) -> [String] {
         switch placeholder {
         case "SHELL": return ["bash", "fish", "zsh"]
+        case "EXPERIMENT": return ExperimentCommands.names
+        case "DEMO": return Playbill.all.map(\.name)
         case "TOPOLOGY": return TopologyFiles.standard.names
         case "REGION", "NODE", "TARGET", "A", "B":
             let name = words.drop { $0 != "--cluster" }.dropFirst().first

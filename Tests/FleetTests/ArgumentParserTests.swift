@@ -61,7 +61,8 @@ private func refusal(_ line: String) -> UsageError? {
     @Test(
         "what is unknown is refused with the nearest known word",
         arguments: [
-            ("statsu", "status"), ("faults kill x", "Usage: atoll faults"),
+            ("statsu", "status"), ("stop", "\"down\""), ("kill a", "\"fault kill\""),
+            ("faults kill x", "Usage: atoll faults"),
             ("fault kil x", "fault kill"),
             ("lag --wndow 3s", "--window"), ("fault", "atoll fault --help"),
             ("topology chekc x", "topology check"), ("up --detahc", "--detach"),
@@ -151,7 +152,9 @@ private func refusal(_ line: String) -> UsageError? {
             ("fault kill ", "TARGET"), ("fault kill --for ", "DURATION"), ("fault kill a ", ""),
             ("fault slow --one-way --for 1s a ", "B"),
             ("fault clock a --offset -1s --d", "--drift"),
-            ("up --det", "--detach"), ("dax ", "flush"), ("nonsense ", ""), ("diff -- ", ""),
+            ("up --det", "--detach"), ("'fault' \"k", "kill"),
+            ("dax --region=R", "--region=REGION"), ("dax --region =", "REGION"),
+            ("up --time = x9 ", "TOPOLOGY"), ("dax ", "flush"), ("nonsense ", ""), ("diff -- ", ""),
         ]
     )
     func completion(line: String, offered: String) {

@@ -110,6 +110,8 @@ SHELLS = {
 }
 TYPED = {
     "atoll fault regi\teu-\t--sha\t": "atoll fault region-down eu-west-1 --shape",
+    "atoll run lose-a\t": "atoll run lose-a-region",
+    "atoll sql --region=eu\t": "atoll sql --region=eu-west-1",
     "atoll up two-s\t": "atoll up two-small",
     "atoll table import son\t": "atoll table import songs.csv",
 }

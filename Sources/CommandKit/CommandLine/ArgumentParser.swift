@@ -59,7 +59,7 @@ public struct ArgumentParser: Sendable {
         guard let first = words.first else { return .help([]) }
         if first == "--help" || first == "-h" { return .help([]) }
         if first == "--version" { return try self.parse(["version"]) }
-        if first == "help" { return .manual(Array(words.dropFirst())) }
+        if first == "help" { return .manual(Array(words.drop { $0 == "help" })) }
         let spec = try self.command(in: words)
         guard let spec else { return .help(Array(words.prefix { !$0.hasPrefix("-") })) }
         return try self.parse(Array(words.dropFirst(spec.path.count)), of: spec)
@@ -77,10 +77,10 @@ public struct ArgumentParser: Sendable {
             if !spec.isInternal || group.isEmpty || isOfProcess { return spec }
         }
         if group.isEmpty {
-            let known = self.commands.nouns + ["help"]
             throw UsageError(
                 "unknown command \"\(words[0])\"",
-                hint: self.didYouMean(words[0], known) + "\"atoll --help\" lists the commands."
+                hint: self.commands.suggestion(for: words[0])
+                    + "\"atoll --help\" lists the commands."
             )
         }
         let known = group.map(\.verb)

@@ -1,3 +1,5 @@
+import Topology
+
 /// What one command of `atoll` takes and does: the parser, the help and the suggestions read it.
 public struct CommandSpec: Sendable {
     /// A word that stands on its own, in order.
@@ -73,6 +75,16 @@ extension [CommandSpec] {
 
     /// What can be done to a noun.
     func verbs(of noun: String) -> Self { self.filter { $0.path[0] == noun && $0.path.count > 1 } }
+
+    /// What somebody may have meant by a word that is no command, as a sentence, or nothing.
+    func suggestion(for word: String) -> String {
+        let ofOtherTools = ["start": "up", "stop": "down"]
+        let whole = self.shown.filter { $0.verb == word || $0.formerNames.contains(word) }
+        let near = ofOtherTools[word] ?? Suggestion.nearest(to: word, among: self.nouns + ["help"])
+        let names = whole.isEmpty ? near.map { [$0] } ?? [] : whole.map(\.name)
+        let list = names.map { "\"\($0)\"" }.joined(separator: " or ")
+        return list.isEmpty ? "" : "Did you mean \(list)? "
+    }
 
     /// The first words, each once, in order.
     var nouns: [String] {

@@ -16,8 +16,16 @@ public struct Completion {
 
     /// For the last of the words, which may be empty; where there is none, shells offer files.
     public func candidates(for words: [String]) -> [Candidate] {
-        let begun = words.last ?? ""
-        let before = Array(words.dropLast().drop { $0 == "help" })
+        // Shells pass quotes on, and bash makes a word of an equals sign.
+        let words = words.map { $0.filter { !"'\"".contains($0) } }
+        let begun = words.last == "=" ? "" : words.last ?? ""
+        let before = Array(words.dropLast().drop { $0 == "help" }.filter { $0 != "=" })
+        if begun.first == "-", let sign = begun.firstIndex(of: "=") {
+            let (name, value) = (String(begun[..<sign]), String(begun[sign...].dropFirst()))
+            return self.candidates(for: before + [name, value]).map {
+                Candidate(word: name + "=" + $0.word, help: $0.help)
+            }
+        }
         guard !before.contains("--") else { return [] }
         let spec = self.commands.filter { before.starts(with: $0.path) }
             .max { $0.path.count < $1.path.count }

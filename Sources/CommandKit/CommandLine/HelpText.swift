@@ -1,5 +1,3 @@
-import Topology
-
 /// Help for people, made from the same specifications that the parser reads.
 ///
 /// `--help` fits a screen, so specifications name first what is needed most; `atoll help` is whole.
@@ -49,10 +47,9 @@ public struct HelpText {
                 + "\n\"atoll \(first.name) --help\" explains one.\n"
         }
         let word = path.joined(separator: " ")
-        let near = Suggestion.nearest(to: word, among: self.commands.shown.map(\.name))
         throw UsageError(
             "no command \"\(word)\"",
-            hint: (near.map { "Did you mean \"\($0)\"? " } ?? "") + "\"atoll help\" lists all."
+            hint: self.commands.suggestion(for: word) + "\"atoll help\" lists all."
         )
     }
 
@@ -64,7 +61,7 @@ public struct HelpText {
             + "\natoll NOUN VERB acts on one:\n" + self.flowing(nouns)
             + "atoll NOUN shows, or is a tool of its own:\n"
             + self.flowing(others.filter { !nouns.contains($0) })
-            + "\n\"atoll COMMAND --help\" explains one, with examples; \"atoll help\" lists all.\n"
+            + "\n\"atoll COMMAND --help\" explains one; \"atoll help\" lists all.\n"
     }
 
     private func list(_ commands: [CommandSpec]) -> String {
