@@ -1,6 +1,6 @@
 # Five regions around the world, three nodes each: fifteen node processes.
 # Enough for partitions with a majority and a minority side, and for lag that differs by pair.
-# docs/TOPOLOGY.md lists every key; topologies/three-regions.yaml shows most of them.
+# docs/reference/topology.md lists every key; topologies/three-regions.yaml shows most of them.
 
 regions:
   - us-east-1

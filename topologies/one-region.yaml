@@ -1,5 +1,5 @@
 # One region of three nodes in three zones: replication and failover without an ocean.
-# docs/TOPOLOGY.md lists every key; topologies/three-regions.yaml shows most of them.
+# docs/reference/topology.md lists every key; topologies/three-regions.yaml shows most of them.
 
 regions:
   - us-east-1

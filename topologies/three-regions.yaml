@@ -1,7 +1,7 @@
 # Three regions on three continents, three nodes each: what `atoll up` starts without a name.
 #
 # Copy this file, change what you like, and start it with `atoll up ./mine.yaml`.
-# `atoll topology check mine.yaml` reports every mistake; docs/TOPOLOGY.md lists every key.
+# `atoll topology check mine.yaml` reports every mistake; docs/reference/topology.md lists every key.
 # Settings behind a `#` are examples; take the `#` away to use them.
 
 # The cluster's name, also of its folder under .atoll/. Default: the file's name.

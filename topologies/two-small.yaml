@@ -1,6 +1,6 @@
 # Two regions of one node each, for small machines and quick looks at replication between regions.
 # With one copy in each region, a node that is down takes its whole region down.
-# docs/TOPOLOGY.md lists every key; topologies/three-regions.yaml shows most of them.
+# docs/reference/topology.md lists every key; topologies/three-regions.yaml shows most of them.
 
 regions:
   - name: us-east-1

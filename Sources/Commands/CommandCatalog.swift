@@ -378,7 +378,7 @@ public enum CommandCatalog {
 
         fault region-down: take down a region: network, clients and processes at once
         REGION: a region
-        --shape SHAPE: dead (default), cut, refuse, silent, errors or slow: docs/FAULTS.md
+        --shape SHAPE: dead (default), cut, refuse, silent, errors or slow: docs/reference/faults.md
         \(outage)
         \(duration)
         \(clusterAndJSON)

@@ -69,7 +69,7 @@ public struct CostCommand {
     private func prices() throws(ClusterError) -> PriceList {
         var list = PriceList.builtIn
         for path in self.command.values("--prices") {
-            let hint = "docs/COST.md shows a price file, and where AWS has its own."
+            let hint = "docs/how-to/cost.md shows a price file, and where AWS has its own."
             guard (1...Self.priceBytesMax).contains(Files.size(path)),
                 let bytes = try? Files.read(path)
             else {

@@ -33,7 +33,7 @@ extension DaxService {
             throw ServiceFailure(
                 "InsufficientClusterCapacityFault",
                 "No run of ports is free from \(self.sight.firstPort) on; see 'ports' in "
-                    + "docs/TOPOLOGY.md."
+                    + "docs/reference/topology.md."
             )
         }
         self.clusters.append(cluster)

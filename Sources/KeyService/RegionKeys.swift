@@ -97,7 +97,7 @@ public struct RegionKeys: Equatable, Sendable {
             throw .unsupported(
                 "Atoll's KMS has no \(operation.prefix(100)): its keys have no material, grants "
                     + "or policies, and only show what tables do without them. "
-                    + "See docs/LONG-RULES.md."
+                    + "See docs/how-to/long-timeouts.md."
             )
         }
         return [:]

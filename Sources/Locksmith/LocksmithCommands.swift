@@ -51,7 +51,7 @@ public enum LocksmithCommands {
 
         key load: put a file of keys, users and roles in place of all that there are
         ~ keys load
-        FILE: as docs/SECURITY.md describes it
+        FILE: as docs/how-to/security.md describes it
         \(cluster)
         $ atoll key load team.json # the same people in every run
 

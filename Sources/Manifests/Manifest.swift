@@ -8,7 +8,8 @@ struct Manifest {
     }
 
     /// The line by which a later export knows that it may replace the files.
-    static let mark = "# Written by \"atoll topology export\"; Atoll's docs/HOSTS.md says more."
+    static let mark =
+        "# Written by \"atoll topology export\"; Atoll's docs/how-to/hosts.md says more."
 
     /// Has the mark, and says how to use it.
     var main: File

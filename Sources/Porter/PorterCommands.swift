@@ -85,7 +85,7 @@ public enum PorterCommands {
         --into TABLE: put the items into this table instead, which is there
         --key COLUMN[,COLUMN]: partition key and sort key (default: the primary key, or a guess)
         --write-mapping FILE: only write the proposed mapping there, to be edited; - prints it
-        --mapping FILE: go by this mapping; docs/IMPORTS.md
+        --mapping FILE: go by this mapping; docs/how-to/imports.md
         --dry-run: read all and tell what would be refused; import nothing
         --format FORMAT: json, dynamodb-json, csv, sqlite, sqlite-dump, postgres or mysql
         --delimiter CHARACTER: of CSV, or "tab" (default: as in the first line)

@@ -2,7 +2,7 @@
 ///
 /// One number stands for all layouts at once, as a cluster version does in CockroachDB. What is
 /// kept is read by later processes and passed on to other nodes, so a binary may read a format
-/// before it writes it; `docs/HACKING.md` says how the numbers move.
+/// before it writes it; `docs/internals/development.md` says how the numbers move.
 public struct Formats: Equatable, Sendable {
     /// Those of this binary.
     ///

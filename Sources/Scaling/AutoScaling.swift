@@ -72,7 +72,7 @@ public struct AutoScaling: Sendable {
             throw ServiceFailure(
                 "UnknownOperationException",
                 "Atoll's Application Auto Scaling has no operation \(operation.prefix(100)); "
-                    + "docs/CAPACITY.md lists those that it has"
+                    + "docs/how-to/capacity.md lists those that it has"
             )
         }
         self.changes += 1

@@ -15,7 +15,7 @@ enum OwnCommands {
             $ atoll version # print the version
 
             operations: every operation of DynamoDB, and what it does here
-            (--markdown): as docs/OPERATIONS.md has it
+            (--markdown): as docs/reference/operations.md has it
             $ atoll operations # name, area, and whether it is here
 
             completion: print what makes a shell complete commands, options, regions and nodes

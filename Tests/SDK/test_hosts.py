@@ -115,7 +115,7 @@ def test_clocks_are_measured_and_lag_is_not_fooled_by_them(far):
 
 
 def test_the_page_shows_what_is_printed(far):
-    page = (ROOT / "docs" / "HOSTS.md").read_text()
+    page = (ROOT / "docs/how-to/hosts.md").read_text()
     printed = far.atoll("lag").stdout
     assert is_alike(printed, dict(sessions(page))["atoll lag"]), printed
     (trips,) = [line for line in shape(page) if line.startswith("round trips measured")]

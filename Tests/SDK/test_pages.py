@@ -17,7 +17,7 @@ README = ROOT / "README.md"
 TOUR, SQL, IMPORTS, BACKUPS, SECURITY = (
     ROOT / "docs" / f"{name}.md" for name in ("TOUR", "SQL", "IMPORTS", "BACKUPS", "SECURITY"))
 FOLLOWED = [README, TOUR, SQL, IMPORTS, BACKUPS, SECURITY]
-CLIENTS = (ROOT / "docs" / "CLIENTS.md").read_text()
+CLIENTS = (ROOT / "docs/how-to/clients.md").read_text()
 
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 PROGRAM = re.compile(r"`([\w-]+\.(?:py|json|yaml))`:\n\n```(?:python|json|yaml)\n(.*?)^```$", re.DOTALL | re.MULTILINE)

@@ -1,4 +1,4 @@
-"""The pytest plugin, scripts/with-atoll and docs/TESTING.md, as strangers use them."""
+"""The pytest plugin, scripts/with-atoll and docs/how-to/testing.md, as strangers use them."""
 import json
 import os
 import pathlib
@@ -12,7 +12,7 @@ import pytest
 from conftest import BINARY, ROOT, end_with_parent, is_running, regions_text, wait_until
 from test_pages import is_alike, sessions
 
-PAGE = (ROOT / "docs" / "TESTING.md").read_text()
+PAGE = (ROOT / "docs/how-to/testing.md").read_text()
 NAMED = re.compile(r"^`(\S+)`:\n\n```\w+\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 
 SUITE = '''

@@ -335,7 +335,7 @@ def run(folder, text, *options):
 def test_the_step_in_load_is_as_its_page_shows_it(tmp_path):
     done = run(tmp_path, STEP)
     assert done.returncode == 0, done.stdout + done.stderr
-    page = (ROOT / "docs" / "CAPACITY.md").read_text()
+    page = (ROOT / "docs/how-to/capacity.md").read_text()
     shown = page.partition("$ atoll run step-in-load\n")[2].partition("```")[0]
     assert shown and all(part in done.stdout for part in shown.split("…\n")), done.stdout
 

@@ -262,8 +262,8 @@ def test_each_region_has_a_stream_of_its_own(cluster):
 
 
 def test_the_consumer_of_the_page_follows_a_region(cluster):
-    """The program in docs/STREAMS.md, as printed."""
-    program = re.search(r"```python\n(.*?)```", (ROOT / "docs" / "STREAMS.md").read_text(), re.DOTALL)
+    """The program in docs/how-to/streams.md, as printed."""
+    program = re.search(r"```python\n(.*?)```", (ROOT / "docs/how-to/streams.md").read_text(), re.DOTALL)
     stream = Stream(cluster)
     environment = cluster.client_environment(AWS_ENDPOINT_URL_DYNAMODB_STREAMS=cluster.endpoint)
     consumer = subprocess.Popen(

@@ -1,6 +1,6 @@
 """Global tables with multi-region strong consistency, on real processes.
 
-The texts of refusals are those that AWS gives; what is assumed is marked in docs/FIDELITY.md.
+The texts of refusals are those that AWS gives; what is assumed is marked in docs/reference/fidelity.md.
 """
 import collections
 import concurrent.futures

@@ -407,9 +407,9 @@ def test_the_last_line_is_the_answer_however_long_the_log(cluster, tmp_path):
 
 
 def test_the_page_is_as_it_says(cluster, function, tmp_path):
-    """docs/STREAMS.md: its handler, what it prints about a mistake, and its program."""
+    """docs/how-to/streams.md: its handler, what it prints about a mistake, and its program."""
     _, handler, program = re.findall(
-        r"```python\n(.*?)```", (ROOT / "docs" / "STREAMS.md").read_text(), re.DOTALL)
+        r"```python\n(.*?)```", (ROOT / "docs/how-to/streams.md").read_text(), re.DOTALL)
     source = Source(cluster)
     (tmp_path / "handler.py").write_text(handler)
     cluster.atoll("trigger", "add", source.table, "--exec",

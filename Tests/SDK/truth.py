@@ -1,4 +1,4 @@
-"""Figures from a raw history (docs/HISTORIES.md), by their definitions and the slow way.
+"""Figures from a raw history (docs/reference/histories.md), by their definitions and the slow way.
 
 It shares nothing with Sources/Measures: no sweeps, no vector clocks, no buckets. Times are
 nanoseconds. A figure is a `Figure`, or None where nothing speaks of it.
@@ -221,7 +221,7 @@ class History:
 
 
 class Run:
-    """The figures of docs/EXPERIMENTS.md, from a time on."""
+    """The figures of docs/reference/experiments.md, from a time on."""
 
     def __init__(self, history, since=0, faults=None):
         self.history = history

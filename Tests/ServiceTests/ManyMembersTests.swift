@@ -83,7 +83,7 @@ import Testing
     }
 }
 
-/// The figures of docs/FIDELITY.md.
+/// The figures of docs/reference/fidelity.md.
 @Suite("How many members the older parameters may have") struct LegacyBoundsTests {
     /// Takes `count` members between the two texts, and not one more.
     private func expectBound(

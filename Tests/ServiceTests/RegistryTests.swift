@@ -21,12 +21,12 @@ struct RegistryTests {
         }
     }
 
-    @Test("is what docs/OPERATIONS.md says; if not: atoll operations --markdown")
+    @Test("is what docs/reference/operations.md says; if not: atoll operations --markdown")
     func page() throws {
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
         let page = try String(
-            contentsOf: root.appending(path: "docs/OPERATIONS.md"),
+            contentsOf: root.appending(path: "docs/reference/operations.md"),
             encoding: .utf8
         )
         #expect(page == Registry.markdown)

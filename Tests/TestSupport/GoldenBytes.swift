@@ -3,7 +3,8 @@ import Foundation
 /// Bytes as the first binary of a format wrote them: `Tests/Formats/FORMAT/NAME.txt`.
 ///
 /// A line is one message, entry or record in hexadecimal, and begins with its kind. `REWRITE=1`
-/// makes the files of a format that has none, and changes no file: `docs/HACKING.md` says why.
+/// makes the files of a format that has none, and changes no file:
+/// `docs/internals/development.md` says why.
 package struct GoldenBytes {
     private let name: String
 
@@ -44,7 +45,8 @@ package struct GoldenBytes {
         }
         let kinds = Set(samples.compactMap(\.first)).subtracting(lines.compactMap(\.first))
         let found = lost + kinds.sorted().map { "format \(format) has no kind \($0)" }
-        return found.isEmpty ? [] : found + ["see \"Change a format\" in docs/HACKING.md"]
+        return found.isEmpty
+            ? [] : found + ["see \"Change a format\" in docs/internals/development.md"]
     }
 
     private static func text(_ bytes: [UInt8]) -> String {

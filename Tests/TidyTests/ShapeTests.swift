@@ -69,7 +69,9 @@ import Testing
         func text(_ path: String) throws -> String {
             try String(contentsOf: SourceTree.root.appendingPathComponent(path), encoding: .utf8)
         }
-        let (list, picture) = (try text("Sources/README.md"), try text("docs/ARCHITECTURE.md"))
+        let (list, picture) = (
+            try text("Sources/README.md"), try text("docs/internals/architecture.md")
+        )
         for target in SourceTree.targets {
             let sentence = try text("Sources/\(target)/README.md").split(separator: "\n\n")[1]
                 .replacing("\n", with: " ").replacing("](../", with: "](")

@@ -6,7 +6,9 @@ import Topology
 @Suite("topology documents")
 struct TopologyDocumentTests {
     private static let manual =
-        URL(filePath: shippedFolder).deletingLastPathComponent().appending(path: "docs/TOPOLOGY.md")
+        URL(filePath: shippedFolder).deletingLastPathComponent().appending(
+            path: "docs/reference/topology.md"
+        )
 
     private func blocks(_ language: String, in text: String) -> [String] {
         text.components(separatedBy: "\n```\(language)\n").dropFirst().map {

@@ -6,7 +6,7 @@
 //	})
 //
 // Errors that are the caller's own, throttling among them, are returned as they are. Copy this
-// file; docs/FAILOVER.md has what it gains.
+// file; docs/how-to/failover.md has what it gains.
 package failover
 
 import (

@@ -5,7 +5,7 @@
 
 Say `repeatable` of reads, and of writes that do no harm when they happen twice. Any other write
 that may have arrived is not sent again: it raises UnknownFate. Errors that are the caller's own,
-throttling among them, are raised as they are. Copy this file; docs/FAILOVER.md has what it gains.
+throttling among them, are raised as they are. Copy this file; docs/how-to/failover.md has what it gains.
 """
 import time
 

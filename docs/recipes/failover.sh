@@ -6,7 +6,7 @@
 # Say --repeatable of reads, and of writes that do no harm when they happen twice. Any other write
 # that may have arrived is not sent again, and ends with status 75: it has happened, or not, or will
 # when its region is back. Errors that are the caller's own, throttling among them, end as the CLI
-# ends. Copy this file; docs/FAILOVER.md has what it gains.
+# ends. Copy this file; docs/how-to/failover.md has what it gains.
 set -u
 read -ra regions <<< "${FAILOVER_REGIONS:-us-east-1 eu-west-1}"
 timeout=${FAILOVER_TIMEOUT:-1}

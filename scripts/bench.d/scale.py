@@ -1,4 +1,4 @@
-"""What regions, nodes and tables cost in messages, memory and control plane: docs/SCALE.md."""
+"""What regions, nodes and tables cost in messages, memory and control plane: docs/internals/scale.md."""
 import json
 import os
 import pathlib

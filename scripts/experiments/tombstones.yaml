@@ -1,6 +1,6 @@
 # An item of a global table is deleted, and a trace of it stays for a day.
 #
-# Source: Atoll's own rule (docs/DECISIONS.md); how long the service keeps such traces is not
+# Source: Atoll's own rule (docs/internals/decisions.md); how long the service keeps such traces is not
 # published. Learn: the tombstone is what keeps a late write of another region from bringing the
 # item back. It goes when it is 24 hours old and no such write can be on its way any more.
 title: A tombstone goes after 24 hours

@@ -34,7 +34,7 @@ struct AlarmsCommand {
         for alarm in alarms { table.row(self.row(alarm, now: json["now"]?.real ?? 0)) }
         var text =
             alarms.isEmpty
-            ? "No alarms. PutMetricAlarm makes them, as on AWS: docs/CLOUDWATCH.md\n"
+            ? "No alarms. PutMetricAlarm makes them, as on AWS: docs/how-to/cloudwatch.md\n"
             : table.rendered(style)
         for route in json["routes"]?.members ?? [] {
             text += "messages for \(route.name) go to \(route.value.string ?? "")\n"

@@ -117,7 +117,7 @@ struct TriggerView {
         if trigger["missed"]?.bool == true {
             lines.append(
                 "changes were forgotten before they were read (see stream-retention and "
-                    + "stream-limit in docs/TOPOLOGY.md)"
+                    + "stream-limit in docs/reference/topology.md)"
             )
         }
         if let skipped = trigger["skipped"]?.int, skipped > 0 {

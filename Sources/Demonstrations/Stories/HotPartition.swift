@@ -11,7 +11,7 @@ import Primitives
             + "a partition takes 10 writes a second, not 1,000.",
         scenery: Scenery(number: "votes", partitions: 8, settings: ["capacity: x0.01"]),
         next: [
-            ("up --detach", "three regions; capacity: docs/CAPACITY.md"),
+            ("up --detach", "three regions; capacity: docs/how-to/capacity.md"),
             ("capacity", "who used what, and who was refused"),
         ]
     )

@@ -17,7 +17,7 @@ enum DayCommand {
             plan = read
             outcome = try DayRun.outcome(of: plan, path: path)
         } catch {
-            throw UsageError(experiment: error, see: "docs/CAPACITY.md")
+            throw UsageError(experiment: error, see: "docs/how-to/capacity.md")
         }
         try self.take(command, into: &plan)
         let report = DayReport(plan, outcome)

@@ -27,7 +27,7 @@ struct RunCommand {
         do throws(TopologyError) {
             plan = try self.plan(command, regions: regions, time)
         } catch {
-            throw UsageError(experiment: error, see: "docs/EXPERIMENTS.md")
+            throw UsageError(experiment: error, see: "docs/reference/experiments.md")
         }
         let region = command.value("--region")
         if !plan.setTemplates(region: region, minute: minute), region != nil || minute != nil {

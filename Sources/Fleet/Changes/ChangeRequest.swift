@@ -13,7 +13,10 @@ enum ChangeRequest {
     init(_ json: JSONValue, _ options: SupervisorOptions) throws(ClusterError) {
         func text(_ name: String) throws(ClusterError) -> String {
             guard let text = json[name]?.string else {
-                throw ClusterError("the body needs \"\(name)\"", hint: "See docs/ELASTIC.md.")
+                throw ClusterError(
+                    "the body needs \"\(name)\"",
+                    hint: "See docs/how-to/resize-and-upgrade.md."
+                )
             }
             return text
         }

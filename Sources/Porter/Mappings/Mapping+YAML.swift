@@ -83,7 +83,7 @@ private struct MappingReader {
     func fault(_ message: String, _ line: Int, hint: String = "") -> ClusterError {
         ClusterError(
             "\(self.path):\(line): \(CellText.line(message))",
-            hint: hint.isEmpty ? "docs/IMPORTS.md tells how a mapping is written." : hint
+            hint: hint.isEmpty ? "docs/how-to/imports.md tells how a mapping is written." : hint
         )
     }
 

@@ -57,7 +57,7 @@ public struct Proposal {
                 names,
                 in: self.relations[0],
                 hint: "That is a key of \(existing.table). A mapping can add it or rename a "
-                    + "column: docs/IMPORTS.md"
+                    + "column: docs/how-to/imports.md"
             )
             mapping.rules = [self.rule(self.relations[0], keys: existing.keyAttributes)]
         } else if isShared, names.allSatisfy({ self.unused($0) == $0 }) {
@@ -66,7 +66,8 @@ public struct Proposal {
             throw ClusterError(
                 "\(self.relations.count) tables do not fit the key of \(existing.table), "
                     + Mapping.text(of: existing.key),
-                hint: "Import them into a new table, or by a mapping of your own: docs/IMPORTS.md"
+                hint:
+                    "Import them into a new table, or by a mapping of your own: docs/how-to/imports.md"
             )
         }
         return mapping

@@ -1,5 +1,5 @@
 extension Registry {
-    /// The page docs/OPERATIONS.md.
+    /// The page docs/reference/operations.md.
     public static var markdown: String {
         let absent = self.areas.reduce(0) { $0 + $1.absent.count }
         var text = """
@@ -8,7 +8,7 @@ extension Registry {
             Every operation of the services' models, and what it does here: \(self.all.count) of \
             \(self.all.count + absent) are here, the others
             answer `UnknownOperationException`. The permissions are those that policies must \
-            allow, where they are enforced ([SECURITY.md](SECURITY.md)).
+            allow, where they are enforced ([security](../how-to/security.md)).
             `atoll operations --markdown` prints this page.
 
             | operation | area | here | | capacity units | permission |

@@ -118,7 +118,7 @@ extension TopologyPlan {
             return self.refuse(
                 "\(region) is one of the three regions of strong \(Self.list(strong.sorted()))",
                 wayOut: "Keep \(region) in the file until one UpdateTable in a region that stays "
-                    + "has deleted both others: docs/STRONG.md"
+                    + "has deleted both others: docs/how-to/strong-consistency.md"
             )
         }
         let lost = replicas.filter { !(tables[$0] ?? []).contains(where: staying.contains) }

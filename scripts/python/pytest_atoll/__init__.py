@@ -1,1 +1,1 @@
-"""Tests against a DynamoDB of several regions that can be broken; docs/TESTING.md tells how."""
+"""Tests against a DynamoDB of several regions that can be broken; docs/how-to/testing.md tells how."""

@@ -1,4 +1,4 @@
-# Written by "atoll topology export"; Atoll's docs/HOSTS.md says more.
+# Written by "atoll topology export"; Atoll's docs/how-to/hosts.md says more.
 #
 #   (umask 077; echo "ATOLL_HOSTS_KEY=$(openssl rand -hex 32)" > .env)
 #   docker compose up --wait

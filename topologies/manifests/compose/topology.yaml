@@ -1,4 +1,4 @@
-# Written by "atoll topology export"; Atoll's docs/HOSTS.md says more.
+# Written by "atoll topology export"; Atoll's docs/how-to/hosts.md says more.
 name: three-regions
 regions:
   - us-east-1

@@ -1,4 +1,4 @@
-# Written by "atoll topology export"; Atoll's docs/HOSTS.md says more.
+# Written by "atoll topology export"; Atoll's docs/how-to/hosts.md says more.
 #
 #   openssl rand -hex 32 |
 #     kubectl create secret generic three-regions --from-file=key=/dev/stdin
@@ -15,7 +15,7 @@ metadata:
 immutable: true
 data:
   topology.yaml: |
-    # Written by "atoll topology export"; Atoll's docs/HOSTS.md says more.
+    # Written by "atoll topology export"; Atoll's docs/how-to/hosts.md says more.
     name: three-regions
     regions:
       - us-east-1
