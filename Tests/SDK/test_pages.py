@@ -14,8 +14,11 @@ import pytest
 from conftest import BINARY, ROOT, port_offset, select_pause, wait_until
 
 README = ROOT / "README.md"
+DOCS = ROOT / "docs"
+PAGES = [README, *sorted(DOCS.rglob("*.md"))]
+NAMED = {page.stem: page for page in PAGES if page != DOCS / "README.md"}
 TOUR, SQL, IMPORTS, BACKUPS, SECURITY = (
-    ROOT / "docs" / f"{name}.md" for name in ("TOUR", "SQL", "IMPORTS", "BACKUPS", "SECURITY"))
+    NAMED[name] for name in ("tour", "sql", "imports", "backups", "security"))
 FOLLOWED = [README, TOUR, SQL, IMPORTS, BACKUPS, SECURITY]
 CLIENTS = (ROOT / "docs/how-to/clients.md").read_text()
 

@@ -15,37 +15,38 @@ import pytest
 import test_pages
 from conftest import BINARY, ROOT, end_with_parent, regions_text
 from test_fis import pause_of
-from test_pages_commands import BLOCK, DOCS, PAGES
+from test_pages import DOCS, NAMED, PAGES
+from test_pages_commands import BLOCK
 
 # Blocks are known by their page and their first words.
 UNTRIED = {
     "builds, tests or measures Atoll itself": {
-        "HACKING": ["scripts/build", "scripts/test", "scripts/fuzz", "scripts/bench"]},
+        "development": ["scripts/build", "scripts/test", "scripts/fuzz", "scripts/bench"]},
     "takes minutes of all processors": {
-        "CAMPAIGNS": ["scripts/campaign --seeds", "scripts/campaign cut.yaml"],
-        "SCALE": ["atoll sim --scale"]},
-    "installs from the internet": {"TESTING": ["pip install"], "TOUR": ["export PATH"]},
+        "campaigns": ["scripts/campaign --seeds", "scripts/campaign cut.yaml"],
+        "scale": ["atoll sim --scale"]},
+    "installs from the internet": {"testing": ["pip install"], "tour": ["export PATH"]},
     "needs other machines, Kubernetes, Docker or systemd": {
-        "HOSTS": ["openssl rand -hex 32  ", "openssl rand -hex 32 | kubectl",
+        "hosts": ["openssl rand -hex 32  ", "openssl rand -hex 32 | kubectl",
                   "atoll topology export three-regions", "atoll topology export far.yaml"]},
-    "needs S3": {"BACKUPS": ["awswrangler.s3"]},
-    "needs a project of the reader's": {"TESTING": ["with-atoll -- npm test"]},
+    "needs S3": {"backups": ["awswrangler.s3"]},
+    "needs a project of the reader's": {"testing": ["with-atoll -- npm test"]},
     "is a form with blanks": {
-        "BACKUPS": ["PREFIX/AWSDynamoDB/ID", "PREFIX/AWSDynamoDB/Bulk", '{"Item"'],
-        "SECURITY": ['{"root"']},
+        "backups": ["PREFIX/AWSDynamoDB/ID", "PREFIX/AWSDynamoDB/Bulk", '{"Item"'],
+        "security": ['{"root"']},
 }
 # These tests read the block from its page.
 ELSEWHERE = {
-    "SDK/test_hosts.py": {"HOSTS": ["round trips measured"]},
-    "SDK/test_streams.py": {"STREAMS": ["import boto3, sys"]},
-    "SDK/test_triggers.py": {"STREAMS": ["import boto3\n"]},
-    "TopologyTests/TopologyDocumentTests.swift": {"TOPOLOGY": ["mine.yaml:3"]},
+    "SDK/test_hosts.py": {"hosts": ["round trips measured"]},
+    "SDK/test_streams.py": {"streams": ["import boto3, sys"]},
+    "SDK/test_triggers.py": {"streams": ["import boto3\n"]},
+    "TopologyTests/TopologyDocumentTests.swift": {"topology": ["mine.yaml:3"]},
 }
 # These files say what tests expect, and the block is a part of it.
 QUOTED = {
-    "CheckersTests/AnomalyTests.swift": {"HISTORIES": ["t/k in us-east-1"]},
-    "CheckersTests/TransactionAnomalyTests.swift": {"HISTORIES": ["us-east-1: fractured"]},
-    "TerminalTests/Screens/cut.txt": {"WATCHING": [" three-regions"]},
+    "CheckersTests/AnomalyTests.swift": {"histories": ["t/k in us-east-1"]},
+    "CheckersTests/TransactionAnomalyTests.swift": {"histories": ["us-east-1: fractured"]},
+    "TerminalTests/Screens/cut.txt": {"dashboard": [" three-regions"]},
 }
 
 Block = collections.namedtuple("Block", "page kind text")
@@ -66,8 +67,8 @@ def blocks_of(path):
         kinds = {
             "transcript": text.startswith("$ "),
             # pytest and Go find the files of that page by themselves.
-            "file of a transcript": file and (file[1] in commands or path.stem == "TESTING"),
-            "client": path.stem == "CLIENTS" and text in CLIENTS,
+            "file of a transcript": file and (file[1] in commands or path.stem == "testing"),
+            "client": path.stem == "clients" and text in CLIENTS,
             "untried": listed(UNTRIED, path.stem, text),
             "elsewhere": listed(ELSEWHERE, path.stem, text),
             "quoted": listed(QUOTED, path.stem, text),
@@ -141,27 +142,27 @@ SMALL = "atoll up two-small"
 ORDERS = f"{SMALL}; atoll table create orders.json"
 # What a page takes for granted before its commands, and before its Python.
 BEFORE = {
-    "BACKUPS": ORDERS,
-    "CAMPAIGNS": f"""mkdir night; PYTHONPATH={ROOT}/scripts/campaign.d python3 -Bc \
+    "backups": ORDERS,
+    "campaigns": f"""mkdir night; PYTHONPATH={ROOT}/scripts/campaign.d python3 -Bc \
         'import results; print(results.SCHEMA)' | sqlite3 night/results.db""",
-    "CAPACITY": f"""{SMALL}; atoll table create orders.json --regions us-east-1
+    "capacity": f"""{SMALL}; atoll table create orders.json --regions us-east-1
         aws dynamodb update-table --table-name orders --billing-mode PROVISIONED \
             --provisioned-throughput ReadCapacityUnits=5,WriteCapacityUnits=5
         export AWS_ENDPOINT_URL_APPLICATION_AUTO_SCALING=$AWS_ENDPOINT_URL_DYNAMODB""",
-    "CLOUDWATCH": ORDERS,
-    "DAX": "atoll up cached",
-    "FIS": f"{SMALL}; export AWS_ENDPOINT_URL_FIS=$AWS_ENDPOINT_URL_DYNAMODB",
-    "IMPORTS": ORDERS,
-    "METRICS": SMALL,
-    "WATCHING": SMALL,
+    "cloudwatch": ORDERS,
+    "dax": "atoll up cached",
+    "fis": f"{SMALL}; export AWS_ENDPOINT_URL_FIS=$AWS_ENDPOINT_URL_DYNAMODB",
+    "imports": ORDERS,
+    "metrics": SMALL,
+    "dashboard": SMALL,
 }
 IMPORTED = {
-    "BACKUPS": "import boto3, time\ndb = boto3.client('dynamodb')\n",
-    "CAPACITY": "import boto3\n",
-    "FAILOVER": "import boto3\n",
-    "SNAPSHOTS": "import pytest\ndef load_the_catalogue(table): pass\n",
+    "backups": "import boto3, time\ndb = boto3.client('dynamodb')\n",
+    "capacity": "import boto3\n",
+    "failover": "import boto3\n",
+    "snapshots": "import pytest\ndef load_the_catalogue(table): pass\n",
 }
-RUNNERS = {"SNAPSHOTS": f"ATOLL_BINARY={BINARY} PYTHONPATH={ROOT}/scripts/python "
+RUNNERS = {"snapshots": f"ATOLL_BINARY={BINARY} PYTHONPATH={ROOT}/scripts/python "
                         "python3 -Bm pytest -p pytest_atoll.plugin"}
 # Ports are the test's own, and what is long is cut short.
 INSTEAD = {
@@ -217,7 +218,7 @@ def succeeds(clone, script):
 @pytest.mark.parametrize("page", sorted({block.page for block in of_kind("script")}))
 def test_the_scripts_of_a_page_succeed_in_their_order(clone, page):
     lines = [READER, BEFORE.get(page, "")]
-    for language, text in BLOCK.findall((DOCS / f"{page}.md").read_text()):
+    for language, text in BLOCK.findall(NAMED[page].read_text()):
         if Block(page, "script", text) not in BLOCKS:
             continue
         if language == "python":

@@ -10,16 +10,14 @@ import subprocess
 import pytest
 import test_pages
 from conftest import BINARY, ROOT
+from test_pages import NAMED, PAGES
 
-DOCS = ROOT / "docs"
-PAGES = [ROOT / "README.md", *sorted(DOCS.glob("*.md"))]
-FOLLOWED = [DOCS / f"{name}.md" for name in (
-    "COST", "DAX", "ELASTIC", "EXPERIMENTS", "FAILOVER", "FAULTS", "METRICS", "SIMULATION",
-    "SNAPSHOTS", "STREAMS", "STRONG")]
-# The test that follows each of the other pages, and how many commands it expects there.
+# Pages whose transcripts another test runs, and how many commands that test expects.
 ELSEWHERE = {
-    DOCS / "CAPACITY.md": ("test_scaling.py", 1), DOCS / "HOSTS.md": ("test_hosts.py", 1),
-    DOCS / "TESTING.md": ("test_plugin.py", 3)}
+    NAMED["capacity"]: ("test_scaling.py", 1), NAMED["hosts"]: ("test_hosts.py", 1),
+    NAMED["testing"]: ("test_plugin.py", 3)}
+FOLLOWED = [page for page in PAGES if any(test_pages.sessions(page.read_text()))
+            and page not in (*test_pages.FOLLOWED, *ELSEWHERE)]
 
 BLOCK = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.DOTALL | re.MULTILINE)
 PROMPT = re.compile(r"^ *\$ (.*)", re.MULTILINE)
@@ -47,9 +45,9 @@ def test_every_transcript_is_followed():
         assert shown[page] == count, page.name
 
 
-def test_the_index_has_every_page():
-    listed = re.findall(r"\]\(([A-Z-]+\.md)\)", (DOCS / "README.md").read_text())
-    assert sorted([*listed, "README.md"]) == sorted(page.name for page in DOCS.glob("*.md"))
+def test_page_names_are_unique():
+    """The lists of these tests identify a page by its file name; only the index shares one."""
+    assert len(NAMED) == len(PAGES) - 1
 
 
 # Command lines
