@@ -63,7 +63,7 @@ import Topology
         } catch {
             throw ClusterError(error.description, hint: "")
         }
-        self.say("listens at \(self.settings.address.text):\(self.settings.port)")
+        self.say("is listening on \(self.settings.address.text):\(self.settings.port)")
         var tick = 0
         while !self.isStopping, self.failure == nil, !self.keeper.hasFailed {
             await self.step(isCalm: tick % Self.calmTicks != 0)
@@ -81,8 +81,8 @@ import Topology
         if let failure = self.failure { throw ClusterError(failure, hint: "") }
         guard self.keeper.hasFailed else { return self.say("stopped") }
         throw ClusterError(
-            "\(self.settings.node.name) ended: \(self.keeper.lastEnd ?? "?")",
-            hint: "Whatever runs this agent should start it again."
+            "\(self.settings.node.name) exited: \(self.keeper.lastEnd ?? "?")",
+            hint: "Restart this agent, or configure its service manager to restart it."
         )
     }
 
@@ -90,7 +90,7 @@ import Topology
 
     private func step(isCalm: Bool) async {
         if self.obedience.lapses(now: self.loop.now) {
-            self.say("has lost its supervisor, and undoes all faults")
+            self.say("lost contact with its supervisor and is healing all faults")
             self.heal()
         }
         // One that was made to forget waits until all others have forgotten too.
@@ -102,7 +102,7 @@ import Topology
         // It is tried again; the node's own writes tell of a full disk.
         try? self.folder.noteData()
         if self.isReady, Files.isGone(self.folder.data) {
-            self.failure = "\(self.folder.data) was deleted while its node ran"
+            self.failure = "\(self.folder.data) was deleted while its node was running"
         }
         await self.tellNode()
         guard !isCalm || !self.isReady else { return }
@@ -122,7 +122,9 @@ import Topology
             case .founds(let list): try self.folder.join(list, hasBegun: false)
             case .goesOn(let list): try self.folder.join(list, hasBegun: self.folder.hasBegun)
             case .rejoins(let list):
-                self.say("has an empty disk in a cluster that is older: its region refills it")
+                self.say(
+                    "is rejoining with an empty disk: the node will be rebuilt from its region"
+                )
                 try self.folder.join(list, hasBegun: true)
             }
             // A copy of the time before its first start: its name has had data since.
@@ -145,7 +147,10 @@ import Topology
         guard self.folder.word == word else { return }
         if case .goesOn(let list) = founding, list == word.founders { return }
         guard founding != nil else { return }
-        self.say(founding == .foreign ? self.meeting.hindrance : "has learnt of the founders")
+        self.say(
+            founding == .foreign
+                ? self.meeting.hindrance : "received the cluster's initial membership"
+        )
         self.hasMet = false
         await self.keeper.end(inGoodOrder: true)
     }
@@ -222,10 +227,12 @@ import Topology
             return self.starts.take((try? JSONValue(parsing: request.body)) ?? .null)
         }
         if request.path == SavedKeys.path { return ControlAnswer(200, self.folder.keys.json) }
-        guard request.path == AgentOrder.path else { return .error(404, "has no such page") }
+        guard request.path == AgentOrder.path else {
+            return .error(404, "does not serve this path")
+        }
         guard request.method == .post else { return ControlAnswer(200, self.report.json) }
         guard let order = (try? JSONValue(parsing: request.body)).flatMap(AgentOrder.init) else {
-            return .error(400, "does not understand its order: is it of another version?")
+            return .error(400, "cannot parse the command; check that the Atoll versions match")
         }
         guard order.shape == self.settings.shape else { return .error(409, AgentReport.otherShape) }
         var problem: String?
@@ -235,7 +242,7 @@ import Topology
         case .overtaken: if order.wish == self.wish { problem = await self.carryOut(order) }
         case .obey:
             if order.wish != self.wish {
-                self.say("is told that its node be \(order.wish.rawValue)")
+                self.say("received a new desired state for its node: \(order.wish.rawValue)")
             }
             self.wish = order.wish
             // Its supervisor tells the node itself what is in force.
@@ -252,7 +259,7 @@ import Topology
     /// - Returns: what it could not do, to follow "its agent".
     private func carryOut(_ order: AgentOrder) async -> String? {
         if order.deed == .detach {
-            self.say("is left by its supervisor, and undoes all faults")
+            self.say("was detached from its supervisor and is healing all faults")
             self.heal()
         }
         if order.deed != nil { self.keeper.isDamaged = false }
@@ -267,8 +274,10 @@ import Topology
                 self.owed.insert("/_atoll/keys")
                 return nil
             }
-            guard self.keeper.process == nil else { return "deletes no data of a node that runs" }
-            self.say("deletes the data of its node")
+            guard self.keeper.process == nil else {
+                return "cannot delete the data of a running node"
+            }
+            self.say("is deleting the data of its node")
             try self.folder.erase()
             guard order.deed == .forget else { return nil }
             try self.folder.forget()

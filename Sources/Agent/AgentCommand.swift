@@ -8,24 +8,24 @@ import Topology
 public enum AgentCommand {
     public static let all = CommandSpec.all(
         in: """
-            agent: keep one node on this host, for "atoll up --attach" elsewhere
-            TOPOLOGY: a file that names hosts, the same on all; \(HostsKey.variable) is their key
-            --node NAME: which of its nodes
-            --host NAME: or the one that has this host
-            --data FOLDER: its own folder; it keeps FOLDER/ready while the node serves; needed
-            --listen ADDRESS: where it and its node let in who has the key (default 0.0.0.0)
-            --heal-after DURATION: undo faults when their supervisor is so long gone (default 60s)
-            --port-offset N: add N to every port of the topology, as on all other hosts
+            agent: run one node on this host, for a remote "atoll up --attach"
+            TOPOLOGY: a file with 'hosts', the same on every host; \(HostsKey.variable) is the key
+            --node NAME: the node to run
+            --host NAME: select the node by its host instead
+            --data FOLDER: data directory (required); FOLDER/ready exists while the node is ready
+            --listen ADDRESS: address that the agent and its node listen on (default 0.0.0.0)
+            --heal-after DURATION: heal all faults after this long with no supervisor (default 60s)
+            --port-offset N: add N to every port in the topology; use the same N on every host
             $ atoll agent three-hosts --node us-east-1-a --data /var/lib/atoll/a # on its host
-            = it was told to stop
-            = its node has ended, or could not be started
+            = the agent was stopped by a signal
+            = the node exited or could not be started
             """
     )
 
     public static func run(_ command: ParsedCommand) throws -> Int32 {
         let settings = try AgentSettings(command)
         guard let path = command.value("--data") else {
-            throw ClusterError("an agent needs a folder", hint: "Say --data FOLDER.")
+            throw ClusterError("an agent requires a data directory", hint: "Specify --data FOLDER.")
         }
         raiseFileDescriptorLimit()
         // What only the key may read over the network is no other user's to read here.

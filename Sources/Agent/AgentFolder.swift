@@ -63,7 +63,7 @@ struct AgentFolder {
         self.show(isReady: false)
     }
 
-    private static let elsewhere = "Give it a folder of its own that it may write: --data DIR"
+    private static let elsewhere = "Give each agent its own writable directory: --data FOLDER"
 
     private func lock() throws(ClusterError) {
         do throws(FileError) {
@@ -74,7 +74,7 @@ struct AgentFolder {
         // Never closed.
         let folder = open(self.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard flock(folder, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK else { return }
-        throw ClusterError("another agent has \(self.path)", hint: Self.elsewhere)
+        throw ClusterError("another agent is using \(self.path)", hint: Self.elsewhere)
     }
 
     private mutating func read() throws(ClusterError) {
@@ -91,9 +91,10 @@ struct AgentFolder {
             }
             guard saved["shape"]?.string == self.shape else {
                 throw ClusterError(
-                    "\(self.path) was made with other regions, nodes or copies, or another order",
-                    hint: "Start it with its former topology; or delete the folders of all agents, "
-                        + "to begin with empty tables."
+                    "\(self.path) was created with different regions, nodes, node order or "
+                        + "replication factor",
+                    hint: "Start the agent with its previous topology; or delete the data "
+                        + "directories of all agents, which erases all data."
                 )
             }
             self.word = Founding.Word(disk: disk, founders: founders.map { $0.string ?? "" })

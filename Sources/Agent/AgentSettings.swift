@@ -21,8 +21,8 @@ struct AgentSettings: Sendable {
         self.topology = source.topology
         guard self.topology.hasHosts else {
             throw ClusterError(
-                "\(self.topology.path) names no hosts",
-                hint: "Write 'hosts:' into it; or run all its nodes here: atoll up"
+                "\(self.topology.path) lists no hosts",
+                hint: "Add 'hosts:' to it, or run all nodes on this machine: atoll up"
             )
         }
         self.text = source.bytes
@@ -50,8 +50,8 @@ struct AgentSettings: Sendable {
         let text = command.value(option) ?? standard
         guard let value = read(text) else {
             throw ClusterError(
-                "\(option) cannot be \(text)",
-                hint: "Its default is \(standard); more: atoll agent --help"
+                "invalid value for \(option): \(text)",
+                hint: "The default is \(standard); see: atoll agent --help"
             )
         }
         return value
@@ -65,13 +65,14 @@ struct AgentSettings: Sendable {
             name ?? $0.name == $0.name && host ?? $0.host == $0.host
         }
         guard meant.count != 1 else { return meant[0] }
-        let asked = [name.map { "is called \($0)" }, host.map { "has the host \($0)" }]
+        let asked = [name.map { "is named \($0)" }, host.map { "has the host \($0)" }]
             .compactMap { $0 }.joined(separator: " and ")
         let choice = (meant.isEmpty ? topology.nodes : meant).prefix(9).map(\.name)
         throw ClusterError(
             meant.isEmpty
-                ? "no node of \(topology.path) \(asked)" : "an agent keeps one node: which?",
-            hint: "Say --node and one of: \(choice.joined(separator: ", "))"
+                ? "no node of \(topology.path) \(asked)"
+                : "an agent runs one node, but several nodes match",
+            hint: "Specify --node with one of: \(choice.joined(separator: ", "))"
         )
     }
 

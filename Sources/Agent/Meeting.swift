@@ -28,7 +28,7 @@ import Topology
     /// The last start that the others know of the disk that it was held for.
     private var known: (disk: String, start: UInt32) = ("", 0)
     /// Why it is not over, to follow "its agent".
-    private(set) var hindrance = "is asking the others"
+    private(set) var hindrance = "is contacting the other agents"
     private var absent: (node: Int, times: Int)?
     /// Its list is beyond doubt; until then it is held again from time to time.
     private(set) var isConfirmed = false
@@ -61,16 +61,19 @@ import Topology
         self.isConfirmed = Founding.isConfirmed(self.own, among: words)
         switch founding {
         case .waits(let absent):
-            self.hindrance = "waits to found the cluster for " + self.names(absent, answers)
+            self.hindrance =
+                "cannot bootstrap the cluster yet: waiting for " + self.names(absent, answers)
             self.absent = (absent[0], 0)
             // All ask all.
             return await self.pause(milliseconds: 10 * UInt64(reports.count))
         case .doubts(let apart):
-            self.hindrance = "waits for most of its region, such as " + self.names(apart, answers)
+            self.hindrance =
+                "is waiting for a majority of its region, including " + self.names(apart, answers)
             return await self.pause(milliseconds: 200 + 10 * UInt64(reports.count))
         case .foreign:
             self.hindrance =
-                "has a folder of the time before the cluster began anew: stop it, and delete that"
+                "has data from before the cluster was reset: stop the agent and delete its data "
+                + "directory"
             await self.loop.sleep(milliseconds: 2_000)
             return .foreign
         case .founds, .rejoins, .goesOn:
@@ -90,7 +93,8 @@ import Topology
 
     private func names(_ nodes: [Int], _ answers: [Answer]) -> String {
         let (first, answer) = (self.settings.topology.nodes[nodes[0]], answers[nodes[0]])
-        let trouble = answer.report == nil ? answer.trouble : "it is of another founding"
+        let trouble =
+            answer.report == nil ? answer.trouble : "it belongs to a different cluster instance"
         return "the agent of \(first.name) on \(first.host ?? "?") (\(trouble))"
             + (nodes.count > 1 ? ", and for \(nodes.count - 1) more" : "")
     }
@@ -138,7 +142,9 @@ import Topology
         // Hosts whose clocks are well kept stay with their own, which is better than any that is
         // measured over a long way.
         guard lead.isCertain else { return }
-        self.settings.say("measures by the clock of the others: \(lead.text) against its host's")
+        self.settings.say(
+            "uses the other agents' clock for measurements: \(lead.text) relative to this host"
+        )
         self.origin = UInt64(clamping: offset.nanoseconds)
     }
 }

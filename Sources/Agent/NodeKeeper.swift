@@ -52,7 +52,7 @@ import Glibc
         self.hasFailed = !self.isEnding && !self.isDamaged
         let said = Files.lastLine(self.log, after: self.logStart) ?? "?"
         let end = ChildProcess.end(status: status, signal: signal)
-        let cause = self.isDamaged ? "its data are damaged" : end
+        let cause = self.isDamaged ? "its data is corrupt" : end
         self.lastEnd = signal != 0 ? end : "\(cause): \(said.trimmingPrefix("atoll: "))"
         self.passOnLog()
         for waiter in self.waiters { waiter.resume() }

@@ -329,13 +329,17 @@ final class ClientConnection {
         self.held.bytes = 0
         self.portRegion?.traffic.errors += 1
         self.state = .busy
-        self.answer(.unavailable("Too many bytes of requests are under way; send fewer at once."))
+        self.answer(
+            .unavailable("Too many request bytes are in flight; send fewer requests at once.")
+        )
     }
 
     private func route() {
         if self.isControlPath {
             guard self.portRegion == nil, !self.isProxied, self.mayControl else {
-                let place = "not here: use the shared port, on the gateway's machine, as its user\n"
+                let place =
+                    "control requests must use the shared port, from the gateway's machine and "
+                    + "user\n"
                 self.answer(status: 404, .text, Array(place.utf8))
                 return
             }

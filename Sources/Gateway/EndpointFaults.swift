@@ -34,7 +34,7 @@ public struct EndpointFaults: Equatable, Sendable {
         guard let latency = json["latencyUs"], latency != .null else { return }
         let max = Self.latencyMax / 1_000
         guard let latency = latency.uint64, latency <= max else {
-            throw .malformed("latencyUs must be a whole number from 0 to \(max)")
+            throw .malformed("latencyUs must be an integer from 0 to \(max)")
         }
         self.latency = latency * 1_000
     }
@@ -58,7 +58,7 @@ public struct ErrorAnswer: Equatable, Sendable {
         let text = json.string ?? json.numberText ?? ""
         guard let answer = Self.named(text) else {
             let known = Self.known.map(\.name).joined(separator: ", ")
-            throw .malformed("no error \(text); known are \(known), and 500 to 599")
+            throw .malformed("unknown error \(text); valid errors: \(known), and 500 to 599")
         }
         self = answer
     }

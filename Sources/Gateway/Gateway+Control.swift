@@ -33,15 +33,16 @@ extension Gateway {
         case (.get, "/_atoll/route"), (.post, "/_atoll/route"): self.route(client)
         default:
             let known =
-                "known are /_atoll/status, /_atoll/endpoint, /_atoll/drain, /_atoll/reload, "
-                + "/_atoll/usage, /_atoll/route, /_atoll/door and /_atoll/remark"
+                "unknown path; valid paths: /_atoll/status, /_atoll/endpoint, /_atoll/drain, "
+                + "/_atoll/reload, /_atoll/usage, /_atoll/route, /_atoll/door and "
+                + "/_atoll/remark"
             self.reply(client, 404, ["error": .string(known)])
         }
     }
 
     private func askDoor(_ client: ClientConnection) {
         guard let door = self.door else {
-            return self.reply(client, 409, ["error": "the topology says nothing of security"])
+            return self.reply(client, 409, ["error": "the topology has no security settings"])
         }
         guard let question = try? JSONValue(parsing: client.body) else {
             return self.reply(client, 400, ["error": "the body is not JSON"])
@@ -51,7 +52,7 @@ extension Gateway {
 
     private func reload(_ client: ClientConnection) {
         guard let read = self.configuration.reload else {
-            return self.reply(client, 409, ["error": "this gateway has nothing to read again"])
+            return self.reply(client, 409, ["error": "this gateway has no configuration to reload"])
         }
         do throws(GatewayError) {
             let wanted = try read()
@@ -86,7 +87,7 @@ extension Gateway {
         guard let name = json?["node"]?.string, let span = json?["ms"]?.uint64,
             span <= self.limits.drainMax / 1_000_000
         else {
-            let form = "the body must be {\"node\", \"ms\"}, for an hour at most"
+            let form = "the body must be {\"node\", \"ms\"}, with ms at most one hour"
             return self.reply(client, 400, ["error": .string(form)])
         }
         for region in self.regions {
@@ -98,13 +99,13 @@ extension Gateway {
             ]
             return self.reply(client, 200, answer)
         }
-        self.reply(client, 404, ["error": .string("no node \(name)")])
+        self.reply(client, 404, ["error": .string("unknown node \(name)")])
     }
 
     /// `{"type": "fault" | "heal" | "note", "text", "at"}`: a line for people in the history.
     private func remark(_ client: ClientConnection) {
         guard let recorder = self.recorder else {
-            return self.reply(client, 409, ["error": "no history is kept"])
+            return self.reply(client, 409, ["error": "no history is being recorded"])
         }
         let json = try? JSONValue(parsing: client.body)
         let type = json?["type"]?.string ?? "note"

@@ -109,7 +109,7 @@ public final class Gateway {
         do throws(TLSError) {
             return try TLSContext(try Certificates(in: folder, for: names))
         } catch {
-            let hint = "; without \(folder) a start makes new ones"
+            let hint = "; delete \(folder) to generate new certificates at the next start"
             throw LoopError(code: -EINVAL, description: error.message + hint)
         }
     }
@@ -299,7 +299,9 @@ public final class Gateway {
         let region = try self.region(named: name)
         let known = region.operations
         if let unknown = faults.rules.flatMap(\.operations).first(where: { !known.contains($0) }) {
-            throw .malformed("no operation \(unknown); \"atoll operations\" lists them")
+            throw .malformed(
+                "unknown operation \(unknown); \"atoll operations\" lists the valid ones"
+            )
         }
         let before = region.faults
         if before.refuses && !faults.refuses {
@@ -332,7 +334,7 @@ public enum GatewayError: Error, Equatable, Sendable {
     public var message: String {
         switch self {
         case .unknownRegion(let name, let known):
-            "no region \(name); known are \(known.joined(separator: ", "))"
+            "unknown region \(name); valid regions: \(known.joined(separator: ", "))"
         case .cannotListen(let reason), .malformed(let reason): reason
         }
     }

@@ -85,7 +85,7 @@ final class Region {
         }
         // A gateway that has just started does not know yet.
         guard self.best != nil || self.nodes.contains(where: { $0.health == .unknown }) else {
-            return self.fail(client, "No node of \(self.name) answers.")
+            return self.fail(client, "No node in \(self.name) responds.")
         }
         self.queue(client)
     }
@@ -98,13 +98,16 @@ final class Region {
         guard nodes.allSatisfy({ $0.askedCount == 0 }) else { return self.queue(client) }
         // No connection will become free for those that wait either.
         for client in [client] + self.takeWaiting() {
-            self.fail(client, "The gateway can open no socket: use fewer, or raise 'ulimit -n'.")
+            self.fail(
+                client,
+                "The gateway cannot open a socket: use fewer connections, or raise 'ulimit -n'."
+            )
         }
     }
 
     private func queue(_ client: ClientConnection) {
         guard self.waiting.count - self.waitingHead < self.limits.waitingRequestsMax else {
-            return self.fail(client, "\(self.name) has too many requests under way.")
+            return self.fail(client, "\(self.name) has too many requests in flight.")
         }
         self.waiting.append(client)
     }

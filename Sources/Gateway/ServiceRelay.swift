@@ -22,10 +22,11 @@ final class ServiceRelay {
 
     /// The services that other machines may not ask, and what those are told.
     private static let localOnly = [
-        "fis": "Only the cluster's own machine may break it.",
-        "route53-recovery-cluster": "Only the cluster's own machine may route it.",
+        "fis": "FIS accepts requests only from the cluster's own machine.",
+        "route53-recovery-cluster":
+            "Routing controls accept requests only from the cluster's own machine.",
         // It starts processes, whose ports only this machine reaches.
-        "dax": "DAX serves only the cluster's own machine.",
+        "dax": "DAX accepts requests only from the cluster's own machine.",
     ]
 
     private let port: UInt16
@@ -80,20 +81,22 @@ final class ServiceRelay {
     ) {
         // Experiments break things, and signatures may be ignored: a page must not start any.
         guard !request.isOfPage else {
-            return client.answer(.refused(403, "Pages in a browser may not ask \(service) here."))
+            return client.answer(
+                .refused(403, "Requests to \(service) from a browser are not allowed.")
+            )
         }
         if let refusal = Self.localOnly[service], !client.tcp.isFromHere {
             return client.answer(.refused(403, refusal))
         }
         guard self.underWay < self.limits.serviceCallsMax else {
-            return client.answer(.unavailable("Too many requests of \(service) are under way."))
+            return client.answer(.unavailable("Too many \(service) requests are in flight."))
         }
         guard let call = RelayedCall(request, bytes) else {
-            return client.answer(.refused(400, "The body cannot be inflated."))
+            return client.answer(.refused(400, "The request body cannot be decompressed."))
         }
         guard call.body.count <= self.limits.serviceCallBytesMax else {
             let most = self.limits.serviceCallBytesMax
-            return client.answer(.refused(413, "A request has \(most) bytes at most."))
+            return client.answer(.refused(413, "The request exceeds the limit of \(most) bytes."))
         }
         let parts = [
             ("service", service), ("region", region), ("method", call.method),
@@ -124,7 +127,7 @@ final class ServiceRelay {
             done: { _ in
                 self.underWay -= 1
                 guard let response else {
-                    return client.answer(.unavailable("The cluster's supervisor does not answer."))
+                    return client.answer(.unavailable("The cluster's supervisor does not respond."))
                 }
                 client.answer(response, from: parser)
             }

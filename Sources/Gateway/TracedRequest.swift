@@ -24,7 +24,7 @@ final class TracedRequest {
         return Array("traceparent: \(self.span.context.traceparent)\r\n".utf8)
     }
 
-    func swallowed(at now: UInt64) { self.span.note("swallowed by a fault", at: now) }
+    func swallowed(at now: UInt64) { self.span.note("dropped by a fault", at: now) }
 
     func answered(status: Int, body: ArraySlice<UInt8>, at now: UInt64) {
         self.span.answered(status: status, body: body)
@@ -32,7 +32,7 @@ final class TracedRequest {
     }
 
     func closed(at now: UInt64) {
-        self.span.failure = "the connection ended before an answer"
+        self.span.failure = "the connection closed before a response"
         self.tracer.end(self.span, at: now)
     }
 }

@@ -93,7 +93,7 @@ import Views
         #expect(ledger.recent(report) == nil)
         let cluster = report.json.adding(["totals": report.totals, "stale": .null])
         let text = CacheView(["clusters": [cluster]], .plain).text
-        for words in ["75 %", "without the counts of b", "stale: unknown"] {
+        for words in ["75 %", "counters are missing for b", "stale: unknown"] {
             #expect(text.firstRange(of: words) != nil)
         }
     }

@@ -39,7 +39,7 @@ import Testing
             ("a knows no leader of the catalog", { $0.nodes[0].report?["ready"] = false }),
             ("a has agreed on no format with b", { $0.nodes[0].report?["program"] = nil }),
             ("east has 2 partitions without a leader", { $0.unled = [("east", 2), ("west", 0)] }),
-            ("b has not caught up: 4 of 5 copies are whole", { $0.nodes[1].filling?.whole = 4 }),
+            ("b has not caught up: 4 of 5 replicas in sync", { $0.nodes[1].filling?.whole = 4 }),
             ("b has not caught up: nobody tells of its copies", { $0.nodes[1].filling = nil }),
         ]
         for (doubt, change) in cases {

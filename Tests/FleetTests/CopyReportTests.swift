@@ -166,7 +166,7 @@ private enum Answers {
         #expect(told.count == 1 && told[0].isLost && told[0].json("atoll up")["count"] == 12)
         #expect(
             told.first?.text.hasPrefix("r: music 1, music 2, music 3") == true
-                && told.first?.text.contains("and 4 more are lost") == true
+                && told.first?.text.contains("and 4 more are permanently lost") == true
                 && told.first?.text.hasSuffix("since the disks of r-a and r-b were lost") == true
         )
     }
@@ -197,14 +197,14 @@ private enum Answers {
                     + "--global-secondary-index-updates 'Delete={IndexName=old}'"
             )
         )
-        #expect(way.hasSuffix("; then likewise music/by-year"))
+        #expect(way.hasSuffix("; repeat for music/by-year"))
     }
 
     @Test("a table is not, and takes its region with it")
     func tables() throws {
         let told = self.told("music/by-year 2", "music 1")
         try #require(told.count == 1)
-        #expect(told[0].wayOut("atoll down; atoll up").hasSuffix("others: atoll down; atoll up"))
+        #expect(told[0].wayOut("atoll down; atoll up").hasSuffix("region: atoll down; atoll up"))
     }
 }
 
@@ -224,7 +224,7 @@ private enum Answers {
         let losses = report.losses(without: ["r-b"])
         #expect(losses.count == 2 && losses.names(max: 1) == "r music 5 and 1 more")
         #expect(losses.names(max: 8) == "r music 5, r music 7")
-        #expect(losses.groups[0].reason == "r-a is still being refilled")
+        #expect(losses.groups[0].reason == "r-a is still rebuilding")
         #expect(losses.table.contains("music 5") && losses.table.contains("40"))
     }
 
@@ -234,9 +234,9 @@ private enum Answers {
             Answers.node(1, led: [0, 5], accounts: accounts), Answers.node(1, accounts: accounts),
         ])
         let losses = report.losses(without: ["r-b"])
-        #expect(losses.groups.map(\.reason) == ["its leader does not answer"])
+        #expect(losses.groups.map(\.reason) == ["its leader does not respond"])
         let silent = Answers.report([.null, .null, .null]).losses(without: ["r-b"])
-        #expect(silent.groups.map(\.reason) == ["no node of the region answers"])
+        #expect(silent.groups.map(\.reason) == ["no node in the region responds"])
     }
 
     @Test("a group that has no copy there is none of its business") func elsewhere() {

@@ -24,7 +24,7 @@ import Topology
             #expect(error.hint.contains("Did you mean us-east-1?"))
         }
         let unknown = try self.error(["kind": "region-down", "region": "all"])
-        #expect(unknown.message == "nothing here is called all")
+        #expect(unknown.message == "unknown target all")
     }
 
     @Test("an option of another shape is answered with the whole command")
@@ -33,12 +33,12 @@ import Topology
             "kind": "region-down", "region": "us-east-1", "latencyUs": 3_000_000,
         ])
         #expect(
-            late.hint == "Write: atoll fault region-down us-east-1 --shape slow --latency 3s"
+            late.hint == "Use: atoll fault region-down us-east-1 --shape slow --latency 3s"
         )
         let wrong = try self.error([
             "kind": "endpoint", "region": "us-east-1", "shape": "slow", "error": "503",
         ])
-        #expect(wrong.hint == "Write: atoll fault endpoint us-east-1 --shape errors --error 503")
+        #expect(wrong.hint == "Use: atoll fault endpoint us-east-1 --shape errors --error 503")
     }
 }
 
@@ -68,8 +68,8 @@ import Topology
     @Test(
         "who comes too late to heal one is told how it ended",
         arguments: [
-            (nil, "healed f1 kill a\n"), (.byItself, "had healed by itself: f1 kill a\n"),
-            (.healed, "was healed by another command: f1 kill a\n"),
+            (nil, "healed f1 kill a\n"), (.byItself, "already expired: f1 kill a\n"),
+            (.healed, "already healed by another command: f1 kill a\n"),
         ] as [(FaultEnd?, String)]
     )
     func late(end: FaultEnd?, text: String) {

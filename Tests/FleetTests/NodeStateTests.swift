@@ -57,9 +57,9 @@ import Testing
             let status: JSONValue = ["regions": [["name": "r", "nodes": [node]]]]
             return StatusView(status, .plain).text
         }
-        #expect(line(["whole": 5, "placed": 9]).contains("refilling: 5 of 9"))
-        #expect(line(["whole": 0, "placed": 0]).contains("refilling: ?"))
-        #expect(line(.null).contains("refilling: ?"))
+        #expect(line(["whole": 5, "placed": 9]).contains("rebuilding: 5 of 9"))
+        #expect(line(["whole": 0, "placed": 0]).contains("rebuilding: ?"))
+        #expect(line(.null).contains("rebuilding: ?"))
     }
 }
 

@@ -40,7 +40,7 @@ import Testing
             ]
         )
         let text = PartitionView(["tables": .array(json)], .plain).text
-        #expect(text.contains("hot key: k takes 60 to 64 units/s, in partition 1"))
+        #expect(text.contains("hot key: k consumes 60 to 64 units/s, in partition 1"))
         #expect(!text.contains("hot key: j"))
     }
 

@@ -53,7 +53,7 @@ import Testing
         #expect(
             self.stage([(0, self.copies(nil, heldBy: ["f2", "f3"]))])
                 == .stuck([
-                    "us-a does not run because of f2, f3; heal that too: atoll heal f2"
+                    "us-a is not running because of f2, f3; heal that too: atoll heal f2"
                 ])
         )
     }
@@ -62,7 +62,7 @@ import Testing
     func hindered() {
         let silent = self.copies(nil)
         #expect(self.stage([(1, silent), (4, silent)]) == .underWay)
-        #expect(self.stage([(1, silent), (7, silent)]) == .stuck(["us-a does not answer"]))
+        #expect(self.stage([(1, silent), (7, silent)]) == .stuck(["us-a does not respond"]))
         let election = self.copies(1, leaderless: ["region": "us", "text": "no leader"])
         #expect(self.stage([(1, election), (5, election), (6, self.copies(4))]) == .whole)
         #expect(self.stage([(1, election), (7, election)]) == .stuck(["no leader"]))

@@ -140,6 +140,6 @@ private struct Pair {
         probe.patience = LinkExpectation.patienceMax
         #expect(probe.text == "nothing within 10.0 s")
         probe.roundTrips = [4_000_000, 4_100_000]
-        #expect(probe.text == "round trip 4100.0 ms, 5 later")
+        #expect(probe.text == "round trip 4100.0 ms, 5 delayed")
     }
 }

@@ -31,7 +31,7 @@ import Testing
     func historyGap() throws {
         var state = try #require(ClusterState(json: self.json))
         let text = "stopped c; its data stays in /c\n"
-        let start = "go on with it: atoll up /t.yaml --cluster c --port-offset 100\n"
+        let start = "to start it again: atoll up /t.yaml --cluster c --port-offset 100\n"
         #expect(DownCommand.text(state, directory: "/c") == text + start)
         state.historyGap = "a region does not answer"
         state = try #require(ClusterState(json: state.json))

@@ -112,7 +112,7 @@ private struct Region {
     @Test("a region whose clients are not served is down, however well its nodes are")
     func outages() {
         let lines = Region(leads: self.all, outage: "never answers").lines
-        #expect(lines[1] == "down for clients: r, whose endpoint never answers", "\(lines)")
+        #expect(lines[1] == "down for clients: r, whose endpoint is silent", "\(lines)")
         #expect(EndpointEffect(refuses: true).outage == "refuses connections")
         #expect(EndpointEffect(isSilent: true).outage == "never answers")
         #expect(EndpointEffect(error: "Foo").outage == "answers Foo")

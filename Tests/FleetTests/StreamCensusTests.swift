@@ -71,7 +71,7 @@ private func census(_ answers: JSONValue?...) -> StreamCensus {
 
     @Test("of a region that is silent are missing, not absent") func silent() {
         let text = StreamTable(census(nil, nil).json(of: nil), .plain).text
-        #expect(text.contains("no node of us answers"))
+        #expect(text.contains("no node in us responds"))
     }
 
     @Test("tell when they forget by size, and whose table is gone") func ends() throws {

@@ -106,12 +106,12 @@ struct TopologyCommandTests {
                   us-east-1-c  c       8102  8202       33.3%  exact
                   eu-west-1-x  x       8103  8203      100.0%  +120ms +40ppm
 
-                  round trips asked, ms
+                  configured round-trip times, ms
                              us-east-1  eu-west-1
                   us-east-1          ·      69.65
                   eu-west-1      69.65          ·
 
-                  between zones of a region, one way 500us
+                  one-way latency between zones of a region: 500us
 
                   from       to          one way  jitter  loss  bandwidth
                   eu-west-1  us-east-1  34.825ms     0ms    1%     50Mbit

@@ -79,14 +79,16 @@ private struct Partition {
         let stuck = Partition(age: second, failures: 2, error: "KeyError: 'price'\nmore")
         let began = try self.look(stuck, Partition(), at: 10)
         #expect(began.trigger.error == "KeyError: 'price' more")
-        #expect(began.events == ["trigger: orders → mailer waits in us: KeyError: 'price' more"])
+        #expect(
+            began.events == ["trigger: orders → mailer is blocked in us: KeyError: 'price' more"]
+        )
         #expect(try self.look(stuck, Partition(), at: 11).events == [])
         // Another node leads, and has not failed yet.
         #expect(try self.look(Partition(isThere: false), Partition(), at: 12).events == [])
         #expect(try self.look(Partition(age: 4 * second), Partition(), at: 13).events == [])
         let over = try self.look(Partition(age: second, abandoned: 1), Partition(), at: 14)
         #expect(
-            over.events == ["heal: orders → mailer goes on in us after 4.0 s; 1 change given up"]
+            over.events == ["heal: orders → mailer resumed in us after 4.0 s; 1 change discarded"]
         )
         #expect(over.trigger.error == nil)
     }

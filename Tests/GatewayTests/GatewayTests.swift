@@ -179,7 +179,7 @@ import Testing
         client.send(region: "eu-west-1")
         #expect(world.wait { client.answers.count == 1 })
         #expect(client.answers[0].status == 503)
-        #expect(client.answers[0].body.contains("No node of eu-west-1 answers."))
+        #expect(client.answers[0].body.contains("No node in eu-west-1 responds."))
     }
 
     @Test("a node that hangs is taken out of the turn, then given up with what it was asked")

@@ -83,7 +83,7 @@ def test_a_healed_clock_is_healed(cluster_factory):
     cluster.put(table, EU, "ahead", text="old")
     cluster.wait_for_item(table, US, "ahead", {"text": "old"})
     (healed,) = cluster.heal(fault)["healed"]
-    told = [m["after"] for m in healed["measurements"] if m["what"] == "items that it stamped"]
+    told = [m["after"] for m in healed["measurements"] if m["what"] == "items with its timestamps"]
     assert len(told) == 1 and told[0].startswith("win over newer writes until "), healed
     for key, winner in (("ahead", "old"), ("fresh", "new")):
         if key == "fresh":
@@ -95,7 +95,7 @@ def test_a_healed_clock_is_healed(cluster_factory):
             assert cluster.get(table, region, key)["text"] == winner
     # A clock that was behind has stamped nothing that wins, whatever others have.
     (healed,) = cluster.heal(cluster.fault("clock", US, "--offset", "-1s"))["healed"]
-    assert [m["what"] for m in healed["measurements"]] == ["us-east-1-a against the machine"]
+    assert [m["what"] for m in healed["measurements"]] == ["us-east-1-a relative to the machine"]
 
 
 def test_a_clock_fault_on_a_running_cluster(cluster_factory):

@@ -235,7 +235,7 @@ def test_data_raise_an_alarm_whose_topic_is_an_address(cluster, subscriber):
     (address, messages), name = subscriber, unique("orders")
     watch = cluster.client(US, service="cloudwatch")
     watch.put_metric_alarm(**alarm(name, Period=10, AlarmActions=[TOPIC]))
-    assert f"messages for {TOPIC} go to nobody" in cluster.atoll("alarms").stdout
+    assert f"notifications for {TOPIC} have no route" in cluster.atoll("alarms").stdout
     cluster.atoll("alarm", "route", "on-call", f"{address}/sns")
     # For each period from the last one on, however long the machine stalls.
     watch.put_metric_data(Namespace="Shop", MetricData=[
@@ -261,10 +261,10 @@ def test_actions_that_fail_say_so(cluster, subscriber):
     watch.set_alarm_state(AlarmName=name, StateValue="OK", StateReason="a drill")
     wait_until(lambda: len(actions(watch, name)) == 2)
     elsewhere, broken = actions(watch, name)
-    assert elsewhere.startswith("Failed to execute") and "no address stands for it" in elsewhere
+    assert elsewhere.startswith("Failed to execute") and "the action has no route" in elsewhere
     assert broken.startswith("Failed to execute") and "status 500" in broken
     done = cluster.atoll("alarm", "route", "*", "http://example.com/", check=False)
-    assert done.returncode == 1 and "no address on this machine" in done.stderr
+    assert done.returncode == 1 and "not an address on this machine" in done.stderr
 
 
 def ask(cluster, path, body, **headers):

@@ -109,7 +109,7 @@ def test_a_region_takes_its_cache_along_and_brings_it_back_empty(cluster):
     assert not any(map(is_running, before))
     assert cluster.client(HOME, service="dax").describe_clusters()["Clusters"][0]["ActiveNodes"] == 0
     proof = cluster.heal(fault)["healed"][0]["measurements"]
-    assert sum(line["after"].endswith("answers with 0 items") for line in proof) == 3
+    assert sum(line["after"].endswith("responds with 0 items") for line in proof) == 3
     assert read(cluster.cached(), key) == "new"
 
 

@@ -81,6 +81,6 @@ def test_the_page_shows_it_until_a_flush_and_then_a_new_primary(cluster, browser
     primary = wait_until(lambda: cache(cluster)["primary"])
     page.button(f"{primary}: primary").click()
     page.button("Kill", within=page.tab.locator("#menu")).click()
-    page.shows(f"is the primary of DAX cache in {EU}, after {primary}", f"{primary} dead")
-    assert f"without the counts of {primary}" in cluster.atoll("dax").stdout
+    page.shows(f"is the new primary of DAX cache in {EU}, replacing {primary}", f"{primary} dead")
+    assert f"counters are missing for {primary}" in cluster.atoll("dax").stdout
     assert not page.complaints

@@ -216,7 +216,7 @@ def test_a_region_starts_without_a_node_whose_data_are_damaged(stopped, what):
     starts_again(stopped)
     nodes = stopped.json("status")["regions"][0]["nodes"]
     node = next(node for node in nodes if node["name"] == "us-east-1-b")
-    assert (node["state"], node["lastExit"]) == ("dead", "its data are damaged")
+    assert (node["state"], node["lastExit"]) == ("dead", "its data is corrupt")
     # What the start said helps.
     advice = "atoll fault restart us-east-1-b --wipe"
     assert advice in stopped.output()

@@ -46,7 +46,7 @@ def test_kill(healthy, table):
     pid = healthy.node("us-east-1-a")["pid"]
     fault = healthy.fault("kill", "us-east-1-a")
     (measured,) = fault["measurements"]
-    assert measured["what"] == "us-east-1-a" and "answers" in measured["before"]
+    assert measured["what"] == "us-east-1-a" and "responds" in measured["before"]
     assert "refused" in measured["after"]
     assert not is_running(pid) and healthy.node("us-east-1-a")["pid"] is None
     assert healthy.reports()["us-east-1-a"] is None
@@ -82,7 +82,7 @@ def test_overlapping_pauses_end_with_the_last(healthy):
     one = healthy.fault("freeze", "eu-west-1-c")
     two = healthy.fault("freeze", "eu-west-1/c")
     assert one["measurements"][0]["unproved"] is None
-    assert two["measurements"][0]["unproved"] == f"{one['id']} does the same"
+    assert two["measurements"][0]["unproved"] == f"same effect as {one['id']}"
     healthy.atoll("heal", one["id"])
     assert process_state(pid) == "T"
     healthy.heal(two)
@@ -121,7 +121,7 @@ def test_partition_between_regions(healthy, table):
 def test_partition_one_way(healthy):
     fault = healthy.fault("partition", "us-east-1-a", "eu-west-1-a", "--one-way")
     assert {m["expected"] for m in fault["measurements"]} <= {
-        "nothing arrives", "arrives, nothing comes back"}
+        "nothing arrives", "probes arrive, no replies"}
     # Neither sees a round trip, and only one way is cut: the other's probes arrive.
     assert healthy.probe("us-east-1-a", "eu-west-1-a") == ([], 3)
     assert healthy.probe("eu-west-1-a", "us-east-1-a") == ([], 3)
@@ -207,7 +207,7 @@ def test_pause_replication(healthy, table):
     reports = healthy.reports()
     assert sorted(reports["ap-northeast-1-a"]["pausedReplication"]) == sorted([US, EU])
     assert reports["us-east-1-b"]["pausedReplication"] == [AP]
-    assert "sends nothing to" in fault["measurements"][0]["after"]
+    assert "paused to" in fault["measurements"][0]["after"]
     healthy.heal(fault)
     assert {tuple(r["pausedReplication"]) for r in healthy.reports().values()} == {()}
 
@@ -326,9 +326,9 @@ def test_faults_are_listed_and_healed_one_by_one(healthy):
     assert [f["id"] for f in healthy.json("faults")["faults"]] == [cut["id"], endpoint["id"]]
     assert healthy.probe("us-east-1-a", "ap-northeast-1-a") == ([], 3)
     done = healthy.atoll("heal", "--all")
-    assert "nothing is left" in done.stdout
+    assert "No active faults." in done.stdout
     assert healthy.json("faults")["faults"] == []
-    assert healthy.atoll("faults").stdout == "no faults are in force\n"
+    assert healthy.atoll("faults").stdout == "No active faults.\n"
 
 
 def test_a_node_that_is_cut_off_holds_up_no_healing(healthy):
@@ -368,7 +368,7 @@ def test_faults_take_turns(healthy):
         id = newer.answer().json["id"]
         report = healing.answer().json
     assert [fault["kind"] for fault in report["healed"]] == ["slow"]
-    assert report["left"] == [f"{id}, in force since; heal all again: atoll heal --all"]
+    assert report["left"] == [f"{id}, injected during the heal; run again: atoll heal --all"]
 
 
 def test_what_people_see(healthy):
@@ -393,12 +393,12 @@ def test_what_people_see(healthy):
     (["pause-replication", "us-east-1", "us-east-1"], ["two regions"]),
     (["endpoint", "us-east-1"], ["--shape", "refuse, silent, errors, slow"]),
     (["endpoint", "us-east-1", "--shape", "dead"], ["region-down REGION --shape dead"]),
-    (["endpoint", "us-east-1", "--shape", "quiet"], ["quiet", "Known are refuse"]),
+    (["endpoint", "us-east-1", "--shape", "quiet"], ["quiet", "Valid shapes: refuse"]),
     (["region-down", "us-east-1", "--shape", "silnt"], ["Did you mean silent?"]),
     (["region-down", "us-east-1", "--error", "503"], ["--shape errors"]),
     (["region-down", "us-east-1-a"], ["us-east-1-a", "Did you mean us-east-1?"]),
     (["slow", "us-east-1", "rest", "--loss", "7"], ["--loss 7"]),
-    (["kill", "us-east-1-a", "--for", "9999h"], ["more than a year"]),
+    (["kill", "us-east-1-a", "--for", "9999h"], ["at most one year"]),
 ])
 def test_mistakes_are_explained_and_change_nothing(healthy, words, said):
     done = healthy.atoll("fault", *words, check=False)
@@ -597,7 +597,7 @@ def test_topology_check_reports_every_fault(tmp_path):
     assert "floppy" in faults["6"] and "process" in faults["6"]
     assert "without a unit" in faults["9"] and "70ms" in faults["9"]
     assert "eu-west-9" in faults["11"]
-    assert "4 faults" in done.stdout
+    assert "4 errors" in done.stdout
     done = subprocess.run(
         [BINARY, "up", path], env=environment, cwd=tmp_path, capture_output=True, text=True)
     assert done.returncode == 1 and f"{path}:5: " in done.stderr

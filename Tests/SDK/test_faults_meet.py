@@ -33,7 +33,7 @@ def test_of_two_who_heal_at_once_one_is_told_of_the_other(healthy):
         heals = [pool.submit(healthy.atoll, "heal", fault["id"]) for _ in range(2)]
     said = sorted(heal.result().stdout.splitlines()[0] for heal in heals)
     title = f"{fault['id']} {fault['title']}"
-    assert said == [f"healed {title}", f"was healed by another command: {title}"]
+    assert said == [f"healed {title}", f"already healed by another command: {title}"]
 
 
 def test_a_dead_node_that_a_fault_pauses_is_not_restarted(healthy):
@@ -41,7 +41,7 @@ def test_a_dead_node_that_a_fault_pauses_is_not_restarted(healthy):
     kill = healthy.fault("kill", "us-east-1-a")
     refused = healthy.atoll("fault", "restart", "us-east-1-a", check=False)
     assert refused.returncode == 1 and refused.stdout == ""
-    assert f"us-east-1-a would at once be frozen by {pause['id']}" in refused.stderr
+    assert f"us-east-1-a would immediately be frozen by {pause['id']}" in refused.stderr
     assert [fault["id"] for fault in healthy.json("faults")["faults"]] == [pause["id"], kill["id"]]
     healthy.atoll("heal", pause["id"])
     healthy.fault("restart", "us-east-1-a")
@@ -59,7 +59,7 @@ def test_what_meets_the_dead_is_in_force_and_says_why_nothing_shows_it(healthy, 
     kill = healthy.fault("kill", US)
     fault = healthy.fault(*words)
     told = {m["what"]: (m["before"], m["unproved"]) for m in fault["measurements"]}
-    assert told[measured] == ("not measured", "nobody answers there")
+    assert told[measured] == ("not measured", "no node there responds")
     assert [f["id"] for f in healthy.json("faults")["faults"]] == [kill["id"], fault["id"]]
     healthy.heal(kill)
     if "partition" in words or "cut" in words:
@@ -76,7 +76,7 @@ def test_what_meets_the_dead_is_in_force_and_says_why_nothing_shows_it(healthy, 
 def test_a_dead_node_is_paused_once_it_runs(healthy):
     kill = healthy.fault("kill", "us-east-1-a")
     pause = healthy.fault("freeze", "us-east-1-a")
-    reason = "it is dead, and frozen as soon as it runs"
+    reason = "the node is down and will be frozen when it starts"
     assert [m["unproved"] for m in pause["measurements"]] == [reason]
     healthy.heal(kill)
     assert process_state(healthy.node("us-east-1-a")["pid"]) == "T"

@@ -207,7 +207,7 @@ def test_a_share_of_calls_fails_until_an_alarm_halts_it(cluster):
 
     body["actions"]["throttle"]["parameters"]["operations"] = "GetItems"
     misspelt = Experiment(cluster, dict(body, stopConditions=[{"source": "none"}]))
-    assert "no operation GetItems" in misspelt.until("failed")["state"]["reason"]
+    assert "unknown operation GetItems" in misspelt.until("failed")["state"]["reason"]
 
 
 def test_a_description_is_told_as_one_plain_line(cluster):

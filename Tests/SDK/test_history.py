@@ -285,7 +285,7 @@ def test_a_full_disk_ends_the_history_and_nothing_else(cluster_factory):
     log = cluster.cluster_directory / "gateway.log"
     wait_until(lambda: "no space left on device" in log.read_text(), 10, "the gateway's word")
     cluster.put(table, US, "key", n=2)
-    wait_until(lambda: "the history ends here" in cluster.output(), 10, "the supervisor's word")
+    wait_until(lambda: "history recording stopped" in cluster.output(), 10, "the supervisor's word")
     # Another gateway does not go on behind the gap.
     former = cluster.state["gatewayPid"]
     os.kill(former, signal.SIGKILL)
@@ -296,9 +296,9 @@ def test_a_full_disk_ends_the_history_and_nothing_else(cluster_factory):
     assert "gateway" in words and "--record" not in words
     cluster.fault("kill", EU)
     cluster.stop()
-    assert "without final states: a region, or a partition of one, does not" in cluster.output()
-    assert log.read_text().count("the history ends here") == 1
-    assert f"the history is not whole: write {history}" in cluster.output()
+    assert "without final states: a region or partition does not" in cluster.output()
+    assert log.read_text().count("history recording stopped") == 1
+    assert f"the history is incomplete: write {history}" in cluster.output()
     assert cluster.process.returncode == 0
 
 
@@ -383,7 +383,7 @@ def test_a_history_goes_on_while_nodes_come_and_go():
             cluster.atoll("node", "add", US, timeout=240)
             cluster.atoll("node", "remove", f"{US}-a", timeout=240)
         (cluster.directory / "more.yaml").write_text(regions_text(*REGIONS))
-        assert "a history is recorded" in cluster.atoll("cluster", "apply", "more.yaml", check=False).stdout
+        assert "a history is being recorded" in cluster.atoll("cluster", "apply", "more.yaml", check=False).stdout
         cluster.stop()
         assert cluster.state["historyGap"] is None
         assert any(event["type"] == "final" for event in cluster.events(cluster.recording / f"{US}-b.jsonl"))

@@ -35,7 +35,7 @@ def far():
         assert cluster.stop_agent(A) == 0
         shutil.copytree(cluster.folder(A), cluster.directory / "image")
         cluster.start_agent(A)
-        wait_until(lambda: cluster.agent_log(A).count("listens at") == 2)
+        wait_until(lambda: cluster.agent_log(A).count("is listening on") == 2)
         assert (cluster.folder(A) / "disk.json").read_text() == disk
         cluster.start_agent(C)
         # Nobody is attached yet.
@@ -166,7 +166,7 @@ def test_a_node_that_its_host_starts_again_is_told_of_faults(far):
     assert far.agents[A].wait(30) == 1 and f"{A} ended: killed by signal 9" in far.agent_log(A)
     wait_for(far, A, "dead")
     refusal = far.atoll("fault", "restart", A, check=False)
-    assert refusal.returncode == 1 and f"{far.hosts[A].address}:{8700 + far.offset} does not run" in refusal.stderr
+    assert refusal.returncode == 1 and f"{far.hosts[A].address}:{8700 + far.offset} is not running" in refusal.stderr
     far.start_agent(A)
     wait_for(far, A, "ready")
     wait_until(lambda: far.reports()[A]["clock"]["offsetNs"] == 2 * SECOND)
@@ -191,10 +191,10 @@ def test_a_folder_that_is_put_back_counts_as_damaged(far):
     wait_until(lambda: far.serves(C))
     assert [far.stop_agent(node) for node in (C, B, A)] == [0, 0, 0]
     put_back(far, C, "copy")
-    wait_until(lambda: "waits for most of its region" in far.agent_log(C))
+    wait_until(lambda: "is waiting for a majority of its region" in far.agent_log(C))
     far.start_agent(A)
     far.start_agent(B)
-    wait_until(lambda: f"{C} does not run: its data are damaged" in far.atoll("status").stdout)
+    wait_until(lambda: f"{C} is not running: its data is corrupt" in far.atoll("status").stdout)
     wait_until(lambda: far.serves(A) and far.serves(B))
     far.fault("restart", C, "--wipe")
     wait_for(far, C, "ready")
@@ -214,7 +214,7 @@ def test_a_cut_between_hosts_is_told(far):
     east, west = far.hosts[A], far.hosts[FAR]
     west.cut(east)
     try:
-        wait_until(lambda: f"{east.address} does not reach {west.address}" in far.atoll("status").stdout)
+        wait_until(lambda: f"{east.address} cannot reach {west.address}" in far.atoll("status").stdout)
         assert far.json("status")["phase"] == "degraded"
     finally:
         west.mend()
@@ -224,10 +224,10 @@ def test_a_cut_between_hosts_is_told(far):
 def test_a_host_that_is_cut_off_is_silent_and_catches_up(far):
     far.hosts[FAR].cut()
     try:
-        wait_until(lambda: f"the agent of {FAR} does not answer" in far.atoll("status").stdout)
+        wait_until(lambda: f"the agent of {FAR} does not respond" in far.atoll("status").stdout)
         assert far.standing()[FAR]["state"] == "silent"
         far.put("orders", EAST, "unheard")
-        assert "does not answer" in far.atoll("fault", "kill", FAR, check=False).stderr
+        assert "does not respond" in far.atoll("fault", "kill", FAR, check=False).stderr
         clock = far.json("fault", "clock", FAR, "--offset", "+1s")
     finally:
         far.hosts[FAR].mend()
@@ -255,7 +255,7 @@ def test_what_takes_one_machine_is_refused(far):
     recovery = {"PointInTimeRecoveryEnabled": False}
     far.client(EAST).update_continuous_backups(TableName="orders", PointInTimeRecoverySpecification=recovery)
     assert "--attach" in far.atoll("up", far.topology, "--cluster", "b", check=False).stderr
-    assert "names no hosts" in far.atoll("up", "two-small", "--attach", check=False).stderr
+    assert "lists no hosts" in far.atoll("up", "two-small", "--attach", check=False).stderr
 
 
 def test_nobody_comes_in_without_the_key_nor_beside_the_supervisor(far):
@@ -266,9 +266,9 @@ def test_nobody_comes_in_without_the_key_nor_beside_the_supervisor(far):
     other = far.directory / "other.yaml"
     other.write_text((far.directory / "far.yaml").read_text())
     intruders = {
-        "has another key": attach_beside(far, "--fresh", ATOLL_HOSTS_KEY=secrets.token_hex(32)),
-        "obeys another supervisor": attach_beside(far, "--fresh"),
-        "has a topology with another name": attach_beside(far, "--fresh", topology=other),
+        "uses a different key": attach_beside(far, "--fresh", ATOLL_HOSTS_KEY=secrets.token_hex(32)),
+        "is attached to another supervisor": attach_beside(far, "--fresh"),
+        "has a topology with a different name": attach_beside(far, "--fresh", topology=other),
         "ATOLL_HOSTS_KEY is not set": attach_beside(far, ATOLL_HOSTS_KEY=""),
     }
     for reason, intruder in intruders.items():
@@ -279,7 +279,7 @@ def test_nobody_comes_in_without_the_key_nor_beside_the_supervisor(far):
 
 def test_faults_do_not_outlive_their_supervisor_and_come_back_with_it(far):
     def lapses():
-        return [far.agent_log(node).count("has lost its supervisor") for node in far.hosts]
+        return [far.agent_log(node).count("lost contact with its supervisor") for node in far.hosts]
 
     def all_lapse(number):
         before = lapses()
@@ -314,7 +314,7 @@ def test_a_supervisor_that_was_replaced_ends_and_its_keys_stay(far):
         assert any("leaves the nodes running" in line for line in second.stdout)
         assert key in (home / "far/services/kms.json").read_text()
         first.send_signal(signal.SIGCONT)
-        assert first.wait(30) == 1 and "This one ends" in far.output()
+        assert first.wait(30) == 1 and "This supervisor is exiting" in far.output()
     finally:
         first.send_signal(signal.SIGCONT)
         second.terminate()
@@ -340,5 +340,5 @@ def test_a_disk_of_the_time_before_is_not_let_in(far):
     assert len(far.client(EAST, service="kms").list_keys()["Keys"]) == 1, "only that of AWS"
     assert far.stop_agent(A) == 0
     put_back(far, A, "former")
-    wait_until(lambda: "before the cluster began anew" in (far.standing()[A]["lastExit"] or ""))
+    wait_until(lambda: "before the cluster was reset" in (far.standing()[A]["lastExit"] or ""))
     assert far.standing()[A]["state"] == "dead"

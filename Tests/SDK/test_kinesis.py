@@ -164,4 +164,4 @@ def test_the_last_changes_arrive_after_the_table_is_gone(cluster, kinesis):
     client.delete_table(TableName=table)
     kinesis.stream(stream)
     wait_until(lambda: values(kinesis.records(stream))[:1] == [1], 20, "the last change")
-    assert "It ends by itself" in " ".join(cluster.atoll("triggers").stdout.split())
+    assert "It is removed automatically" in " ".join(cluster.atoll("triggers").stdout.split())

@@ -68,13 +68,13 @@ def test_only_what_clients_use_is_open(tmp_path: pathlib.Path):
             "gateway": 200, "region": 200, "here": 200, "node": "ConnectionRefusedError",
             "peers": "ConnectionRefusedError", "control": "ConnectionRefusedError",
             "status": 404, "fault": 404, "status here": 200, "metrics": 200, "experiments": 403}
-        assert f"open at {address}: whoever reaches these ports" in told
+        assert f"listening on {address}: any client that can reach these ports" in told
 
 
 def test_without_it_nothing_is_open(tmp_path: pathlib.Path):
     answers, told = asked(tmp_path, "")
     assert answers.pop("here") == answers.pop("status here") == 200
-    assert set(answers.values()) == {"ConnectionRefusedError"} and "open at" not in told
+    assert set(answers.values()) == {"ConnectionRefusedError"} and "listening on" not in told
 
 
 def test_an_address_of_another_machine_is_told(tmp_path: pathlib.Path):

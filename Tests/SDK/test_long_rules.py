@@ -39,7 +39,7 @@ def test_a_denied_replica_catches_up_in_time_and_goes_on_alone_after_20_hours(cl
     cluster.put(name, EU, "held")
     cluster.fault("restart", EU)
     said = cluster.atoll("status").stdout
-    assert "time ×10" in said and f"{name} in {EU} is a single-Region table in 19h" in said
+    assert "time ×10" in said and f"{name} in {EU} will be a single-Region table in 19h" in said
     cluster.cross()
     assert denial() == since and cluster.get(name, US, "held") is None
     cluster.heal(fault)
@@ -82,16 +82,16 @@ def test_a_denied_replica_of_a_strong_table_refuses_and_is_lost_after_7_days(clu
     fault = cluster.fault("deny-replication", EU)
     cluster.put(name, AP, "new")
     assert is_refused() and cluster.get(name, EU, "old", consistent=False) == {"pk": "old"}
-    assert f"{name} in {EU} is lost for good in 6d 23h" in cluster.atoll("status").stdout
+    assert f"{name} in {EU} will be permanently lost in 6d 23h" in cluster.atoll("status").stdout
     cluster.heal(fault)
     assert cluster.get(name, EU, "new") == {"pk": "new"}
 
     fault = cluster.fault("deny-replication", EU)
     scale(cluster, "×1000000")
     wait_until(lambda: cluster.replicas(name, US) == {US: "ACTIVE", AP: "ACTIVE"})
-    assert f"lost for good: {name}" in cluster.atoll("heal", fault["id"]).stdout
+    assert f"permanently lost: {name}" in cluster.atoll("heal", fault["id"]).stdout
     cluster.fault("restart", EU)
-    assert is_refused() and f"in {EU} is lost for good\n" in cluster.atoll("status").stdout
+    assert is_refused() and f"in {EU} is permanently lost\n" in cluster.atoll("status").stdout
     assert "a strong table's replica, lost for good" in cluster.atoll("diff", name).stdout
     cluster.client(EU).delete_table(TableName=name)
     cluster.put(name, US, "last")

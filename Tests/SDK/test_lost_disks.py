@@ -53,19 +53,19 @@ def test_the_next_disk_waits_until_the_first_is_refilled(cluster):
                 lambda: node_states(cluster)[first]["state"] == "refilling", 20, "the refill")
             copies = node_states(cluster)[first]["copies"]
             assert 0 < copies["refilling"] and copies["whole"] < copies["placed"]
-            assert re.search(rf"{first} +refilling: \d+ of \d+", cluster.atoll("status").stdout)
+            assert re.search(rf"{first} +rebuilding: \d+ of \d+", cluster.atoll("status").stdout)
             before = cluster.reports()[leader]
             for words in (["restart", leader], ["kill", f"{US}/{leader[-1]}"]):
                 refused = cluster.atoll("fault", *words, "--wipe", check=False)
                 assert refused.returncode == 1 and refused.stdout == ""
                 assert f"{US}  {table} " in refused.stderr and "--force" in refused.stderr
-                assert f"{first} is still being refilled" in refused.stderr
+                assert f"{first} is still rebuilding" in refused.stderr
             assert cluster.reports()[leader]["pid"] == before["pid"]
             assert [fault["id"] for fault in cluster.json("faults")["faults"]] == [cut["id"]]
             assert not wipe.done()
         finally:
             cluster.heal(cut)
-        assert re.search(r"refilled \d+ copies, .* ✓", wipe.result(60).stdout)
+        assert re.search(r"rebuilt \d+ replicas, .* ✓", wipe.result(60).stdout)
     assert node_states(cluster)[first]["state"] == "ready"
     report = cluster.fault("restart", leader, "--wipe")
     assert report["refill"]["whole"]
@@ -79,7 +79,7 @@ def test_a_node_that_cannot_be_refilled_holds_up_no_healing(cluster):
     down = cluster.fault("region-down", US)
     held = cluster.atoll("heal", empty["id"], check=False)
     assert held.returncode == 1
-    assert "not refilled" in held.stdout and f"atoll heal {down['id']}" in held.stdout
+    assert "rebuild incomplete" in held.stdout and f"atoll heal {down['id']}" in held.stdout
     assert cluster.heal()["left"] == []
 
     # With b dead, c alone has its disk: that is no majority, and nobody lets a in.
@@ -88,7 +88,7 @@ def test_a_node_that_cannot_be_refilled_holds_up_no_healing(cluster):
     start = time.monotonic()
     alone = cluster.atoll("heal", empty["id"], check=False)
     assert time.monotonic() - start < 30, alone.stdout
-    assert alone.returncode == 1 and "not refilled" in alone.stdout
+    assert alone.returncode == 1 and "rebuild incomplete" in alone.stdout
     assert cluster.heal()["left"] == []
 
     empty = cluster.fault("kill", "us-east-1-a", "--wipe")
@@ -104,22 +104,22 @@ def test_a_region_that_force_destroyed_is_told_of(cluster):
     cluster.converged(table)
     gone = cluster.fault("kill", "us-east-1-a", "--wipe")
     assert not cluster.data("us-east-1-a").exists()
-    assert re.search(r"refilled \d+ copies, .* ✓", cluster.atoll("heal", gone["id"]).stdout)
+    assert re.search(r"rebuilt \d+ replicas, .* ✓", cluster.atoll("heal", gone["id"]).stdout)
     dead = cluster.fault("kill", "us-east-1-a", "--wipe")
     refused = cluster.atoll("fault", "restart", "us-east-1-b", "--wipe", check=False)
-    assert refused.returncode == 1 and "us-east-1-a does not answer" in refused.stderr
+    assert refused.returncode == 1 and "us-east-1-a does not respond" in refused.stderr
     assert "the catalog" in refused.stderr
     # Counted in its own table, not in the region.
     assert re.findall(rf"{table} (\d+)", refused.stderr)[:2] == ["1", "2"]
     forced = cluster.atoll("fault", "restart", "us-east-1-b", "--wipe", "--force")
-    assert "no majority of whole copies: us-east-1 the catalog" in forced.stdout
-    assert "not refilled" in forced.stdout
+    assert "no majority of in-sync replicas: us-east-1 the catalog" in forced.stdout
+    assert "rebuild incomplete" in forced.stdout
 
     healed = cluster.atoll("heal", "--all", check=False)
     assert healed.returncode == 1 and f"healed {dead['id']}" in healed.stdout
-    assert "nothing is left" not in healed.stdout
-    lost = r"us-east-1: the catalog.* are lost here, and will never have a leader"
-    assert re.search("left: " + lost, healed.stdout)
+    assert "No active faults." not in healed.stdout
+    lost = r"us-east-1: the catalog.* are permanently lost in this region"
+    assert re.search("not recovered: " + lost, healed.stdout)
     assert re.search("no leader: " + lost, cluster.atoll("status").stdout)
     status = cluster.json("status")
     assert status["phase"] == "degraded"
@@ -139,7 +139,7 @@ def test_a_region_that_force_destroyed_is_told_of(cluster):
     # It begins anew, and the other region fills it.
     cluster.stop()
     cluster.start("--fresh-region", US)
-    assert f"{US} is new here and has no tables yet" in cluster.output()
+    assert f"{US} is new and has no tables yet" in cluster.output()
     assert f"update-table --region {EU} --table-name " in cluster.output()
     assert cluster.heal()["left"] == [] and cluster.client(US).list_tables()["TableNames"] == []
     wait_until(lambda: set(cluster.replicas(table, EU)) <= {EU}, 20, "the lost replica's end")
@@ -170,8 +170,8 @@ def test_a_cluster_that_lost_everything_does_not_start(cluster_factory):
     small = cluster_factory(text=regions_text(US))
     small.create_table("only", US)
     refused = small.atoll("fault", "restart", "us-east-1-a", "--wipe", check=False)
-    assert refused.returncode == 1 and "no other copies" in refused.stderr
-    assert "Nobody refills it; or lose what is listed for good: --force" in refused.stderr
+    assert refused.returncode == 1 and "no other replicas" in refused.stderr
+    assert "so omit --wipe; or accept permanent loss of the listed data: --force" in refused.stderr
     small.atoll("fault", "restart", "us-east-1-a", "--wipe", "--force")
     small.stop()
     process = small.spawn_up()
@@ -188,5 +188,5 @@ def test_what_was_on_erased_disks_is_called_lost_at_once(cluster_factory):
     assert [e["lost"] for e in small.json("status")["leaderless"]] == []
     small.fault("kill", "us-east-1-b", "--wipe", "--force")
     told = small.atoll("status").stdout
-    assert re.search(r"no leader: us-east-1: the catalog.* are lost here, and will", told), told
+    assert re.search(r"no leader: us-east-1: the catalog.* are permanently lost", told), told
     assert "since the disks of us-east-1-a and us-east-1-b were lost" in told

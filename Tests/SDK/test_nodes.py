@@ -99,7 +99,7 @@ def test_nodes_are_added_removed_and_replaced_under_load_and_no_request_fails(cl
     cluster.stop()
     cluster.start()
     assert {node["name"]: node["port"] for node in cluster.nodes()} == ports
-    assert "4 as they were left, not 3" in cluster.output()
+    assert "keeping 4 from the last run, although the file specifies 3" in cluster.output()
     assert [row["steps"] for row in cluster.json("cluster", "plan")["differences"]] == [f"{B2} leaves"]
     assert set(load.check()) == KEYS
 
@@ -174,14 +174,14 @@ def test_a_new_node_that_does_not_last_is_given_up_and_the_old_one_stays(cluster
         hold(cluster, "node", "replace", B)
         killed = pid(cluster, B2)
         os.kill(killed, signal.SIGKILL)
-        assert "another change is under way" in refusal(cluster, "node", "add", US)
+        assert "another change is in progress" in refusal(cluster, "node", "add", US)
         for _ in range(3):
             killed = pid(cluster, B2, besides=killed)
             os.kill(killed, signal.SIGKILL)
         cluster.atoll("heal", "f1")
         done = cluster.atoll("cluster", "wait", "--json", check=False, timeout=240)
         report = json.loads(done.stdout)["change"]
-        assert done.returncode == 1 and f"{B2} has not joined" in report["failures"][0], report
+        assert done.returncode == 1 and f"{B2} failed to join" in report["failures"][0], report
         load.go_on()
     assert holders(cluster) == [[A, B, C]] * 8 and names(cluster) == [A, B, C]
     assert set(load.check()) == KEYS
@@ -195,6 +195,6 @@ def test_an_add_that_another_command_calls_back_fails(cluster):
     pid(cluster, B2)
     # Done, but not all can be shown while zone b is cut off.
     done = cluster.atoll("node", "remove", B2, check=False, timeout=240)
-    assert done.returncode == 2 and f"✗ copies: {B}: 0 of" in done.stdout, done.stdout
-    assert f"has taken away {B2}" in adding.communicate(timeout=60)[1] and adding.returncode == 1
+    assert done.returncode == 2 and f"✗ replicas: {B}: 0 of" in done.stdout, done.stdout
+    assert f"command removed {B2}" in adding.communicate(timeout=60)[1] and adding.returncode == 1
     assert names(cluster) == [A, B, C]

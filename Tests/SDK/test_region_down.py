@@ -126,7 +126,7 @@ def test_what_other_faults_hold_stays_when_the_region_returns(healthy):
     assert [f["id"] for f in healthy.json("faults")["faults"]] == [
         f["id"] for f in (dead, paused, cut, locked)]
     done = healthy.atoll("heal", "--all")
-    assert "nothing is left" in done.stdout
+    assert "No active faults." in done.stdout
     assert set(states(healthy).values()) == {"ready"}
 
 

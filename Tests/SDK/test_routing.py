@@ -113,7 +113,7 @@ def test_switches_by_command_and_by_boto3(cluster):
     pages = arc.get_paginator("list_routing_controls").paginate(PaginationConfig={"PageSize": 1})
     arns = {c["RoutingControlName"]: c["RoutingControlArn"] for c in pages.search("RoutingControls")}
     assert f"{US} is switched off" in cluster.atoll("route", "off", US).stdout
-    assert f"leads to {EU}; switched off: {US}" in cluster.atoll("status").stdout
+    assert f"routes to {EU}; switched off: {US}" in cluster.atoll("status").stdout
     assert arc.get_routing_control_state(RoutingControlArn=arns[US])["RoutingControlState"] == "Off"
 
     client(cluster).put_item(TableName=EU, Item={"pk": {"S": "through the proxy"}})

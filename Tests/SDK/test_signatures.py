@@ -383,7 +383,7 @@ def test_the_mark_of_the_tools_counts_on_this_machine_alone(tmp_path):
             ATOLL_DIR=str(tmp_path / "data"), PYTHON=sys.executable))
     assert done.returncode == 0, done.stdout + done.stderr
     assert json.loads(done.stdout) == [[200, False], [400, True], False]
-    assert "whoever has a key can come in" in done.stderr
+    assert "any client with an access key can connect" in done.stderr
 
 
 # The file of keys

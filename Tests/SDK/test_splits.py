@@ -194,7 +194,7 @@ def test_every_kind_of_request_goes_on_through_splits_and_merges(cluster):
     assert len(cluster.items(table, US)) == 339
     wait_until(
         lambda: sum(p["items"] or 0 for p in cut(cluster, table)["partitions"]) == 339, 30, "counts")
-    assert "3 partitions, born with 2" in cluster.atoll("partitions", table).stdout
+    assert "3 partitions, initially 2" in cluster.atoll("partitions", table).stdout
     wait_until(lambda: f"{table} in {US}: merge of" in cluster.output(), 30, "the event")
 
 
@@ -247,7 +247,7 @@ def test_refusals_say_why(cluster):
         (["split", table, "--at", "big|m"], "local index"),
         (["split", table, "--partition", 3], "there is no partition 3"),
         (["split", table, "--at", "a|b|c"], "pk or pk|sk"),
-        (["split", table, "--index", "by-rank", "--partition", 1], "no global index by-rank"),
+        (["split", table, "--index", "by-rank", "--partition", 1], "no global secondary index by-rank"),
         (["split", table], "--partition, --key and --at"),
         (["split", table, "--partition", 1, "--region", EU], f"no table {table} in {EU}"),
         (["merge", table, "--partition", 2], "is the last"),

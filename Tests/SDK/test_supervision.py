@@ -52,8 +52,8 @@ def test_a_killed_gateway_is_replaced_at_once(cluster):
     assert cluster.get(table, US, "before") == {"pk": "before", "n": 1}
     assert [ask(port, "ListTables", {}).status for port in ports] == [200, 200, 200]
     # Everybody is told: on the terminal, in the state's file, by status.
-    wait_until(lambda: "the gateway serves again after" in cluster.output(), 10, "the news")
-    assert "the gateway ended: killed by signal 9; it is started again" in cluster.output()
+    wait_until(lambda: "the gateway is back after" in cluster.output(), 10, "the news")
+    assert "the gateway exited: killed by signal 9; restarting" in cluster.output()
     assert cluster.state["gatewayPid"] == report["pid"]
     text = cluster.atoll("status").stdout
     assert "ready" in text.split("\n")[0] and "killed by signal 9" in text.split("\n")[0]
@@ -95,7 +95,7 @@ def test_a_gateway_that_does_not_last_is_started_later_and_later(cluster):
 
     status = wait_until(kill_again, 30, "a gateway that waits for its next start")
     assert status["gateway"]["lastEnd"]["inARow"] >= 5 and status["phase"] == "degraded"
-    assert " times in a row; it is started again in " in cluster.output()
+    assert " times in a row; restarting in " in cluster.output()
     # Healing does not wait for that, and says "nothing is left" only when it serves.
     assert cluster.heal()["left"] == []
     assert cluster.json("status")["phase"] == "ready"
@@ -120,11 +120,11 @@ def test_healing_starts_nodes_that_ended_by_themselves(cluster):
     assert cluster.json("status")["phase"] == "degraded"
     # A fault that is refused changes nothing, and so there is nothing to undo.
     done = cluster.atoll("fault", "kill", "eu-west-1-a", check=False)
-    assert done.returncode == 1 and "it does not run" in done.stderr
+    assert done.returncode == 1 and "the target is not running" in done.stderr
     assert cluster.node("eu-west-1-a")["pid"] is None
     done = cluster.atoll("heal", "--all")
-    assert "started again eu-west-1-a, which had ended: killed by signal 9" in done.stdout
-    assert "nothing is left" in done.stdout
+    assert "restarted eu-west-1-a, which had exited: killed by signal 9" in done.stdout
+    assert "No active faults." in done.stdout
     assert cluster.node("eu-west-1-a")["pid"] not in (None, pid)
 
 

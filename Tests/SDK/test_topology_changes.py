@@ -201,7 +201,7 @@ def test_links_clocks_and_defaults_change_without_a_restart(filled):
     for text, reason in [
         (regions_text(US, EU, durability="disk"), "durability cannot change while the cluster runs"),
         (regions_text(EU), f"{US} has table later, and no region that stays"),
-        (regions_text(US), f"table kept is protected against deletion in {EU}"),
+        (regions_text(US), f"table kept has deletion protection enabled in {EU}"),
     ]:
         write(filled, text)
         for command in ("plan", "apply"):
@@ -215,7 +215,7 @@ def test_links_that_cannot_be_probed_are_not_called_proved(cluster_factory):
     cluster.fault("region-down", EU)
     write(cluster, regions_text(US, EU, network="{latency: 9ms}"))
     done = cluster.atoll("cluster", "apply", check=False, timeout=240)
-    assert done.returncode == 2 and f"no answer of {EU}-a" in done.stdout, done.stdout
+    assert done.returncode == 2 and f"no response from {EU}-a" in done.stdout, done.stdout
 
 
 def test_a_start_carries_out_what_was_edited(filled):

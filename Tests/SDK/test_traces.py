@@ -252,4 +252,4 @@ def test_a_collector_that_is_absent_hangs_or_refuses_holds_nobody_up():
 
 def test_an_address_elsewhere_is_refused(cluster):
     done = cluster.atoll("up", "two-small", "--traces", "https://example.org:4318", check=False)
-    assert done.returncode != 0 and "no HTTP address of this machine" in done.stderr
+    assert done.returncode != 0 and "must be an HTTP address on this machine" in done.stderr

@@ -219,7 +219,7 @@ def test_a_failure_holds_up_its_shard(cluster, function):
     wait_until(lambda: (source.report["failures"] or 0) >= 2, 10, "two failures")
     assert set(function.values()) == {1}
     assert "KeyError" in source.report["lastError"]
-    assert "its shard waits" in cluster.atoll("triggers").stdout
+    assert "its shard is blocked" in cluster.atoll("triggers").stdout
     repaired.set()
     wait_until(lambda: function.values()[-1] == 2, 10, "the next change")
     wait_until(lambda: source.report["oldestAgeNs"] is None, 10, "an empty shard")
@@ -336,7 +336,7 @@ def test_a_trigger_is_found_behind_a_page_of_others(cluster_factory):
             Enabled=False)
     marker = source.functions.list_event_source_mappings()["NextMarker"]
     (last,) = source.functions.list_event_source_mappings(Marker=marker)["EventSourceMappings"]
-    assert "is gone" in cluster.atoll("trigger", "remove", last["UUID"]).stdout
+    assert "removed the trigger" in cluster.atoll("trigger", "remove", last["UUID"]).stdout
 
 
 def processes(path):
@@ -420,7 +420,7 @@ def test_the_page_is_as_it_says(cluster, function, tmp_path):
     wait_until(lambda: (source.report["failures"] or 0) >= 2, 20, "two failures")
     shown = cluster.atoll("triggers").stdout
     assert "KeyError: 'customer' (exit status 1)" in shown
-    log = re.search(r"all that it printed: (.*)", shown)[1]
+    log = re.search(r"function log: (.*)", shown)[1]
     assert "mail to Ann" in open(log).read()
     program = program.replace("orders", source.table).replace(
         "http://localhost:9000", function.address)
@@ -472,7 +472,7 @@ def test_a_leader_without_a_lease_says_so(cluster, function):
     for node in ("us-east-1-a", "us-east-1-b"):
         cluster.fault("slow", node, "rest", "--latency", "230ms")
     try:
-        wait_until(lambda: "without a lease" in " ".join(cluster.atoll("triggers").stdout.split()))
+        wait_until(lambda: "has no lease" in " ".join(cluster.atoll("triggers").stdout.split()))
     finally:
         cluster.heal()
     wait_until(lambda: source.report["known"], 20, "the leases")

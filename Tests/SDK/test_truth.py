@@ -390,7 +390,7 @@ def test_what_nobody_can_tell_is_not_zero(recorded):
     name = cluster.trigger()["id"]
     functions = cluster.client(US, service="lambda")
     functions.update_event_source_mapping(UUID=name, Enabled=False)
-    eventually(lambda: cluster.row("triggers", [name[:8]])[4:], ["switched off", "–", "–"])
+    eventually(lambda: cluster.row("triggers", [name[:8]])[4:], ["disabled", "–", "–"])
     functions.update_event_source_mapping(UUID=name, Enabled=True)
     eventually(lambda: cluster.row("triggers", [name[:8]])[4:], ["0 s", "1", "0"])
 

@@ -25,7 +25,7 @@ struct ChangeCommand {
         guard name != "wait" else {
             let change = try self.client.ask("GET", "/v1/change")
             guard change == .null else { return try self.follow(change, of: [:]) }
-            self.show("nothing was changed since the cluster's start\n", ["change": .null])
+            self.show("no changes since the cluster started\n", ["change": .null])
             return ExitCode.done
         }
         let page = name == "plan" ? "/v1/plan" : "/v1/change"
@@ -47,7 +47,7 @@ struct ChangeCommand {
             self.show(isOfFile ? view.plan + view.refusals : "", plan)
             throw isOfFile
                 ? ClusterError(
-                    name == "plan" ? "this cannot be applied" : "nothing was changed",
+                    name == "plan" ? "this plan cannot be applied" : "nothing was changed",
                     hint: ""
                 )
                 : ClusterError(
@@ -71,12 +71,12 @@ struct ChangeCommand {
     private func advice(_ plan: JSONValue) -> String {
         let underWay = ChangeView(json: plan["change"] ?? .null, style: self.console.style).status
         guard !plan.list("differences").isEmpty else {
-            return underWay + "nothing to change: the cluster is as the file says\n"
+            return underWay + "nothing to change: the cluster matches the file\n"
         }
         let file = self.command.positional(0).map { " " + StartCommand.quoted($0) } ?? ""
         let replicas = self.command.has("--without-replicas") ? " --without-replicas" : ""
         return underWay
-            + "do it while the cluster serves: atoll cluster apply\(file)\(replicas)"
+            + "to apply this to the running cluster: atoll cluster apply\(file)\(replicas)"
             + self.command.choice + "\n"
     }
 
@@ -139,7 +139,7 @@ struct ChangeCommand {
         let calledBack = end.texts("calledBack").dropFirst(change.texts("calledBack").count)
         guard calledBack.isEmpty || ["wait", "remove"].contains(self.command.spec.verb) else {
             let names = calledBack.joined(separator: ", ")
-            let text = "another command has taken away \(names), which was to join"
+            let text = "another command removed \(names) before the join finished"
             throw ClusterError(text, hint: "See: atoll status")
         }
         switch end["state"]?.string {
@@ -159,7 +159,7 @@ struct ChangeCommand {
         while ["underWay", "proving"].contains(change["state"]?.string) {
             var text = ""
             for obstacle in change.texts("waitsFor") where told.insert(obstacle).inserted {
-                text += erase + self.console.style.yellow("  waits for ") + obstacle + "\n"
+                text += erase + self.console.style.yellow("  waiting for ") + obstacle + "\n"
             }
             let progress = "  " + ChangeView(json: change, style: self.console.style).progress
             if isTerminal {
@@ -174,7 +174,8 @@ struct ChangeCommand {
                 change = try self.client.ask("GET", "/v1/change?id=\(first["id"]?.int ?? 0)")
             } catch {
                 let hint =
-                    "The change goes on when the cluster does; follow it then: atoll cluster wait"
+                    "The change resumes when the cluster is running again; to follow it: atoll "
+                    + "cluster wait"
                 throw ClusterError(error.message, hint: hint + self.command.choice)
             }
         }

@@ -15,7 +15,7 @@ public enum DownCommand {
             )
         }
         let running = ClusterDirectory.running
-        if running.isEmpty { console.print("nothing runs in \(ClusterDirectory.root)\n") }
+        if running.isEmpty { console.print("no cluster is running in \(ClusterDirectory.root)\n") }
         var code = ExitCode.done
         for state in running { code = max(code, try self.stop(state, console)) }
         return code
@@ -36,8 +36,8 @@ public enum DownCommand {
         }
         guard try self.ends(state) else {
             throw ClusterError(
-                "process \(state.pid) of \(state.name) does not end",
-                hint: "End it by force; its nodes end with it: kill -9 \(state.pid)"
+                "process \(state.pid) of \(state.name) did not exit",
+                hint: "Kill it, which also stops its nodes: kill -9 \(state.pid)"
             )
         }
         let directory = ClusterDirectory(cluster: state.name)
@@ -50,11 +50,11 @@ public enum DownCommand {
     public static func text(_ state: ClusterState, directory: String) -> String {
         var text = "stopped \(state.name); its data stays in \(directory)\n"
         if state.isAttached { text = "detached from \(state.name); no node was stopped\n" }
-        if state.start != "atoll up" { text += "go on with it: \(state.start)\n" }
+        if state.start != "atoll up" { text += "to start it again: \(state.start)\n" }
         guard let gap = state.historyGap else { return text }
         return text
-            + "the history ends without final states: \(gap); \"atoll history check\" cannot "
-            + "judge convergence, right-winner and nothing-lost without them\n"
+            + "the history ends without final states: \(gap); \"atoll history check\" needs them "
+            + "to check convergence, right-winner and nothing-lost\n"
     }
 
     /// Waits for the supervisor's process; false when patience ends first.

@@ -44,7 +44,7 @@ public enum TopologyCommand {
             return (output(try Topology.load(nameOrPath: nameOrPath, files: files)), ExitCode.done)
         } catch {
             let count = error.faults.count
-            let total = count > 1 ? "\(count) faults\n" : ""
+            let total = count > 1 ? "\(count) errors\n" : ""
             return (error.description + "\n" + total, ExitCode.failed)
         }
     }

@@ -15,14 +15,17 @@ extension Topology {
         text += "  gateway http://127.0.0.1:\(self.gatewayPort), control port \(self.controlPort), "
         text += "default region \(self.region(self.defaultRegion).name)\n"
         if !self.replication.isNone {
-            text += "  changes wait \(Quantity.text(nanoseconds: self.replication.delay)) to "
-            text += "\(Quantity.text(nanoseconds: self.replication.longest)) before they are sent "
-            text += "to other regions\n"
+            text +=
+                "  added replication lag: "
+                + "\(Quantity.text(nanoseconds: self.replication.delay)) to "
+            text += "\(Quantity.text(nanoseconds: self.replication.longest))\n"
         }
-        if self.tables.time.factor != 1 { text += "  long rules run at \(self.tables.time.text)\n" }
+        if self.tables.time.factor != 1 {
+            text += "  long timeouts run at \(self.tables.time.text)\n"
+        }
         if !self.security.isOff { text += "  security: \(self.security.text)\n" }
         if let routing = self.routing {
-            text += "  global endpoint http://127.0.0.1:\(self.globalPort), name server on port "
+            text += "  global endpoint http://127.0.0.1:\(self.globalPort), DNS server on port "
             text += "\(self.dnsPort)\n    \(routing.text)\n"
         }
         text += "\n" + self.regionTable + "\n" + self.nodeTable
@@ -98,7 +101,7 @@ extension Topology {
             }
             table.row([.plain(source.name)] + cells)
         }
-        return "  round trips asked, ms\n" + table.rendered(.plain)
+        return "  configured round-trip times, ms\n" + table.rendered(.plain)
     }
 
     /// Links with more than a delay, and what lies between zones; empty when there is nothing.
@@ -125,7 +128,7 @@ extension Topology {
         var text = ""
         if self.zoneLatency > 0 {
             let delay = Quantity.text(nanoseconds: self.zoneLatency)
-            text += "\n  between zones of a region, one way \(delay)\n"
+            text += "\n  one-way latency between zones of a region: \(delay)\n"
         }
         return isEmpty ? text : text + "\n" + table.rendered(.plain)
     }

@@ -53,8 +53,8 @@ struct UpgradeCommand {
                 self.report["steps"] = .array(self.report.list("steps") + [step])
                 self.say(self.text(of: step) + "\n")
             } catch {
-                self.say(self.console.style.red("the upgrade stops here") + "\n")
-                let again = "To go on once the cluster is whole: the same command again"
+                self.say(self.console.style.red("the upgrade stopped") + "\n")
+                let again = "To continue, run the same command again when the cluster is healthy"
                 throw ClusterError(
                     error.message,
                     hint: (error.hint.isEmpty ? "" : error.hint + "\n  ") + again
@@ -85,12 +85,14 @@ struct UpgradeCommand {
             Figures.duration((step[name]?.uint64 ?? 0) * 1_000_000)
         }
         let style = self.console.style
-        let handed = step["handedOver"]?.int.map { "handed over \(Figures.count($0, "leader")), " }
+        let handed = step["handedOver"]?.int.map { "transferred \(Figures.count($0, "leader")), " }
         let isNoticed = step["unnoticed"]?.bool == false
         return (handed ?? "") + "ready in \(time("readyMs")), caught up in \(time("caughtUpMs")) "
             + style.green("✓")
             + (isNoticed
-                ? style.yellow(" others could not take over all: requests may have failed") : "")
+                ? style.yellow(
+                    " other nodes could not take over everything: requests may have failed"
+                ) : "")
     }
 
     private mutating func end(_ failure: ClusterError?) {

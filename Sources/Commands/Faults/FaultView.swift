@@ -18,7 +18,7 @@ public struct FaultView {
         var text = "\(self.style.bold(id)) \(json["title"]?.string ?? "")\n"
         text += self.measurements(json)
         if let remaining = json["remainingMs"]?.uint64 {
-            text += "  heals by itself in \(Figures.duration(remaining * 1_000_000))\n"
+            text += "  heals automatically in \(Figures.duration(remaining * 1_000_000))\n"
         } else if json["kind"]?.string != "restart" {
             text += self.style.dim("  heal it: atoll heal \(id)\(self.choice)\n")
         }
@@ -39,17 +39,16 @@ public struct FaultView {
             text += self.measurements(fault)
         }
         if isAll {
-            if healed.isEmpty { text += "no faults were in force\n" }
+            if healed.isEmpty { text += "no faults to heal\n" }
             for node in json.texts("started") {
-                text += "started again \(node)\n"
+                text += "restarted \(node)\n"
             }
             let left = json.texts("left")
             text +=
                 left.isEmpty
-                ? self.style.green("nothing is left: ")
-                    + "links, clocks, replication, processes and endpoints are as the topology "
-                    + "says\n"
-                : left.map { self.style.red("left: ") + $0 + "\n" }.joined()
+                ? self.style.green("No active faults. ")
+                    + "Links, clocks, replication, processes and endpoints match the topology.\n"
+                : left.map { self.style.red("not recovered: ") + $0 + "\n" }.joined()
         }
         return text
     }
@@ -58,17 +57,17 @@ public struct FaultView {
     private static func text(_ end: FaultEnd?) -> String {
         switch end {
         case nil: "healed "
-        case .byItself: "had healed by itself: "
-        case .healed: "was healed by another command: "
-        case .restarted: "was over, since its nodes were started again: "
-        case .removed: "was over, as what it broke has left the cluster: "
-        case .withoutEffect: "did not take effect, and nothing is left of it: "
+        case .byItself: "already expired: "
+        case .healed: "already healed by another command: "
+        case .restarted: "already ended when its nodes were restarted: "
+        case .removed: "already ended when its target left the cluster: "
+        case .withoutEffect: "did not take effect and was rolled back: "
         }
     }
 
     public func list(_ json: JSONValue) -> String {
         let faults = json.list("faults")
-        guard !faults.isEmpty else { return "no faults are in force\n" }
+        guard !faults.isEmpty else { return "No active faults.\n" }
         var table = ReportTable(headings: ["id", "fault", "age", "heals in", "effect"])
         for fault in faults {
             table.row([
@@ -111,7 +110,9 @@ public struct FaultView {
     private static func verdict(_ measurement: JSONValue) -> TableCell {
         let expected = measurement["expected"]?.string ?? ""
         guard measurement["ok"]?.bool == true else { return .bad("✗ expected: \(expected)") }
-        if let reason = measurement["unproved"]?.string { return .warning("not proved: \(reason)") }
+        if let reason = measurement["unproved"]?.string {
+            return .warning("not verified: \(reason)")
+        }
         // What is told besides proves nothing.
         return expected.isEmpty ? .plain("") : .good("✓")
     }

@@ -37,17 +37,17 @@ struct RefillView {
             switch progress.take(json, now: now) {
             case .whole:
                 self.show(
-                    "refilled \(progress.total), in \(Figures.duration(elapsed)) "
+                    "rebuilt \(progress.total), in \(Figures.duration(elapsed)) "
                         + self.console.style.green("✓")
                 )
                 return Self.json(progress.nodes, isWhole: true, elapsed)
             case .stuck(let obstacles):
                 self.show(
-                    self.console.style.red("not refilled: ") + progress.text
+                    self.console.style.red("rebuild incomplete: ") + progress.text
                         + obstacles.map { "\n  " + $0 }.joined()
                 )
                 return Self.json(progress.nodes, isWhole: false, elapsed)
-            case .underWay: self.show("refilling: " + progress.text, isLast: false)
+            case .underWay: self.show("rebuilding: " + progress.text, isLast: false)
             }
             await loop.sleep(milliseconds: Self.intervalMilliseconds)
         }

@@ -11,18 +11,21 @@ enum LongRuleNotice {
         var text = ""
         if time != .real {
             let day = Figures.longDuration(time.span(written: .seconds(86_400)))
-            text += style.yellow("time \(time.text): ") + "a day of the long rules takes \(day)\n"
+            text +=
+                style.yellow("time \(time.text): ")
+                + "long timeouts are accelerated; one day takes \(day)\n"
         }
         for region in status.list("regions") {
             for table in TableReport.all(in: region) {
                 guard let denial = table.denial else { continue }
-                let fate = denial["isStrong"] == true ? "lost for good" : "a single-Region table"
+                let fate = denial["isStrong"] == true ? "permanently lost" : "a single-Region table"
                 let left = denial["leftMs"]?.uint64.map {
                     " in " + Figures.duration(.milliseconds($0), at: time)
                 }
                 text += style.red(table.isKeyless ? "no KMS key: " : "no permission to replicate: ")
                 text +=
-                    "\(table.name) in \(region["name"]?.string ?? "?") is \(fate)\(left ?? "")\n"
+                    "\(table.name) in \(region["name"]?.string ?? "?") "
+                    + "\(left == nil ? "is" : "will be") \(fate)\(left ?? "")\n"
             }
         }
         return text

@@ -25,7 +25,8 @@ public struct StatusView {
         if !hosts.isEmpty { text += "\n" + hosts }
         for node in self.regions.flatMap({ $0.list("nodes") }) {
             if let end = Self.longEnd(of: node) {
-                text += self.style.red("\(node["name"]?.string ?? "?") does not run: ") + end + "\n"
+                text +=
+                    self.style.red("\(node["name"]?.string ?? "?") is not running: ") + end + "\n"
             }
             guard let stall = NodeState.stall(node["report"]) else { continue }
             text += self.style.red("\(node["name"]?.string ?? "?") cannot write: ") + stall + "\n"
@@ -76,9 +77,13 @@ public struct StatusView {
     private var outages: String {
         self.regions.compactMap { region in
             guard let outage = region["outage"]?.string else { return nil }
+            // The values of `outage` are stable JSON; people see the names of `--shape`.
+            let effect =
+                outage == "never answers"
+                ? "is silent" : outage.replacing("answers ", with: "returns error ")
             let isPartial = outage == OutageWords.failsSome
             return self.style.red(isPartial ? "errors for clients: " : "down for clients: ")
-                + "\(region["name"]?.string ?? "?"), whose endpoint \(outage)\n"
+                + "\(region["name"]?.string ?? "?"), whose endpoint \(effect)\n"
         }.joined()
     }
 
@@ -93,7 +98,7 @@ public struct StatusView {
         let ago = Figures.duration((end["agoMs"]?.uint64 ?? 0) * 1_000_000)
         let restarts = gateway["restarts"]?.int ?? 0
         text +=
-            " (started again \(restarts) \(restarts == 1 ? "time" : "times"); ended \(ago) ago: "
+            " (restarted \(restarts) \(restarts == 1 ? "time" : "times"); last exit \(ago) ago: "
         text += how
         if let next = gateway["nextStartMs"]?.uint64 {
             text += "; next start in \(Figures.duration(next * 1_000_000))"
@@ -159,9 +164,9 @@ public struct StatusView {
         case "refilling":
             // Leaders know how much is placed there; none may be left to ask.
             guard let copies = node["copies"], let placed = copies["placed"]?.int, placed > 0 else {
-                return .warning("refilling: ?")
+                return .warning("rebuilding: ?")
             }
-            return .warning("refilling: \(copies["whole"]?.int ?? 0) of \(placed)")
+            return .warning("rebuilding: \(copies["whole"]?.int ?? 0) of \(placed)")
         case "disk full", "disk fails": return .bad(state)
         case "dead":
             return .bad(
@@ -217,7 +222,7 @@ public struct StatusView {
         }
         guard names.isEmpty else { return table.rendered(self.style) }
         let isKnown = self.json["leaderless"]?.array?.isEmpty ?? true
-        return isKnown ? "no tables yet\n" : "no tables are known\n"
+        return isKnown ? "no tables yet\n" : "cannot list the tables until a leader is available\n"
     }
 
     private var partitionTable: String {

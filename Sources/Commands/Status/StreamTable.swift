@@ -14,16 +14,16 @@ public struct StreamTable {
     public var text: String {
         let streams = self.json.list("streams")
         let silent = self.json.texts("silent").map {
-            self.style.yellow("no node of \($0) answers") + ": its streams are missing\n"
+            self.style.yellow("no node in \($0) responds") + ": its streams are not shown\n"
         }.joined()
-        guard !streams.isEmpty else { return "no stream is known\n" + silent }
+        guard !streams.isEmpty else { return "no streams found\n" + silent }
         var table = ReportTable(
             headings: [
                 "table", "region", "stream", "view", "status", "open shards", "kept since", "bytes",
-                "at most", "limited by",
+                "max bytes", "limited by",
             ],
             conceding: [
-                .drop("view"), .drop("at most"), .drop("stream"), .shorten("table", to: 10),
+                .drop("view"), .drop("max bytes"), .drop("stream"), .shorten("table", to: 10),
             ]
         )
         for stream in streams { table.row(Self.row(stream)) }
@@ -60,7 +60,7 @@ public struct StreamTable {
             let since = stream["keptSinceNs"]?.uint64.map { " since \(TimeText.moment($0))" } ?? ""
             return "\(stream["table"]?.string ?? "?") in \(stream["region"]?.string ?? "?")\(since)"
         }
-        return style.yellow("stream-limit, not stream-retention, ends streams")
-            + ": kept of \(NameList.text(names, max: 4))\n"
+        return style.yellow("stream-limit is trimming records before stream-retention expires")
+            + ": records remain for \(NameList.text(names, max: 4))\n"
     }
 }

@@ -19,7 +19,8 @@ struct AlarmsCommand {
         var body: JSONValue = ["action": .string(action)]
         body["address"] = address.map { .string($0) }
         let json = try self.client.ask("POST", "/v1/alarms/route", body)
-        let text = "messages for \(action) go to \(address ?? "nobody")\n"
+        let text =
+            "notifications for \(action) \(address.map { "go to \($0)" } ?? "have no route")\n"
         self.console.print(json, for: self.command, or: text)
         return ExitCode.done
     }
@@ -28,21 +29,21 @@ struct AlarmsCommand {
     static func text(_ json: JSONValue, _ style: TextStyle, choice: String) -> String {
         let alarms = json.list("alarms")
         var table = ReportTable(
-            headings: ["region", "alarm", "state", "for", "latest", "goes off at", "without data"],
-            conceding: [.drop("for"), .drop("without data"), .shorten("goes off at", to: 20)]
+            headings: ["region", "alarm", "state", "for", "latest", "condition", "missing data"],
+            conceding: [.drop("for"), .drop("missing data"), .shorten("condition", to: 20)]
         )
         for alarm in alarms { table.row(self.row(alarm, now: json["now"]?.real ?? 0)) }
         var text =
             alarms.isEmpty
-            ? "No alarms. PutMetricAlarm makes them, as on AWS: docs/how-to/cloudwatch.md\n"
+            ? "No alarms. Create one with PutMetricAlarm, as on AWS: docs/how-to/cloudwatch.md\n"
             : table.rendered(style)
         for route in json["routes"]?.members ?? [] {
-            text += "messages for \(route.name) go to \(route.value.string ?? "")\n"
+            text += "notifications for \(route.name) go to \(route.value.string ?? "")\n"
         }
         let unrouted = Set(alarms.flatMap { $0.texts("Unrouted") }).sorted()
         for action in unrouted.prefix(5).map(CellText.line) {
             text +=
-                style.yellow("messages for \(action) go to nobody") + "\n  atoll alarm route "
+                style.yellow("notifications for \(action) have no route") + "\n  atoll alarm route "
                 + "\(StartCommand.quoted(action)) \(LocalAddress.form)\(choice)\n"
         }
         return text

@@ -18,14 +18,15 @@ public struct CacheView {
 
     public var text: String {
         guard !self.reports.isEmpty else {
-            return "there is no DAX here\n  \(CacheReport.wayToOne)\n"
-                + "  Whether a cache would pay: atoll cost\(self.choice)\n"
+            return "there is no DAX cluster\n  \(CacheReport.wayToOne)\n  To estimate what a "
+                + "cache would save: atoll cost\(self.choice)\n"
         }
         let parts = self.reports.flatMap { report in
             [self.head(report) + self.nodes(report), self.tables(report), self.ages(report)]
                 + [self.stale(report)]
         }
-        let note = "A node counts since its own start. Cached queries are not compared with tables."
+        let note =
+            "Counters reset when a node restarts. Cached queries are not checked for staleness."
         return (parts.filter { !$0.isEmpty } + [self.style.dim(note) + "\n"])
             .joined(separator: "\n")
     }
@@ -36,16 +37,16 @@ public struct CacheView {
         let items = item == 0 ? "until they are evicted" : "for " + Self.span(item)
         let pages = page == 0 ? "not at all" : "for " + Self.span(page)
         return "\(self.style.bold("\(report.name) in \(report.region)")): "
-            + "\(json["url"]?.string ?? "?"), for any SDK \(json["endpoint"]?.string ?? "?")\n"
-            + "  items are kept \(items), queries \(pages), "
-            + "in \(Figures.bytes(json.count("bytesMax"))) a node\n\n"
+            + "\(json["url"]?.string ?? "?"), SDK endpoint "
+            + "\(json["endpoint"]?.string ?? "?")\n  items are cached \(items), queries "
+            + "\(pages); \(Figures.bytes(json.count("bytesMax"))) per node\n\n"
     }
 
     private func nodes(_ report: CacheReport) -> String {
         var table = ReportTable(
             indent: 2,
             headings: [
-                "node", "port", "role", "counts for", "hits", "misses", "items", "queries",
+                "node", "port", "role", "uptime", "hits", "misses", "items", "queries",
                 "memory", "evicted", "expired",
             ],
             conceding: [.drop("port"), .drop("expired"), .drop("queries"), .drop("misses")]
@@ -71,15 +72,15 @@ public struct CacheView {
     private func tables(_ report: CacheReport) -> String {
         guard let totals = report.json["totals"], totals != .null else { return "" }
         let mute = report.nodes.filter { $0.status == nil }.map(\.name).joined(separator: ", ")
-        let gap = mute.isEmpty ? "" : self.style.yellow("  without the counts of \(mute)") + "\n"
-        guard !totals.list("tables").isEmpty else { return "  no request is counted\n" + gap }
+        let gap = mute.isEmpty ? "" : self.style.yellow("  counters are missing for \(mute)") + "\n"
+        guard !totals.list("tables").isEmpty else { return "  no requests counted\n" + gap }
         var table = ReportTable(
             indent: 2,
             headings: [
-                "table", "hit rate", "item hits", "misses", "query hits", "misses", "passed",
+                "table", "hit rate", "item hits", "misses", "query hits", "misses", "bypassed",
                 "writes", "RCU saved",
             ],
-            conceding: [.drop("passed"), .drop("writes"), .shorten("table", to: 12)]
+            conceding: [.drop("bypassed"), .drop("writes"), .shorten("table", to: 12)]
         )
         for row in totals.list("tables") {
             let counts = CacheReport.counters.dropLast().map { "\(row.count($0))" }
@@ -92,7 +93,7 @@ public struct CacheView {
 
     private func ages(_ report: CacheReport) -> String {
         guard let ages = report.json["totals"]?["ages"] else { return "" }
-        let rows = [("held now", "held"), ("when served", "served")].map { title, name in
+        let rows = [("in cache", "held"), ("when served", "served")].map { title, name in
             (title: title, counts: ages.list(name).map { $0.uint64 ?? 0 })
         }
         guard rows.contains(where: { $0.counts.contains { $0 > 0 } }) else { return "" }
@@ -107,29 +108,30 @@ public struct CacheView {
     private func stale(_ report: CacheReport) -> String {
         guard let sample = report.json["stale"], let count = sample["count"]?.int else {
             let who =
-                report.json["stale"]?["sampled"] == nil ? "cache tells its" : "region tells its"
-            return self.style.yellow("  stale: unknown, as no node of the \(who) items") + "\n"
+                report.json["stale"]?["sampled"] == nil ? "DAX" : "database"
+            return self.style.yellow("  stale: unknown, because no \(who) node reported its items")
+                + "\n"
         }
         let (sampled, compared) = (sample["sampled"]?.int ?? 0, sample["compared"]?.int ?? 0)
-        guard sampled > 0 else { return "  stale: none, as it holds no item\n" }
+        guard sampled > 0 else { return "  stale: none, the item cache is empty\n" }
         var text = "  stale: \(count) of the \(sampled) most recently used items"
-        if compared < sampled { text += "; of \(sampled - compared) it cannot be told" }
+        if compared < sampled { text += "; \(sampled - compared) could not be compared" }
         guard count > 0 else { return text + "\n" }
         var table = ReportTable(
             indent: 2,
-            headings: ["table", "key", "cache serves", "table holds", "written in", "still for"],
+            headings: ["table", "key", "cached value", "table value", "written in", "expires in"],
             conceding: [.shorten("key", to: 12), .drop("written in")]
         )
         for entry in sample.list("entries").prefix(Self.staleShownMax) {
             let texts = ["table", "key", "cached", "stored", "writtenIn"].map {
                 TableCell.plain(entry[$0]?.string ?? "–")
             }
-            table.row(texts + [.warningNumber(entry["leftNs"]?.uint64.map(Self.span) ?? "ever")])
+            table.row(texts + [.warningNumber(entry["leftNs"]?.uint64.map(Self.span) ?? "never")])
         }
-        let more = count > Self.staleShownMax ? "--json has all. " : ""
+        let more = count > Self.staleShownMax ? "--json lists all. " : ""
         let flush = "atoll dax flush --region \(report.region)\(self.choice)"
         return self.style.yellow(text) + "\n" + table.rendered(self.style)
-            + self.style.dim("  \(more)To end it now: \(flush)") + "\n"
+            + self.style.dim("  \(more)To flush the cache: \(flush)") + "\n"
     }
 
     /// `10ms`, `42s`, `4m 58s`, `1h`: as a topology writes it.
@@ -143,12 +145,16 @@ public struct CacheView {
 
     /// What `atoll dax flush` has done.
     static func flushed(_ json: JSONValue, _ style: TextStyle) -> String {
-        let what = json["table"]?.string.map { "what they held of \($0)" } ?? "all that they held"
+        let what = json["table"]?.string.map { "table \($0)" } ?? "all tables"
         let (done, open) = (json.texts("flushed"), json.texts("unconfirmed"))
-        guard done.count + open.count > 0 else { return "no node runs; each comes back empty\n" }
-        let text = "\(done.count) of \(done.count + open.count) running nodes forgot \(what)\n"
+        guard done.count + open.count > 0 else {
+            return "no DAX node is running; nodes restart with an empty cache\n"
+        }
+        let text = "\(done.count) of \(done.count + open.count) running nodes flushed \(what)\n"
         guard !open.isEmpty else { return text }
-        let warning = "  no answer from \(open.joined(separator: ", ")): they may still hold it"
+        let warning =
+            "  no response from \(open.joined(separator: ", ")): their caches may not be "
+            + "flushed"
         return text + style.yellow(warning) + "\n"
     }
 }

@@ -18,13 +18,13 @@ struct CapacityView {
         let details = shown.filter { self.isOfOneTable ? Self.isUsed($0) : Self.refused($0) > 0 }
         var notes = self.doubts.map(self.style.yellow)
         if shown.count < all.count {
-            notes.append("\(all.count - shown.count) tables and indexes have used nothing")
+            notes.append("\(all.count - shown.count) tables and indexes consumed no capacity")
         }
         if !self.isOfOneTable, shown.count(where: Self.isUsed) > details.count {
             notes.append(self.style.dim("partitions and keys: atoll capacity TABLE"))
         }
         let parts =
-            [self.head, all.isEmpty ? "no table is known\n" : self.overview(shown)]
+            [self.head, all.isEmpty ? "no tables found\n" : self.overview(shown)]
             + details.map(self.details) + [notes.map { $0 + "\n" }.joined()]
         return parts.filter { !$0.isEmpty }.joined(separator: "\n")
     }
@@ -34,10 +34,10 @@ struct CapacityView {
         let meaning =
             switch capacity {
             case "off":
-                "nobody is refused; to meet the limits, write \"capacity: real\" or "
-                    + "\"capacity: x0.01\" into the topology"
-            case "real": "the limits are the service's"
-            default: "limits are that part of the service's, units are those really used"
+                "no throttling; to enforce limits, set \"capacity: real\" or \"capacity: x0.01\" "
+                    + "in the topology"
+            case "real": "DynamoDB's limits apply"
+            default: "DynamoDB's limits are scaled by this factor; consumed units are not"
             }
         let (since, now) = (self.json.count("sinceNs"), self.json.count("nowNs"))
         return self.style.bold("capacity \(capacity)") + ": \(meaning)\n"
@@ -49,9 +49,9 @@ struct CapacityView {
 
     private var doubts: [String] {
         let told = [
-            ("silentRegions", "no node answers in %: what is used there is unknown"),
-            ("silentNodes", "not counted, as they do not answer or are of an older version: %"),
-            ("endedNodes", "what these counted in the second before they ended may be missing: %"),
+            ("silentRegions", "no node responds in %: usage there is unknown"),
+            ("silentNodes", "not counted (unreachable, or running an older version): %"),
+            ("endedNodes", "up to a second of usage may be missing from nodes that exited: %"),
         ]
         return told.filter { !self.json.texts($0.0).isEmpty }.map { name, text in
             text.split(separator: "%", omittingEmptySubsequences: false)
@@ -62,7 +62,7 @@ struct CapacityView {
     private func overview(_ tables: [JSONValue]) -> String {
         guard !tables.isEmpty else { return "" }
         var grid = ReportTable(
-            headings: ["table", "region", "mode", "", "units", "peak/s", "limit/s", "refused"],
+            headings: ["table", "region", "mode", "", "units", "peak/s", "limit/s", "throttled"],
             conceding: [.drop("mode"), .shorten("table", to: 16)]
         )
         for table in tables {
@@ -98,15 +98,15 @@ struct CapacityView {
     private func details(_ table: JSONValue) -> String {
         var lines = ["reads", "writes"].flatMap { use in
             (table[use]?["refusedFor"]?.members ?? []).map { cause in
-                self.style.yellow("\(cause.value.numberText ?? "?") \(use) refused")
+                self.style.yellow("\(cause.value.numberText ?? "?") \(use) throttled")
                     + ": \(cause.name)"
             }
         }
         if let units = table["writes"]?["replicatedUnits"]?.numberText, units != "0" {
-            lines.append("\(units) write units were those of other regions' changes")
+            lines.append("\(units) write units were consumed by replicated writes")
             if table["writes"]?["refusedFor"]?.members?.isEmpty == false {
                 lines.append(
-                    "such changes count as refused each time they wait; none is lost: atoll lag"
+                    "replicated writes count as throttled on each retry; none is lost: atoll lag"
                 )
             }
         }
@@ -117,7 +117,7 @@ struct CapacityView {
         return self.style.bold(PartitionView.name(table))
             + " in \(table["region"]?.string ?? "?")\n"
             + lines.map { "  \($0)\n" }.joined() + grids.joined()
-            + table.texts("remedies").map { "  \(self.style.bold("remedy")): \($0)\n" }.joined()
+            + table.texts("remedies").map { "  \(self.style.bold("fix")): \($0)\n" }.joined()
     }
 
     private func partitions(_ table: JSONValue) -> String {
@@ -131,7 +131,7 @@ struct CapacityView {
         guard !all.isEmpty else { return "" }
         var grid = ReportTable(
             indent: 2,
-            headings: ["partition", "read units", "write units", "refused"]
+            headings: ["partition", "read units", "write units", "throttled"]
         )
         for part in all.prefix(Self.partitionsMax) {
             let figures = ["partition", "readUnits", "writeUnits"].map {
@@ -146,8 +146,8 @@ struct CapacityView {
             all.count > Self.partitionsMax ? "\(all.count - Self.partitionsMax) more: --json; " : ""
         return grid.rendered(self.style)
             + self.style.dim(
-                "  \(more)a partition of the service takes \(limits[0]) read or \(limits[1]) write "
-                    + "units a second"
+                "  \(more)the limit per partition is \(limits[0]) read or \(limits[1]) write "
+                    + "units per second"
             ) + "\n"
     }
 
@@ -169,7 +169,7 @@ struct CapacityView {
         guard !names.isEmpty else { return "" }
         var grid = ReportTable(
             indent: 2,
-            headings: [heading, "partition", "read units", "write units", "refused"],
+            headings: [heading, "partition", "read units", "write units", "throttled"],
             conceding: [.shorten(heading, to: 16)]
         )
         let figure = { (key: JSONValue?, name: String) -> TableCell in

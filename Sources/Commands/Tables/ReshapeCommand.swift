@@ -56,7 +56,7 @@ struct ReshapeCommand {
             guard let place = Int(text) else {
                 throw ClusterError(
                     "--partition \(text) is not a number",
-                    hint: "atoll partitions numbers them from 1 on."
+                    hint: "Use a number from atoll partitions; the first is 1."
                 )
             }
             wish["partition"] = .integer(place)
@@ -70,7 +70,7 @@ struct ReshapeCommand {
                 throw ControlClient.error(answer.json, answer.status)
             }
             wish["id"] = answer.json["id"]
-            self.show("looking for the middle of its bytes")
+            self.show("finding the split point")
         }
     }
 
@@ -89,7 +89,10 @@ struct ReshapeCommand {
                 else { continue }
                 if ended["phase"] == "done" { return table }
                 self.show("")
-                throw ClusterError("it was given up; the partitions are as before", hint: hint)
+                throw ClusterError(
+                    "the operation was aborted; the partitions are unchanged",
+                    hint: hint
+                )
             }
             let underWay = tables.flatMap { $0.list("underWay") }.first { $0["heirs"] == heirs }
             if let underWay, underWay["bytesCopied"] != shown["bytesCopied"] { movedAt = loop.now }
@@ -100,7 +103,10 @@ struct ReshapeCommand {
             await loop.sleep(milliseconds: 100)
         }
         self.show("")
-        throw ClusterError("it does not get on; it ends by itself once it can", hint: hint)
+        throw ClusterError(
+            "the operation is not making progress; it continues in the background",
+            hint: hint
+        )
     }
 
     /// On a terminal progress is one line that is written over.

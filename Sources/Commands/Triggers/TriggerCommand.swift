@@ -40,8 +40,9 @@ struct TriggerCommand {
         let answer = try self.lambda("POST", "", request, in: region)
         guard answer.status != 409 else {
             throw ClusterError(
-                "what changes in \(table) calls \(function) already, in \(region.name)",
-                hint: "atoll triggers lists it; to begin anew: atoll trigger remove \(function)"
+                "a trigger on \(table) already invokes \(function) in \(region.name)",
+                hint: "See atoll triggers; to replace it, first run: atoll trigger remove "
+                    + "\(function)"
             )
         }
         let json = try Self.result(of: answer, region)
@@ -49,9 +50,9 @@ struct TriggerCommand {
         if self.command.has("--json") { return self.console.print(json) }
         let id = TriggerView.shortened(json["UUID"])
         self.console.print(
-            "\(id): what changes in \(table) calls it from now on, in \(region.name)\n"
-                + (isRead ? "" : "no node has begun to read the stream yet\n")
-                + self.console.style.dim("how it goes: atoll triggers\n")
+            "\(id): added a trigger on \(table) in \(region.name)\n"
+                + (isRead ? "" : "no node has started reading the stream yet\n")
+                + self.console.style.dim("to see its progress: atoll triggers\n")
         )
     }
 
@@ -78,7 +79,7 @@ struct TriggerCommand {
         guard isWritable else {
             throw ClusterError(
                 "\(file) cannot be written",
-                hint: "--on-failure needs a file in a folder that is there."
+                hint: "--on-failure requires a writable file in an existing directory."
             )
         }
         return path
@@ -194,23 +195,23 @@ struct TriggerCommand {
         }
         guard let one = found.first else {
             throw ClusterError(
-                "no trigger has the id or calls the function \"\(wish)\"",
-                hint: "atoll triggers lists them."
+                "no trigger has the ID or function \"\(wish)\"",
+                hint: "List the triggers: atoll triggers"
             )
         }
         guard found.count == 1 else {
             let names = found.map { "\($0.id.prefix(8)) (\($0.table) in \($0.region.name))" }
             throw ClusterError(
-                "\(wish) may be any of \(found.count) triggers",
-                hint: "Name one: \(names.joined(separator: ", "))."
+                "\(wish) matches \(found.count) triggers",
+                hint: "Specify one: \(names.joined(separator: ", "))."
             )
         }
         let answer = try self.lambda("DELETE", "/\(one.id)", nil, in: one.region)
         let json = try Self.result(of: answer, one.region)
         if self.command.has("--json") { return self.console.print(json) }
         self.console.print(
-            "\(one.id.prefix(8)) is gone: what changes in \(one.table) does not call "
-                + "\(one.function) any more, in \(one.region.name)\n"
+            "\(one.id.prefix(8)): removed the trigger on \(one.table) that invoked "
+                + "\(one.function) in \(one.region.name)\n"
         )
     }
 
@@ -268,12 +269,12 @@ struct TriggerCommand {
             answer = try BlockingConnection(port: region.port).exchange(bytes, 20_000)
         } catch {
             throw ClusterError(
-                "\(region.name) gives no answer: \(error.description)",
+                "\(region.name) does not respond: \(error.description)",
                 hint: "See why: atoll status"
             )
         }
         guard let answer else {
-            throw ClusterError("\(region.name) gives no answer", hint: "See why: atoll status")
+            throw ClusterError("\(region.name) does not respond", hint: "See why: atoll status")
         }
         return answer
     }
@@ -284,7 +285,7 @@ struct TriggerCommand {
     ) throws(ClusterError) -> JSONValue {
         guard (200..<300).contains(answer.status) else {
             let text = answer.json.errorMessage ?? "HTTP \(answer.status)"
-            throw ClusterError("\(region.name) refuses: \(text)", hint: "")
+            throw ClusterError("\(region.name) rejected the request: \(text)", hint: "")
         }
         return answer.json
     }

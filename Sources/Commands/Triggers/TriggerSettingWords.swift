@@ -19,15 +19,21 @@ struct TriggerSettingWords {
         ] {
             guard let text = command.value(option) else { continue }
             guard let number = Int(text) else {
-                throw ClusterError("\(option) \(text) is not a number", hint: "Write \(option) 10.")
+                throw ClusterError(
+                    "\(option) \(text) is not a number",
+                    hint: "For example: \(option) 10"
+                )
             }
             json[name] = .integer(number)
         }
-        if let text = command.value("--window") {
-            let window = try OptionValue.duration("--window", text)
+        if let text = command.value("--batch-window") {
+            let window = try OptionValue.duration("--batch-window", text)
             guard window % Self.second == 0 else {
-                let hint = "Write whole seconds, such as --window 5s."
-                throw ClusterError("--window \(text) is no window", hint: hint)
+                let hint = "For example: --batch-window 5s"
+                throw ClusterError(
+                    "--batch-window \(text) is not a whole number of seconds",
+                    hint: hint
+                )
             }
             json["MaximumBatchingWindowInSeconds"] = .integer(window / Self.second)
         }
@@ -37,8 +43,8 @@ struct TriggerSettingWords {
         for text in command.values("--set") {
             let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
             guard parts.count == 2 else {
-                let hint = "Write --set ParallelizationFactor=2."
-                throw ClusterError("--set \(text) names no value", hint: hint)
+                let hint = "For example: --set ParallelizationFactor=2"
+                throw ClusterError("--set \(text) has no value", hint: hint)
             }
             json[parts[0]] = (try? JSONValue(parsing: Array(parts[1].utf8))) ?? .string(parts[1])
         }
@@ -61,14 +67,14 @@ enum FunctionWords {
         guard let words = CommandText.words(text), let program = words.first, !program.isEmpty
         else {
             throw ClusterError(
-                "--exec \"\(text)\" is no command",
+                "--exec \"\(text)\" is not a valid command",
                 hint: "For example: --exec \"python3 handler.py\""
             )
         }
         if let sign = words.first(where: self.signs.contains) {
             throw ClusterError(
-                "no shell reads the command, so \(sign) means nothing in it",
-                hint: "Have one read it: --exec \"sh -c '…'\""
+                "the command does not run in a shell, so \(sign) is not supported",
+                hint: "Run it in a shell: --exec \"sh -c '…'\""
             )
         }
         let places =
@@ -76,8 +82,10 @@ enum FunctionWords {
             ? [program] : self.path.split(separator: ":").map { "\($0)/\(program)" }
         guard places.contains(where: { access($0, X_OK) == 0 && !Files.isDirectory($0) }) else {
             throw ClusterError(
-                "\(program) is no program that can be started",
-                hint: program.contains("/") ? "Is it there, and executable?" : "Is it on the PATH?"
+                "\(program) is not an executable program",
+                hint: program.contains("/")
+                    ? "Check that the file exists and is executable."
+                    : "Check that it is on the PATH."
             )
         }
         return words

@@ -10,12 +10,14 @@ struct TriggerView {
         let triggers = json.list("triggers")
         guard !triggers.isEmpty else {
             return
-                "no trigger; for example: atoll trigger add TABLE --exec \"python3 handler.py\"\n"
+                "no triggers; to add one: atoll trigger add TABLE --exec \"python3 handler.py\"\n"
         }
         let hasLost = triggers.contains { $0["abandoned"]?.int ?? 0 > 0 }
         var table = ReportTable(
-            headings: ["trigger", "table", "region", "function", "behind", "taken", "given up"],
-            conceding: (hasLost ? [] : [.drop("given up")])
+            headings: [
+                "trigger", "table", "region", "function", "behind", "processed", "discarded",
+            ],
+            conceding: (hasLost ? [] : [.drop("discarded")])
                 + [.shorten("function", to: 16), .drop("region")]
         )
         for trigger in triggers {
@@ -47,7 +49,7 @@ struct TriggerView {
 
     /// How old the oldest change is that the function has not taken.
     private func behind(_ trigger: JSONValue) -> TableCell {
-        if trigger["enabled"]?.bool == false { return .dim("switched off") }
+        if trigger["enabled"]?.bool == false { return .dim("disabled") }
         if trigger["known"]?.bool != true { return .warning("unknown") }
         guard let age = trigger["oldestAgeNs"]?.uint64 else { return .number("0 s") }
         let text = Figures.duration(age)
@@ -59,21 +61,22 @@ struct TriggerView {
         let name = self.style.yellow(Self.shortened(trigger["id"])) + ": "
         var lines = self.states(of: trigger)
         if let error = trigger["reportError"]?.string {
-            lines.append("what it gave up is told nowhere: \(Self.line(error))")
+            lines.append("cannot record discarded batches: \(Self.line(error))")
         }
         if let error = trigger["lastError"]?.string {
             let failures = trigger["failures"]?.int ?? 0
             let waits =
-                failures > 0 ? "its shard waits; failed \(failures) ×" : "the last call failed"
+                failures > 0
+                ? "its shard is blocked; failed \(failures) ×" : "the last invocation failed"
             lines.append("\(waits): \(Self.line(error))")
         } else if let calling = trigger["callingNs"]?.uint64, calling > Self.patience {
-            lines.append("its function has been at work for \(Figures.duration(calling))")
+            lines.append("its function has been running for \(Figures.duration(calling))")
         }
         var text = lines.map { name + $0 + "\n" }.joined()
         if trigger["lastError"]?.string != nil, trigger["command"]?.string != nil,
             let log = logs(trigger["function"]?.string ?? "")
         {
-            text += self.style.dim("  all that it printed: \(log)\n")
+            text += self.style.dim("  function log: \(log)\n")
         }
         return text
     }
@@ -91,37 +94,36 @@ struct TriggerView {
         let unread = all - held - (trigger["partitionsRead"]?.int ?? 0)
         if trigger["known"]?.bool != true, unread > 0 {
             lines.append(
-                "\(unread) of \(all) partitions are read by nobody now: they have no leader "
-                    + "that answers, or their stream is not open yet"
+                "\(unread) of \(all) partitions are not being read: they have no reachable "
+                    + "leader, or their stream is not open yet"
             )
         }
         if held > 0 {
             lines.append(
-                "no call begins in \(Figures.count(held, "partition")): a leader without a lease, "
-                    + "or cut off from the catalog's, may be out of date; see atoll faults"
+                "invocations are paused in \(Figures.count(held, "partition")): the leader has no "
+                    + "lease or cannot reach the catalog leader; see atoll faults"
             )
         }
         if trigger["deleted"]?.bool == true {
             // Kinesis is named by an ARN, and is no trigger to Lambda's API.
             let end =
                 trigger["function"]?.string?.hasPrefix("arn:") == true
-                ? "It ends by itself, when those changes are no longer kept"
+                ? "It is removed automatically when those changes expire"
                 : "Remove it: atoll trigger remove \(Self.shortened(trigger["id"]))"
-            lines.append("its table was deleted; what had changed before is still told. \(end)")
+            lines.append("its table was deleted; earlier changes are still delivered. \(end)")
         } else if trigger["ended"]?.bool == true {
             lines.append(
-                "the table's stream that it reads was switched off; a new one needs a trigger of "
-                    + "its own"
+                "its stream was disabled; a new stream needs a new trigger"
             )
         }
         if trigger["missed"]?.bool == true {
             lines.append(
-                "changes were forgotten before they were read (see stream-retention and "
+                "stream records were trimmed before they were read (see stream-retention and "
                     + "stream-limit in docs/reference/topology.md)"
             )
         }
         if let skipped = trigger["skipped"]?.int, skipped > 0 {
-            lines.append("its filters let \(Figures.count(skipped, "change")) pass by")
+            lines.append("its filters skipped \(Figures.count(skipped, "change"))")
         }
         return lines
     }

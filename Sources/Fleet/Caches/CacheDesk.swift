@@ -25,7 +25,7 @@ import Topology
         }
         guard !reports.isEmpty else {
             let place = region.map { " in \($0)" } ?? ""
-            return .error(404, "there is no DAX\(place)", hint: CacheReport.wayToOne)
+            return .error(404, "there is no DAX cluster\(place)", hint: CacheReport.wayToOne)
         }
         if let table, let error = await self.unknown(table, reports) { return error }
         // A dead node comes back empty.
@@ -58,7 +58,7 @@ import Topology
         return .error(
             404,
             "there is no table \(table)" + clause,
-            hint: "Without a table the caches forget everything: atoll dax flush"
+            hint: "To flush all tables, omit the table name: atoll dax flush"
         )
     }
 }

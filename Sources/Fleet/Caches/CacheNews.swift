@@ -21,7 +21,9 @@ public struct CacheNews {
         let title = "DAX \(report.name) in \(report.region)"
         if let primary = report.primary {
             if let former = self.primary, former != primary {
-                news.append((.node, "\(primary) is the primary of \(title), after \(former)"))
+                news.append(
+                    (.node, "\(primary) is the new primary of \(title), replacing \(former)")
+                )
             }
             self.primary = primary
         }

@@ -9,7 +9,7 @@ public struct CacheReport: Sendable {
     ]
 
     public static let wayToOne =
-        "Put \"dax: {nodes: 3}\" into the topology, or start one that has it: atoll up cached"
+        "Add \"dax: {nodes: 3}\" to the topology, or start the example: atoll up cached"
 
     public let json: JSONValue
 

@@ -28,7 +28,10 @@ import Views
     func answer(id: String?) -> ControlAnswer {
         guard let id else { return ControlAnswer(200, self.json) }
         guard let change = self.changes.first(where: { "\($0.id)" == id }) else {
-            return .error(404, "no change \(id) is known: the cluster was started again since")
+            return .error(
+                404,
+                "unknown change \(id): the cluster may have restarted since it began"
+            )
         }
         return ControlAnswer(200, change.json)
     }
@@ -43,7 +46,11 @@ import Views
     func answer(_ body: JSONValue, isTrial: Bool) async -> ControlAnswer {
         let fleet = self.fleet
         guard fleet.phase == .ready, !fleet.isStopping else {
-            return .error(409, "the cluster is starting, or stopping", hint: "Wait: atoll status")
+            return .error(
+                409,
+                "the cluster is starting or stopping",
+                hint: "Try again when it is ready: atoll status"
+            )
         }
         do throws(ClusterError) {
             let request = try ChangeRequest(body, fleet.options)
@@ -67,7 +74,10 @@ import Views
     /// A change that is under way takes in only what frees it, or calls a newcomer back.
     private func checkIsFree(for request: ChangeRequest) throws(ClusterError) {
         guard self.fleet.loop.now >= self.heldUntil else {
-            throw ClusterError("an upgrade is under way", hint: "Wait for its end: atoll status")
+            throw ClusterError(
+                "an upgrade is in progress",
+                hint: "Try again when it has finished: atoll status"
+            )
         }
         guard let change = self.change, !change.isOver, !change.isBlocked else { return }
         if case .remove(let name, false) = request, let id = self.fleet.charter.id(ofNode: name),
@@ -76,8 +86,8 @@ import Views
             return
         }
         throw ClusterError(
-            "another change is under way: \(change.title)",
-            hint: "Wait for its end: atoll cluster wait"
+            "another change is in progress: \(change.title)",
+            hint: "Wait for it to finish: atoll cluster wait"
         )
     }
 
@@ -133,14 +143,14 @@ import Views
             await self.beginEdits(request)
         }
         if self.underWay != nil {
-            fleet.say("  that goes on while it serves; follow it: atoll cluster wait")
+            fleet.say("  the change continues in the background; to follow it: atoll cluster wait")
         }
         for mismatch in fleet.charter.mismatches(with: fleet.file) {
             guard let region = mismatch.region, !fleet.charter.isEdited(region, in: fleet.file)
             else { continue }
             fleet.say(
-                "  \(mismatch.key): \(mismatch.made) as they were left, not \(mismatch.asked) "
-                    + "as the file says; see: atoll cluster plan"
+                "  \(mismatch.key): keeping \(mismatch.made) from the last run, although the file "
+                    + "specifies \(mismatch.asked); see: atoll cluster plan"
             )
         }
     }
@@ -160,7 +170,7 @@ import Views
             + charter.regions.filter { $0.standing == .new || !$0.awaitedTables.isEmpty }
             .map { "\($0.name) joins" }
         let title = steps.joined(separator: ", ")
-        fleet.note("under way: " + title, .node)
+        fleet.note("in progress: " + title, .node)
         self.run(ClusterChange(1, title, isResumed: !moving.isEmpty, of: fleet), accounts)
     }
 
@@ -169,7 +179,7 @@ import Views
         do throws(ClusterError) {
             guard trial.plan.refusals.isEmpty else {
                 let path = self.fleet.file.path
-                throw ClusterError("the nodes stay as they are", trial.plan.refusals, file: path)
+                throw ClusterError("the nodes were not changed", trial.plan.refusals, file: path)
             }
             try await self.begin(request, trial)
         } catch {

@@ -16,7 +16,7 @@ import Topology
         let nodes = self.fleet.members.filter { $0.region == account.region }
         func span(_ counts: [Int]) -> String {
             guard let least = counts.min(), let most = counts.max() else { return "unknown" }
-            return (least == most ? "\(least)" : "\(least) to \(most)") + " a node"
+            return (least == most ? "\(least)" : "\(least) to \(most)") + " per node"
         }
         let silent = nodes.filter { report.answers[$0.index] == nil }.map(\.name)
         return [
@@ -24,17 +24,17 @@ import Topology
                 "replicas in \(account.region)",
                 before: "",
                 after: span(nodes.compactMap { report.member($0.index)?.replicas })
-                    + (report.isAtRest ? ", where the ring wants them" : ", still moving"),
-                expected: "where the ring wants them",
+                    + (report.isAtRest ? ", balanced" : ", still rebalancing"),
+                expected: "balanced according to the hash ring",
                 isAsExpected: report.isAtRest
             ),
             Measurement(
                 "leaders in \(account.region)",
                 before: "",
                 after: span(nodes.compactMap { report.leads(of: $0.index) })
-                    + (report.misled == 0 ? "" : ", \(report.misled) not where they should be")
-                    + (silent.isEmpty ? "" : "; no answer of " + NameList.text(silent, max: 3)),
-                expected: "each where it should be",
+                    + (report.misled == 0 ? "" : ", \(report.misled) not on the preferred node")
+                    + (silent.isEmpty ? "" : "; no response from " + NameList.text(silent, max: 3)),
+                expected: "each on its preferred node",
                 isAsExpected: report.misled == 0 && silent.isEmpty
             ),
         ]
@@ -43,7 +43,7 @@ import Topology
     /// Every copy is whole, and the regions hold the same.
     func data() async -> [Measurement] {
         let left = await self.fleet.copies.leftovers(withLate: true, self.fleet.renewal)
-        let absent = self.fleet.members.filter { !$0.answers }.map { "\($0.name) does not answer" }
+        let absent = self.fleet.members.filter { !$0.answers }.map { "\($0.name) does not respond" }
         let lacks = left + absent
         let request = ComparisonRequest(regions: Set(self.fleet.regionNames), wait: Self.patience)
         let report = await self.fleet.compare(request).body
@@ -51,13 +51,13 @@ import Topology
         let isEqual = report["equal"]?.bool == true
         let same =
             self.fleet.regionNames.count == 1
-            ? "every partition answers" : "the regions hold the same"
+            ? "every partition responds" : "all regions have the same data"
         return [
             Measurement(
-                "copies",
+                "replicas",
                 before: "",
-                after: lacks.isEmpty ? "all are whole" : NameList.text(lacks, max: 3),
-                expected: "all are whole",
+                after: lacks.isEmpty ? "all in sync" : NameList.text(lacks, max: 3),
+                expected: "all in sync",
                 isAsExpected: lacks.isEmpty
             ),
             Measurement(
@@ -96,7 +96,7 @@ import Topology
         var measurements = links.isEmpty ? [] : await fleet.verify(fleet.sample(of: links))
         if !silent.isEmpty {
             let names = NameList.text(silent.sorted().map { fleet.nodes[$0].name }, max: 3)
-            measurements.append(Self.unproved("links and clocks", "no answer of \(names)"))
+            measurements.append(Self.unproved("links and clocks", "no response from \(names)"))
         }
         guard !set.isEmpty else { return measurements }
         do throws(FaultError) {
@@ -113,7 +113,7 @@ import Topology
             what,
             before: "",
             after: reason,
-            expected: "as the file says",
+            expected: "as in the topology file",
             isAsExpected: false
         )
     }

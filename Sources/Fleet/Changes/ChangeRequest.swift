@@ -14,7 +14,7 @@ enum ChangeRequest {
         func text(_ name: String) throws(ClusterError) -> String {
             guard let text = json[name]?.string else {
                 throw ClusterError(
-                    "the body needs \"\(name)\"",
+                    "the request body requires \"\(name)\"",
                     hint: "See docs/how-to/resize-and-upgrade.md."
                 )
             }
@@ -42,8 +42,8 @@ enum ChangeRequest {
             self = .file(wish, text: bytes, .all, givesReplicas: json["replicas"]?.bool ?? true)
         case let kind:
             throw ClusterError(
-                "no change is called \(kind)",
-                hint: "Known are add, remove, replace and file."
+                "unknown kind of change: \(kind)",
+                hint: "Use add, remove, replace or file."
             )
         }
     }

@@ -32,8 +32,8 @@ import Topology
         let older = self.fleet.members.map(\.name).filter { !programs.program(of: $0).throttles }
         guard self.file.tables.capacity != nil, !older.isEmpty else { return }
         self.refuse(
-            "the binary of \(NameList.text(older, max: 4)) cannot throttle",
-            wayOut: "Give all nodes this one first: atoll cluster upgrade"
+            "the binary on \(NameList.text(older, max: 4)) does not support throttling",
+            wayOut: "Upgrade all nodes first: atoll cluster upgrade"
         )
     }
 
@@ -50,7 +50,7 @@ import Topology
             // An election passes; without a majority nothing would ever move.
             guard !report.hasLeader, 2 * silent.count >= nodes.count else { continue }
             self.refuse(
-                "nothing can move in \(region): its catalog has no leader without "
+                "cannot rebalance \(region): its catalog has no leader without "
                     + NameList.text(silent, max: 4),
                 wayOut: "Bring them back first: atoll heal --all"
             )
@@ -85,8 +85,9 @@ import Topology
         }
         if hasNewNodes, let node = fleet.briefing.mistaken.first {
             self.refuse(
-                "\(node.name) has not heard that nodes have left, whose ports new ones get",
-                wayOut: "Let it go on: atoll heal --all; or end it: atoll fault kill \(node.name)"
+                "\(node.name) has outdated membership: it lists removed nodes whose ports the new "
+                    + "nodes would reuse",
+                wayOut: "Resume it: atoll heal --all; or kill it: atoll fault kill \(node.name)"
             )
         }
     }
@@ -101,8 +102,8 @@ import Topology
             !leaving.isEmpty || next.regions.count > now.regions.count
         {
             self.refuse(
-                "regions cannot come or go while a history is recorded: its first line names them",
-                wayOut: "Start the cluster without --record for that: atoll down; atoll up FILE"
+                "cannot add or remove regions while a history is being recorded",
+                wayOut: "Restart the cluster without --record: atoll down; atoll up FILE"
             )
         }
         for region in leaving {
@@ -110,14 +111,15 @@ import Topology
                 let questions = RegionQuestions(fleet: fleet)
                 guard let isProtected = await questions.isProtected(table, in: region) else {
                     self.refuse(
-                        "\(region) cannot say whether table \(table) is protected against deletion",
+                        "cannot check deletion protection of table \(table): \(region) does not "
+                            + "respond",
                         wayOut: "Bring it back first: atoll heal --all"
                     )
                     break
                 }
                 guard isProtected else { continue }
                 self.refuse(
-                    "table \(table) is protected against deletion in \(region)",
+                    "table \(table) has deletion protection enabled in \(region)",
                     wayOut: "aws dynamodb update-table --region \(region) --table-name \(table) "
                         + "--no-deletion-protection-enabled"
                 )

@@ -17,7 +17,7 @@ public struct ChangeView {
     public var plan: String {
         let differences = self.json.list("differences")
         guard !differences.isEmpty else { return "" }
-        var table = ReportTable(indent: 2, headings: ["what", "now", "wished", ""])
+        var table = ReportTable(indent: 2, headings: ["what", "current", "desired", ""])
         for row in differences {
             table.row(
                 ["what", "now", "wished"].map { .plain(row[$0]?.string ?? "") }
@@ -25,7 +25,7 @@ public struct ChangeView {
             )
         }
         let moves = self.json.list("moves").filter { $0["replicas"] != 0 }.map { moves in
-            "  in \(moves["region"]?.string ?? "?") \(Self.share(moves["byRing"], moves)) are to "
+            "  \(moves["region"]?.string ?? "?"): \(Self.share(moves["byRing"], moves)) will "
                 + "move; \(Self.ideal(moves))\n"
         }
         return table.rendered(self.style) + moves.joined()
@@ -34,7 +34,7 @@ public struct ChangeView {
     /// Every reason against a plan, each with its way out.
     public var refusals: String {
         self.json.list("refusals").map { refusal in
-            self.style.red("refused: ") + (refusal["reason"]?.string ?? "") + "\n  "
+            self.style.red("rejected: ") + (refusal["reason"]?.string ?? "") + "\n  "
                 + (refusal["wayOut"]?.string ?? "") + "\n"
         }.joined()
     }
@@ -47,14 +47,14 @@ public struct ChangeView {
     }
 
     private static func ideal(_ moves: JSONValue) -> String {
-        "with equal shares it would be \(moves["ideal"]?.int ?? 0)"
+        "an even distribution would move \(moves["ideal"]?.int ?? 0)"
     }
 
     // MARK: Of a change
 
     /// How far one is that is under way.
     public var progress: String {
-        guard self.json["state"] != "proving" else { return "measuring the outcome" }
+        guard self.json["state"] != "proving" else { return "verifying the result" }
         let parts = self.json.texts("progress")
         return parts.isEmpty ? "beginning" : parts.joined(separator: "; ")
     }
@@ -62,9 +62,9 @@ public struct ChangeView {
     /// The lines of `atoll status`; none when no change is under way.
     public var status: String {
         guard ["underWay", "proving"].contains(self.json["state"]?.string) else { return "" }
-        return self.style.yellow("under way: ") + (self.json["title"]?.string ?? "")
+        return self.style.yellow("in progress: ") + (self.json["title"]?.string ?? "")
             + "; \(self.progress)\n"
-            + self.json.texts("waitsFor").map { "  waits for \($0)\n" }.joined()
+            + self.json.texts("waitsFor").map { "  waiting for \($0)\n" }.joined()
     }
 
     /// How one has ended, in a few words.
@@ -72,8 +72,8 @@ public struct ChangeView {
         let time = Figures.duration((self.json["elapsedMs"]?.uint64 ?? 0) * 1_000_000)
         switch self.json["state"]?.string {
         case "done": return self.style.green("done") + " in \(time)"
-        case "unproved": return self.style.yellow("done in \(time), and not all of it is proved")
-        default: return self.style.red("given up") + " after \(time)"
+        case "unproved": return self.style.yellow("done in \(time), but not fully verified")
+        default: return self.style.red("aborted") + " after \(time)"
         }
     }
 
@@ -96,7 +96,7 @@ public struct ChangeView {
                         + ["before", "replicas", "leads"].map {
                             .number(node[$0]?.numberText ?? "–")
                         }
-                        + [.dim(isGone ? "has left" : node["before"] == .null ? "is new" : "")]
+                        + [.dim(isGone ? "removed" : node["before"] == .null ? "added" : "")]
                 )
             }
             text += "\n" + table.rendered(self.style) + "\n"
@@ -114,11 +114,11 @@ public struct ChangeView {
         let bytes = Figures.bytes(moves["bytes"]?.uint64 ?? 0)
         let undone = moves["undone"]?.int ?? 0
         let region = moves["region"]?.string ?? "?"
-        let text = "in \(region) \(Self.share(moves["moved"], moves)) have moved, \(bytes)"
+        let text = "\(region): \(Self.share(moves["moved"], moves)) moved, \(bytes)"
         guard self.json["resumed"]?.bool != true else {
-            return text + ", since the cluster's start"
+            return text + ", since the cluster started"
         }
-        return text + "; the ring asked for \(moves["byRing"]?.int ?? 0), \(Self.ideal(moves))"
-            + (undone == 0 ? "" : "; \(Figures.count(undone, "move")) taken back")
+        return text + "; planned: \(moves["byRing"]?.int ?? 0), \(Self.ideal(moves))"
+            + (undone == 0 ? "" : "; \(Figures.count(undone, "move")) rolled back")
     }
 }

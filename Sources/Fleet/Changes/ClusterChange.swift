@@ -97,7 +97,7 @@ import Views
         self.obstaclesSince = Dictionary(zip(obstacles, since)) { $1 }
         let lasting = zip(obstacles, since).filter { now - $1 > Self.obstaclePatience }.map(\.0)
         for obstacle in lasting where !self.obstacles.contains(obstacle) {
-            self.fleet.say("\(self.title) waits for \(obstacle)")
+            self.fleet.say("\(self.title): waiting for \(obstacle)")
         }
         self.obstacles = lasting
     }
@@ -118,7 +118,7 @@ import Views
         } catch {
             round.obstacles.append("\(error.message). \(error.hint)")
         }
-        if fleet.briefing.isGatewayBehind { round.progress.append("the gateway is being told") }
+        if fleet.briefing.isGatewayBehind { round.progress.append("updating the gateway") }
         return round
     }
 

@@ -23,13 +23,13 @@ import Primitives
         let now = self.fleet.loop.now
         self.silentSince[node.index] = isHeard ? nil : self.silentSince[node.index] ?? now
         if let since = self.silentSince[node.index], now - since > Self.patience {
-            return "it was out of reach for \(Figures.duration(Self.patience))"
+            return "it was unreachable for \(Figures.duration(Self.patience))"
         }
         guard node.pid == nil, self.fleet.plan.process(of: node.index) != .killed else {
             return nil
         }
         guard !node.isDamaged, self.starts[node.index, default: 0] < Self.startsMax else {
-            return "it ends again and again: \(self.fleet.ending(of: node))"
+            return "it keeps exiting: \(self.fleet.ending(of: node))"
         }
         await self.fleet.faultTurn.enter()
         defer { self.fleet.faultTurn.leave() }

@@ -54,8 +54,8 @@ import Views
                 report.answers[node.index] != nil && (phase != "joining" || !report.hasLeader)
             if let reason = await self.newcomers.keep(node, isHeard: isHeard) {
                 try await self.fleet.amendCharter { $0.abandon(node.name) }
-                round.failures.append("\(node.name) has not joined: \(reason)")
-                round.progress.append("\(region): going back")
+                round.failures.append("\(node.name) failed to join: \(reason)")
+                round.progress.append("\(region): rolling back")
                 return
             }
             if isCurrent, report.isAtRest, phase == "settled", node.condition == .ready {
@@ -79,7 +79,7 @@ import Views
             (self.restsSince[region], self.cutSince[region]) = (nil, nil)
             self.tell(account, report, into: &round)
         } else if self.awaitsLeaders(of: region, nodes, report) {
-            round.progress.append("\(region): all replicas are in place; leaders spread out")
+            round.progress.append("\(region): all replicas are in place; rebalancing leaders")
         }
     }
 
@@ -99,7 +99,7 @@ import Views
             _ = await GatewayDrain(node: name, fleet: fleet).begin(forMilliseconds: 10_000)
         }
         try await fleet.dismiss([node]) { if $0.version == version { $0.set(name, .gone) } }
-        if node.isGone { fleet.note("\(name) has left", .node) }
+        if node.isGone { fleet.note("\(name) has left the cluster", .node) }
     }
 
     private func awaitsLeaders(of region: String, _ nodes: [NodeProcess], _ report: RingReport)
@@ -127,24 +127,24 @@ import Views
         let absent = silent.filter { self.fleet.standing(of: $0) != .joining }
         if !report.hasLeader, !absent.isEmpty {
             round.obstacles.append(
-                "a leader of the catalog of \(region); bring back "
+                "a catalog leader in \(region); bring back "
                     + NameList.text(absent.map(\.name), max: 4) + ": atoll heal --all"
             )
         }
         for node in absent
         where awaited.contains(node.name) && self.fleet.standing(of: node) == .member {
             round.obstacles.append(
-                "\(node.name), which does not answer; bring it back: atoll heal --all; or give it "
-                    + "up: atoll node replace \(node.name)"
+                "\(node.name), which does not respond; bring it back: atoll heal --all; or "
+                    + "replace it: atoll node replace \(node.name)"
             )
         }
         let figures: [UInt64] = [UInt64(account.moved), account.bytes]
         guard self.standstill.hasLasted("nodes of \(region)", at: figures) else { return }
         if absent.isEmpty, let newcomer = silent.first?.name {
             round.obstacles.append(
-                "\(newcomer), which is new and does not answer; it is given up after "
-                    + "\(Figures.duration(Newcomers.patience)), or at once: "
-                    + "atoll node remove \(newcomer)"
+                "\(newcomer), which is new and does not respond; it will be removed after "
+                    + "\(Figures.duration(Newcomers.patience)); to remove it now: atoll node "
+                    + "remove \(newcomer)"
             )
         } else {
             round.obstacles.append(Self.text(ofStandstillIn: region, silent: absent.map(\.name)))
@@ -153,8 +153,8 @@ import Views
 
     private static func text(ofStandstillIn region: String, silent: [String]) -> String {
         var text = "\(region), where nothing has moved for \(Figures.duration(Standstill.patience))"
-        if !silent.isEmpty { text += "; no answer from \(NameList.text(silent, max: 4))" }
-        text += ". A partition without a majority of its copies cannot move (see: atoll status); "
+        if !silent.isEmpty { text += "; no response from \(NameList.text(silent, max: 4))" }
+        text += ". A partition cannot move without a majority of its replicas (see: atoll status); "
         return text + "bring its nodes back: atoll heal --all; or delete its table"
     }
 }

@@ -29,8 +29,9 @@ import Views
         guard self.standstill.hasLasted("\(region) \(done)", at: [UInt64(left)]) else { return }
         let span = Figures.duration(Standstill.patience)
         round.obstacles.append(
-            "\(region), where no table has been \(done) for \(span). A large one takes longer; "
-                + "if a region is down, cut off or paused (see: atoll status): atoll heal --all"
+            "\(region), where no table has been \(done) for \(span). Large tables take longer; if "
+                + "a region is down, partitioned or paused (see: atoll status), run: atoll heal "
+                + "--all"
         )
     }
 
@@ -46,7 +47,7 @@ import Views
         for node in nodes {
             guard let reason = await self.newcomers.keep(node, isHeard: node.condition == .ready)
             else { continue }
-            round.failures.append("\(region) has not joined, for \(node.name): \(reason)")
+            round.failures.append("\(region) failed to join because of \(node.name): \(reason)")
             // It may have been given tables by hand meanwhile.
             await self.fleet.changes.look()
             guard self.fleet.changes.census.tableNames(in: region).isEmpty else {
@@ -61,8 +62,8 @@ import Views
     {
         guard !region.awaitedTables.isEmpty else { return }
         let (name, count) = (region.name, region.awaitedTables.count)
-        round.progress.append("\(name): \(Figures.count(count, "table")) still to be filled")
-        self.watch(name, "filled", left: count, into: &round)
+        round.progress.append("\(name): \(Figures.count(count, "table")) left to backfill")
+        self.watch(name, "backfilled", left: count, into: &round)
         await self.fleet.changes.look()
         let census = self.fleet.changes.census
         var over: [String] = []
@@ -75,7 +76,7 @@ import Views
                     over.append(table)
                 } else {
                     round.obstacles.append(
-                        "a region that has \(table) and answers: atoll heal --all"
+                        "a reachable region that has \(table): atoll heal --all"
                     )
                 }
                 continue
@@ -88,7 +89,7 @@ import Views
             case "":
                 guard let refusal = await self.questions.update(table, "Create", name, by: donor)
                 else { break }
-                round.failures.append("\(name) gets no replica of \(table): \(refusal)")
+                round.failures.append("cannot create a replica of \(table) in \(name): \(refusal)")
                 over.append(table)
             default: break
             }
@@ -104,14 +105,14 @@ import Views
     private func empty(_ region: String, into round: inout ChangeRound) async throws(ClusterError) {
         let tables = await self.tables(binding: region)
         round.progress.append(
-            "\(region): \(Figures.count(tables.count, "replica")) still to be handed over"
+            "\(region): \(Figures.count(tables.count, "replica")) left to drain"
         )
         guard self.fleet.changes.census.isPresent(region) else {
-            return round.obstacles.append("\(region), where nobody answers: atoll heal --all")
+            return round.obstacles.append("\(region), where no node responds: atoll heal --all")
         }
         guard !tables.isEmpty else { return try await self.dismiss(region) }
-        self.watch(region, "handed over", left: tables.count, into: &round)
-        let back = "or keep \(region): put it back into the file, and atoll cluster apply"
+        self.watch(region, "drained", left: tables.count, into: &round)
+        let back = "or keep \(region): add it to the file again and run atoll cluster apply"
         for table in tables {
             guard let own = await self.questions.describe(table, in: region),
                 own["TableStatus"] != "DELETING"
@@ -120,7 +121,7 @@ import Views
             guard let heir = self.holder(of: table, besides: region, among: Array(links.keys))
             else {
                 round.obstacles.append(
-                    "a replica of \(table) in a region that stays and answers; make one, delete "
+                    "a replica of \(table) in a remaining, reachable region; create one, delete "
                         + "the table, \(back)"
                 )
                 continue
@@ -132,7 +133,7 @@ import Views
                 }),
                 let refusal = await self.questions.update(table, "Delete", region, by: heir)
             else { continue }
-            round.obstacles.append("\(table) in \(region): \(refusal) Mend that, \(back)")
+            round.obstacles.append("\(table) in \(region): \(refusal) Fix that, \(back)")
         }
     }
 
@@ -161,7 +162,7 @@ import Views
             }
         }
         guard !fleet.charter.regions[rank].isGone else {
-            return fleet.note("\(region) has left", .node)
+            return fleet.note("\(region) has left the cluster", .node)
         }
         await fleet.faultTurn.enter()
         await fleet.apply(toNodes: [], endpoints: [rank])

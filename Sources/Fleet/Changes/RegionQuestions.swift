@@ -33,7 +33,7 @@ import HTTP
         let body: JSONValue = ["TableName": .string(table), "ReplicaUpdates": [update]]
         let answer = await self.ask("UpdateTable", body, in: other)
         guard answer?.errorName == "ValidationException" else { return nil }
-        return answer?.errorMessage ?? "it is refused."
+        return answer?.errorMessage ?? "the request was rejected."
     }
 
     /// The answer of the first node that has one, be it a refusal.

@@ -116,7 +116,7 @@ import Primitives
                     guard filling.refilling > 0 else {
                         return withLate ? "\(node.name): \(filling.text)" : nil
                     }
-                    return "\(node.name) is still being refilled: \(filling.text)"
+                    return "\(node.name) is still rebuilding: \(filling.text)"
                 }
         }
     }
@@ -126,7 +126,7 @@ import Primitives
 
 extension CopyReport.Filling {
     /// `5 of 17 copies are whole`.
-    var text: String { "\(self.whole) of \(self.placed) copies are whole" }
+    var text: String { "\(self.whole) of \(self.placed) replicas in sync" }
 
     var json: JSONValue {
         [

@@ -14,7 +14,7 @@ public struct EndangeredGroup: Equatable, Sendable {
     public var needed: Int?
     public var reason: String
 
-    fileprivate static let isAlone = "no other copies"
+    fileprivate static let isAlone = "no other replicas"
 
     public init(_ json: JSONValue, region: String) {
         self.region = region
@@ -26,12 +26,12 @@ public struct EndangeredGroup: Equatable, Sendable {
         var reasons = json.list("lacking").map { copy in
             let node = copy["node"]?.string ?? "?"
             return switch copy["condition"]?.string {
-            case "refilling": "\(node) is still being refilled"
+            case "refilling": "\(node) is still rebuilding"
             case "behind": "\(node) is still catching up"
-            default: "\(node) does not answer"
+            default: "\(node) does not respond"
             }
         }
-        if json["changing"]?.bool == true { reasons.append("its members are just changing") }
+        if json["changing"]?.bool == true { reasons.append("its membership is changing") }
         self.reason = reasons.isEmpty ? Self.isAlone : reasons.joined(separator: ", ")
     }
 
@@ -41,9 +41,9 @@ public struct EndangeredGroup: Equatable, Sendable {
         self.id = group.id
         self.name = group.name
         if group.isLost {
-            self.reason = "lost already; these may be its last copies"
+            self.reason = "already lost; these may be its last replicas"
         } else {
-            self.reason = group.isFollowed ? "its leader does not answer" : "it has no leader"
+            self.reason = group.isFollowed ? "its leader does not respond" : "it has no leader"
         }
     }
 
@@ -51,7 +51,7 @@ public struct EndangeredGroup: Equatable, Sendable {
         self.region = region
         self.id = 0
         self.name = "all"
-        self.reason = "no node of the region answers"
+        self.reason = "no node in the region responds"
     }
 }
 
@@ -91,7 +91,7 @@ public struct DiskLosses: Equatable, Sendable {
     public var table: String {
         var table = ReportTable(
             indent: 2,
-            headings: ["region", "partition", "items", "whole copies left", "needed", "why"]
+            headings: ["region", "partition", "items", "in-sync replicas left", "needed", "why"]
         )
         for group in self.groups.prefix(Self.listedMax) {
             table.row([

@@ -90,7 +90,7 @@ public struct LeaderlessGroups: Equatable, Sendable {
                 " for at least \(Figures.duration($0 * 1_000_000))"
             }
             return start + (isOne ? "has" : "have")
-                + (time.map { " had no leader\($0)" } ?? " no leader that answers")
+                + (time.map { " had no leader\($0)" } ?? " no reachable leader")
         }
         let disks =
             (self.lostDisks.count == 1 ? "disk of " : "disks of ")
@@ -102,8 +102,9 @@ public struct LeaderlessGroups: Equatable, Sendable {
             ? "\(self.region): the catalog and all tables with it are"
             : start + (isOne ? "is" : "are")
         // Some may have been lost before, and not been refilled yet: they are not always known.
-        return lost + " lost here, and will never have a leader: no majority of whole copies is "
-            + "left since the \(disks) lost"
+        return lost
+            + " permanently lost in this region: no majority of in-sync replicas is left since "
+            + "the \(disks) lost"
     }
 
     /// Set when nothing else is lost in the region: `music/by-year`.
@@ -116,17 +117,18 @@ public struct LeaderlessGroups: Equatable, Sendable {
     /// What can be done about a loss; `renewal` are the commands that begin the region anew.
     public func wayOut(_ renewal: String) -> String {
         guard let first = self.indexesAlone.first else {
-            return "begin the region anew, and add its global tables again from others: \(renewal)"
+            return "reset the region, then add its global table replicas again from another "
+                + "region: \(renewal)"
         }
         let parts = first.split(separator: "/")
         let target = "--region \(self.region) --table-name \(parts[0])"
         let others = self.indexesAlone.dropFirst()
-        return "the tables have all that was in these indexes: delete each, and create it again as "
-            + "it was. How it is made: aws dynamodb describe-table \(target); delete it: aws "
-            + "dynamodb update-table \(target) --global-secondary-index-updates "
+        return "the base tables still have all the data: delete each lost index and create it "
+            + "again. Show its definition: aws dynamodb describe-table \(target); delete it: "
+            + "aws dynamodb update-table \(target) --global-secondary-index-updates "
             + "'Delete={IndexName=\(parts[1])}'"
             + (others.isEmpty
-                ? "" : "; then likewise \(NameList.text(Array(others), max: Self.namedMax))")
+                ? "" : "; repeat for \(NameList.text(Array(others), max: Self.namedMax))")
     }
 
     public func json(_ renewal: String) -> JSONValue {

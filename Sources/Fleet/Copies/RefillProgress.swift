@@ -75,21 +75,21 @@ public struct RefillProgress {
         let name = node["name"]?.string ?? "?"
         let holders = self.holders(node)
         if let first = holders.first {
-            return "\(name) does not run because of \(holders.joined(separator: ", ")); "
-                + "heal that too: atoll heal \(first)"
+            return "\(name) is not running because of \(holders.joined(separator: ", ")); heal "
+                + "that too: atoll heal \(first)"
         }
-        return (node["copies"] ?? .null) == .null ? "\(name) does not answer" : nil
+        return (node["copies"] ?? .null) == .null ? "\(name) does not respond" : nil
     }
 
     /// `5 of 17 copies are whole, 3.1 MB of 9.8 MB`.
     public var text: String {
-        guard self.last.isHeard else { return "not every node says what it holds" }
-        return "\(self.last.whole) of \(self.last.placed) copies are whole, "
+        guard self.last.isHeard else { return "some nodes have not reported their replicas" }
+        return "\(self.last.whole) of \(self.last.placed) replicas in sync, "
             + "\(Figures.bytes(self.last.bytesWhole)) of \(Figures.bytes(self.last.bytes))"
     }
 
     /// `17 copies, 9.8 MB`, when all are whole.
-    public var total: String { "\(self.last.whole) copies, \(Figures.bytes(self.last.bytes))" }
+    public var total: String { "\(self.last.whole) replicas, \(Figures.bytes(self.last.bytes))" }
 
     /// What all nodes together hold.
     private struct Sum {

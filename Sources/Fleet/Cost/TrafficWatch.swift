@@ -108,8 +108,8 @@ import Primitives
         observation.gaps = self.gaps(since: time.lowerBound, regions)
         observation.caches = caches.map { .init(region: $0.region, nodes: $0.nodes.count) }
         observation.gaps += caches.flatMap(\.nodes).filter { $0.pid != nil && $0.status == nil }
-            .map { "\($0.name) did not tell its latest hits" }
-        if since > wanted { observation.gaps.append("what came before 'capacity' was changed") }
+            .map { "\($0.name) did not report its latest cache hits" }
+        if since > wanted { observation.gaps.append("usage before 'capacity' was changed") }
         return observation.json
     }
 
@@ -157,12 +157,12 @@ import Primitives
     private func gaps(since: Double, _ regions: [String]) -> [String] {
         let lost = self.losses.filter { $0.value > since }.keys.sorted()
         let lists = [
-            (lost, "ended, and took up to a second of counts along"),
-            (self.usage.silent, "did not tell the latest counts"),
-            (regions.filter { self.usage.resources(in: $0) == nil }, "never named any tables"),
+            (lost, "exited and lost up to a second of usage counts"),
+            (self.usage.silent, "did not report the latest usage"),
+            (regions.filter { self.usage.resources(in: $0) == nil }, "never reported a table list"),
         ]
         return lists.filter { !$0.0.isEmpty }.map { "\(NameList.text($0.0, max: 4)) \($0.1)" }
-            + (self.log.isFull ? ["there were more tables than are kept"] : [])
+            + (self.log.isFull ? ["there were too many tables to track"] : [])
     }
 }
 

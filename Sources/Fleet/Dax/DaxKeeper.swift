@@ -119,8 +119,8 @@ import Primitives
     private func fail(_ node: DaxProcess, _ reason: String) {
         guard !self.isStopping else { return }
         let pause = node.fail(reason, at: self.loop.now)
-        let when = pause == 0 ? "at once" : "in \(Figures.duration(pause))"
-        self.surroundings.note("\(node.name) ended: \(reason); it is started again \(when)")
+        let when = pause == 0 ? "now" : "in \(Figures.duration(pause))"
+        self.surroundings.note("\(node.name) exited: \(reason); restarting \(when)")
         self.surroundings.changed()
         // Timers count in whole milliseconds, and this one must not come early.
         self.loop.timer(afterNanoseconds: pause + .milliseconds(2)) { self.settle() }
@@ -226,11 +226,14 @@ import Primitives
             // Once may be somebody's doing; twice it is the node's own.
             if let node = known.first(where: { $0.node.failures > $0.failures + 1 })?.node {
                 let reason = node.lastExit ?? "?"
-                throw ClusterError("\(node.name) ended while it started: \(reason)", hint: hint)
+                throw ClusterError("\(node.name) exited during startup: \(reason)", hint: hint)
             }
             guard self.loop.now < deadline else {
                 let names = waiting.map(\.name).joined(separator: ", ")
-                throw ClusterError("no primary is followed by \(names)", hint: hint)
+                throw ClusterError(
+                    "timed out waiting for \(names) to follow a DAX primary",
+                    hint: hint
+                )
             }
             await self.loop.sleep(milliseconds: 20)
         }
@@ -240,7 +243,7 @@ import Primitives
     func leftovers() async -> [String] {
         let stopped = self.nodes.compactMap { node -> String? in
             guard let pid = node.pid, ProcessTable.isStopped(pid) else { return nil }
-            return "\(node.name) is stopped; continue it: kill -CONT \(pid)"
+            return "\(node.name) is stopped; to resume it: kill -CONT \(pid)"
         }
         guard stopped.isEmpty, !self.isEmpty else { return stopped }
         for node in self.nodes { node.wake() }

@@ -15,7 +15,7 @@ public struct DaxTables {
     public var endpoints: String {
         var table = ReportTable(
             indent: 2,
-            headings: ["DAX", "for its clients", "for any SDK", "nodes"]
+            headings: ["DAX", "DAX client endpoint", "SDK endpoint", "nodes"]
         )
         for cluster in self.clusters {
             table.row([

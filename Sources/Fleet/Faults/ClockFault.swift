@@ -21,13 +21,16 @@ struct ClockFault: Fault {
         let offset = try arguments.signed("offsetNs")
         let drift = try arguments.signed("driftPpm")
         guard offset.magnitude <= TopologyLimits.clockOffsetMax else {
-            throw FaultError("an offset of more than a week is too much")
+            throw FaultError("the clock offset must be at most one week")
         }
         guard drift.magnitude <= UInt64(TopologyLimits.driftPPMMax) else {
-            throw FaultError("a drift of more than \(TopologyLimits.driftPPMMax) ppm is too much")
+            throw FaultError("the clock drift must be at most \(TopologyLimits.driftPPMMax) ppm")
         }
         guard offset != 0 || drift != 0 else {
-            throw FaultError("the clock would stay right", hint: "Give --offset or --drift.")
+            throw FaultError(
+                "a clock fault requires a nonzero offset or drift",
+                hint: "Specify --offset or --drift."
+            )
         }
         self.effect = ClockSettings(offsetNanoseconds: offset, driftPPM: Int32(drift))
         var parts: [String] = []
@@ -140,14 +143,15 @@ extension Supervisor {
         let end = (reports.contains(nil) ? "at least until " : "until ") + TimeText.moment(greatest)
         let how = isHybrid ? "run ahead " : "win over newer writes "
         let left = Figures.duration(greatest - now)
-        let what = isHybrid ? "hybrid clocks that saw its stamps" : "items that it stamped"
+        let what = isHybrid ? "hybrid clocks that saw its timestamps" : "items with its timestamps"
         return [
             Measurement(
                 what,
                 before: "",
                 after: how
                     + (isStillAhead
-                        ? "with no end yet: other clocks are ahead" : "\(end), \(left) from now"),
+                        ? "indefinitely: other clocks are still ahead"
+                        : "\(end), \(left) from now"),
                 expected: "",
                 isAsExpected: true
             )
@@ -203,7 +207,7 @@ extension Supervisor {
         if !measurements.allSatisfy(\.isAsExpected) {
             measurements = await self.measureClocks(nodes, before)
         }
-        return try measurements.proven(or: "not every clock is as it should be")
+        return try measurements.proven(or: "some clocks do not show the expected time")
     }
 
     private func measureClocks(_ nodes: [Int], _ before: [ClockReading?]) async -> [Measurement] {
@@ -212,7 +216,8 @@ extension Supervisor {
             let node = nodes[index]
             let expected = self.plan.clock(of: node)
             return Measurement(
-                "\(self.nodes[node].name) against \(self.nodes[node].node.host ?? "the machine")",
+                "\(self.nodes[node].name) relative to "
+                    + "\(self.nodes[node].node.host ?? "the machine")",
                 before: before[index]?.text ?? "no answer",
                 after: after[index]?.text ?? "no answer",
                 expected: ClockReading(
@@ -222,7 +227,7 @@ extension Supervisor {
                 ).text,
                 isAsExpected: after[index]?.fits(expected) ?? false,
                 unproved: before[index]?.shows(expected) ?? false
-                    ? "no difference can be measured" : nil
+                    ? "no measurable difference" : nil
             )
         }
     }

@@ -11,11 +11,13 @@ struct DaxFault<Kind: Fault>: Fault {
 
     init(_ arguments: FaultArguments) throws(FaultError) {
         let target = try arguments.text("target")
-        guard let nodes = arguments.daxNodes() else { throw FaultError("\(target) is not of DAX") }
+        guard let nodes = arguments.daxNodes() else {
+            throw FaultError("\(target) is not a DAX node or cluster")
+        }
         guard !arguments.flag("wipe") else {
             throw FaultError(
                 "\(target) has no disk to wipe",
-                hint: "Leave out --wipe: a DAX node always comes back empty."
+                hint: "Omit --wipe: a DAX node always restarts with an empty cache."
             )
         }
         self.nodes = nodes
@@ -63,7 +65,7 @@ struct DaxFault<Kind: Fault>: Fault {
             let state = hold.effect == .stopped ? "frozen" : "down with its region"
             throw FaultError(
                 "\(node.name) is \(state) by f\(hold.fault)",
-                hint: "Let it go on first: atoll heal f\(hold.fault)"
+                hint: "Heal that fault first: atoll heal f\(hold.fault)"
             )
         }
     }

@@ -12,7 +12,7 @@ import HTTP
             switch self.result {
             case .success(let answer):
                 let items = answer.json?["items"]?.int.map { " with " + Figures.count($0, "item") }
-                return "process \(self.pid ?? 0) answers" + (items ?? "")
+                return "process \(self.pid ?? 0) responds" + (items ?? "")
             case .failure(let failure): return failure.description
             }
         }
@@ -73,7 +73,7 @@ import HTTP
                 "primary of \(cluster.plan.label)",
                 before: before,
                 after: problem ?? now + (isNew ? " within \(elapsed)" : ""),
-                expected: isNew || problem != nil ? "one that all follow" : "",
+                expected: isNew || problem != nil ? "one primary for all nodes" : "",
                 isAsExpected: problem == nil
             )
         }
@@ -102,7 +102,7 @@ import HTTP
             node.name,
             before: before.text,
             after: after.text,
-            expected: failure?.description ?? (isNew ? "another process" : "answers"),
+            expected: failure?.description ?? (isNew ? "a new process" : "responds"),
             isAsExpected: matches(after),
             unproved: matches(before) ? Measurement.sameAsBefore(others) : nil
         )

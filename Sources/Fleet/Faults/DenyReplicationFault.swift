@@ -41,8 +41,8 @@ public struct DenyReplicationFault: Fault {
         }
         guard older.isEmpty else {
             throw FaultError(
-                "the binary of \(NameList.text(older, max: 4)) knows no permissions",
-                hint: "Give all nodes this one first: atoll cluster upgrade"
+                "the binary on \(NameList.text(older, max: 4)) does not support deny-replication",
+                hint: "Upgrade all nodes first: atoll cluster upgrade"
             )
         }
         try await NamedTables.check(self.tables, areGlobal: true, at: self.nodes(fleet), in: fleet)
@@ -64,7 +64,7 @@ public struct DenyReplicationFault: Fault {
         case authorized
         case denied = "not authorized"
         /// Of a strong table, and denied for too long.
-        case lost = "lost for good"
+        case lost = "permanently lost"
     }
 
     /// Each replica that the fault is about, by the name of its table.
@@ -120,14 +120,14 @@ public struct DenyReplicationFault: Fault {
                 isAsExpected: after == expected,
                 unproved: before == after ? Measurement.sameAsBefore([]) : nil
             )
-            return try [measurement].proven(or: "the catalog has not noted it")
+            return try [measurement].proven(or: "the catalog did not record the permission change")
         }
         return [.unmeasured(what)]
     }
 
     private static func text(_ replicas: Replicas?) -> String {
         guard let replicas else { return "no answer" }
-        guard !replicas.isEmpty else { return "none of a global table" }
+        guard !replicas.isEmpty else { return "no global table replicas" }
         let parts = [Permission.denied, .lost].compactMap { permission -> String? in
             let names = replicas.filter { $1 == permission }.keys.sorted()
             return names.isEmpty ? nil : "\(permission.rawValue): \(NameList.text(names, max: 4))"

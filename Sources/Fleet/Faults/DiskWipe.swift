@@ -14,8 +14,8 @@ public struct DiskWipe: Sendable {
         guard !arguments.flag("wipe") else { return }
         guard !self.isForced else {
             throw FaultError(
-                "--force says that data may be lost, and without --wipe none are",
-                hint: "Leave it out; or lose the disk too: --wipe --force"
+                "--force allows data loss and applies only with --wipe",
+                hint: "Omit --force, or also erase the disk: --wipe --force"
             )
         }
         return nil
@@ -26,14 +26,16 @@ public struct DiskWipe: Sendable {
         let losses = await fleet.copies.losses(without: self.nodes)
         guard losses.isEmpty || self.isForced else {
             let names = NameList.text(self.nodes.map { fleet.nodes[$0].name }, max: 8)
-            let alone = self.nodes.count > 1 ? "Take one disk after the other" : "Nobody refills it"
+            let alone =
+                self.nodes.count > 1
+                ? "Wipe one disk at a time" : "No other node can rebuild this data, so omit --wipe"
             let advice =
-                losses.mayPass ? "Wait until all copies are whole: atoll status tells" : alone
+                losses.mayPass ? "Wait until atoll status shows all replicas in sync" : alone
             throw FaultError(
-                "without the disk\(self.nodes.count == 1 ? "" : "s") of \(names), "
-                    + "\(losses.countText) would be lost: no majority of whole copies would be "
-                    + "left\n" + losses.table.dropLast(),
-                hint: advice + "; or lose what is listed for good: --force"
+                "wiping the disk\(self.nodes.count == 1 ? "" : "s") of \(names) would lose "
+                    + "\(losses.countText): no majority of in-sync replicas would be left\n"
+                    + losses.table.dropLast(),
+                hint: advice + "; or accept permanent loss of the listed data: --force"
             )
         }
         return losses
@@ -68,7 +70,7 @@ public struct DiskWipe: Sendable {
                 losses.countText,
                 before: "a majority",
                 // `atoll status` names them all.
-                after: "no majority of whole copies: \(losses.names(max: 1))",
+                after: "no majority of in-sync replicas: \(losses.names(max: 1))",
                 expected: self.allowance,
                 isAsExpected: true
             )

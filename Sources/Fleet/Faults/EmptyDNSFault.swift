@@ -55,7 +55,7 @@ struct EmptyDNSFault: Fault {
             isAsExpected: after == expected,
             unproved: after == before ? Measurement.sameAsBefore([]) : nil
         )
-        return try [measurement].proven(or: "the name server does not answer as asked")
+        return try [measurement].proven(or: "the DNS server does not return the expected records")
     }
 
     /// Asks the name server over TCP, where a message follows its length.

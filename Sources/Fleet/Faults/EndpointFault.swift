@@ -116,7 +116,7 @@ extension Supervisor {
     ) async throws(FaultError) -> [Measurement] {
         try await self.enforce(endpoints: [region])
         return try [await self.measureEndpoint(region, before, besides: id)]
-            .proven(or: "the endpoint does not behave as asked")
+            .proven(or: "the endpoint does not behave as expected")
     }
 
     func measureEndpoint(

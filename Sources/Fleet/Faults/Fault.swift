@@ -70,9 +70,9 @@ public struct Measurement: Equatable, Sendable {
 
     /// Why nothing differs, where these other faults want the same.
     static func sameAsBefore(_ others: [Int]) -> String {
-        guard !others.isEmpty else { return "it was so before" }
+        guard !others.isEmpty else { return "already in this state" }
         let names = NameList.text(others.map { "f\($0)" }, max: 8)
-        return "\(names) \(others.count == 1 ? "does" : "do") the same"
+        return "same effect as \(names)"
     }
 
     /// Where nobody answers; who is dead or frozen is told of every fault as soon as he answers.
@@ -83,7 +83,7 @@ public struct Measurement: Equatable, Sendable {
             after: "not measured",
             expected: "",
             isAsExpected: true,
-            unproved: "nobody answers there"
+            unproved: "no node there responds"
         )
     }
 
@@ -115,7 +115,7 @@ extension [Measurement] {
     ///
     /// - Throws: the message, with what was measured.
     func proven(
-        or message: String = "not everything is as it should be"
+        or message: String = "some measurements do not show the expected effect"
     ) throws(FaultError) -> [Measurement] {
         guard self.allSatisfy(\.isAsExpected) else { throw FaultError(message, measurements: self) }
         return self
@@ -146,7 +146,7 @@ public struct FaultArguments: Sendable {
 
     public func text(_ name: String) throws(FaultError) -> String {
         guard let text = self.json[name]?.string else {
-            throw FaultError("the fault needs \"\(name)\"")
+            throw FaultError("the fault requires \"\(name)\"")
         }
         return text
     }
@@ -157,7 +157,7 @@ public struct FaultArguments: Sendable {
     public func count(_ name: String) throws(FaultError) -> UInt64 {
         guard let value = self.json[name], value != .null else { return 0 }
         guard let number = value.uint64 else {
-            throw FaultError("\"\(name)\" must be a whole number that is not negative")
+            throw FaultError("\"\(name)\" must be a non-negative integer")
         }
         return number
     }
@@ -165,7 +165,7 @@ public struct FaultArguments: Sendable {
     /// A number with a sign; zero when absent.
     public func signed(_ name: String) throws(FaultError) -> Int64 {
         guard let value = self.json[name], value != .null else { return 0 }
-        guard let number = value.int else { throw FaultError("\"\(name)\" must be a whole number") }
+        guard let number = value.int else { throw FaultError("\"\(name)\" must be an integer") }
         return Int64(number)
     }
 
@@ -188,8 +188,9 @@ public struct FaultArguments: Sendable {
             if let place = places.first, places.count == 1 {
                 let region = self.topology.region(place).name
                 throw FaultError(
-                    "\(word) is only a part of \(region), and this fault is one of whole regions",
-                    hint: "Did you mean \(region)? For the part alone: atoll fault kill \(word)"
+                    "\(word) is only a part of \(region), and this fault applies to whole regions",
+                    hint: "Did you mean \(region)? To fail only that part: atoll fault kill "
+                        + "\(word)"
                 )
             }
             throw self.unknown(word, among: self.topology.presentRegions.map(\.name))
@@ -203,17 +204,17 @@ public struct FaultArguments: Sendable {
         let aIsRest = try self.text("a") == "rest"
         let bIsRest = try self.text("b") == "rest"
         guard !(aIsRest && bIsRest) else {
-            throw FaultError("one of both must be a region, a zone or a node")
+            throw FaultError("at least one side must be a region, a zone or a node")
         }
         let a = aIsRest ? all.subtracting(try self.nodes("b")) : Set(try self.nodes("a"))
         let b = bIsRest ? all.subtracting(a) : Set(try self.nodes("b"))
         guard a.isDisjoint(with: b) else {
             throw FaultError(
                 "\(try self.text("a")) and \(try self.text("b")) overlap",
-                hint: "Name two that have no node in common."
+                hint: "Specify two sides that have no node in common."
             )
         }
-        guard !a.isEmpty, !b.isEmpty else { throw FaultError("there is nobody on the other side") }
+        guard !a.isEmpty, !b.isEmpty else { throw FaultError("one side has no nodes") }
         return (a.sorted(), b.sorted())
     }
 
@@ -221,13 +222,13 @@ public struct FaultArguments: Sendable {
         let ofDax = self.dax.flatMap { [$0.label] + $0.nodes.map(\.name) }
         guard !ofDax.contains(word) else {
             return FaultError(
-                "\(word) is of DAX, and this is for the nodes of the database",
-                hint: "DAX nodes take the faults kill, freeze and restart."
+                "\(word) belongs to DAX, and this fault applies to database nodes",
+                hint: "DAX nodes support the faults kill, freeze and restart."
             )
         }
         let near = Suggestion.nearest(to: word, among: known + ofDax)
         return FaultError(
-            "nothing here is called \(word)",
+            "unknown target \(word)",
             hint: near.map { "Did you mean \($0)?" } ?? "\"atoll status\" lists all names."
         )
     }
@@ -254,8 +255,8 @@ public enum FaultRegistry {
         guard let type = self.kinds.first(where: { $0.kind == kind }) else {
             let known = self.kinds.map { $0.kind }
             throw FaultError(
-                "no fault is called \(kind)",
-                hint: "Known are \(known.joined(separator: ", "))."
+                "unknown fault \(kind)",
+                hint: "Valid faults: \(known.joined(separator: ", "))."
             )
         }
         return try type.init(arguments)

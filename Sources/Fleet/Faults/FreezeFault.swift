@@ -18,8 +18,8 @@ struct FreezeFault: Fault {
         }
         guard isThere else {
             throw FaultError(
-                "there is nothing to freeze: it does not run",
-                hint: "Start it again: atoll fault restart NODE"
+                "nothing to freeze: the target is not running",
+                hint: "Restart it: atoll fault restart NODE"
             )
         }
         return try await fleet.inject(id, .stopped, self.nodes)

@@ -17,8 +17,8 @@ struct KillFault: Fault {
         try fleet.hosts?.checkAgents(of: self.nodes)
         guard self.nodes.contains(where: { fleet.nodes[$0].pid != nil }) else {
             throw FaultError(
-                "there is nothing to kill: it does not run",
-                hint: "Start it again: atoll fault restart NODE"
+                "nothing to kill: the target is not running",
+                hint: "Restart it: atoll fault restart NODE"
             )
         }
         let losses = try await self.wipe?.losses(in: fleet) ?? DiskLosses()

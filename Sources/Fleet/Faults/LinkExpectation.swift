@@ -200,7 +200,7 @@ public struct LinkExpectation: Equatable, Sendable {
 
     public var text: String {
         if self.forward.isCut { return "nothing arrives" }
-        if self.backward.isCut { return "arrives, nothing comes back" }
+        if self.backward.isCut { return "probes arrive, no replies" }
         var parts = ["round trip \(Figures.milliseconds(self.roundTrip))"]
         if self.lossFrames > 0 {
             parts.append("loss \(Quantity.text(partsPerMillion: self.forward.lossPerMillion))")

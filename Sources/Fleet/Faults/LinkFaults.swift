@@ -78,7 +78,7 @@ extension Supervisor {
     ) async throws(FaultError) -> [Measurement] {
         let ends = Set(links.flatMap { [$0.source, $0.target] })
         try await self.enforce(nodes: ends)
-        return try await self.measure(survey).proven(or: "the links are not as they should be")
+        return try await self.measure(survey).proven(or: "the links do not behave as expected")
     }
 }
 

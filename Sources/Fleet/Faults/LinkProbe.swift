@@ -45,18 +45,20 @@ public struct LinkProbe: Equatable, Sendable {
     public var text: String {
         guard let median = self.roundTripMedian else {
             guard let arrived = self.arrived else {
-                return "no answer, and the receiver does not say what arrived"
+                return "no reply, and no report from the receiver"
             }
             if arrived == 0, let patience = self.patience {
                 return "nothing within \(Figures.duration(patience))"
             }
             return arrived > 0
-                ? "\(arrived) arrived, no answer came back" : "nothing arrives (\(self.lost) lost)"
+                ? "\(arrived) arrived, no replies" : "nothing arrives (\(self.lost) lost)"
         }
         var parts = ["round trip \(Figures.milliseconds(median))"]
         if let real = self.distance { parts[0] += " (\(Figures.milliseconds(real)) real)" }
         // What is late where all is late is not lost.
-        if self.lost > 0 { parts[0] += ", \(self.lost) \(self.patience == nil ? "lost" : "later")" }
+        if self.lost > 0 {
+            parts[0] += ", \(self.lost) \(self.patience == nil ? "lost" : "delayed")"
+        }
         if let losses = self.losses { parts.append(losses.text) }
         if let throughput = self.throughput { parts.append(throughput.text) }
         return parts.joined(separator: ", ")
@@ -102,8 +104,8 @@ public enum ThroughputReading: Equatable, Sendable {
     var text: String {
         switch self {
         case .bytesPerSecond(let rate): "\(Figures.bytes(rate))/s"
-        case .atOnce: "a burst at once"
-        case .nothing: "no burst came through"
+        case .atOnce: "no measurable bandwidth limit"
+        case .nothing: "bandwidth probe did not arrive"
         }
     }
 

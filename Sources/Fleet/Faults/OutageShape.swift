@@ -41,18 +41,21 @@ public struct Outage: Equatable, Sendable {
     ) throws(FaultError) {
         let words = known.map(\.rawValue).joined(separator: ", ")
         guard let word = arguments.json["shape"]?.string ?? `default`?.rawValue else {
-            throw FaultError("the fault needs a shape", hint: "Give --shape, one of \(words).")
+            throw FaultError(
+                "the fault requires a shape",
+                hint: "Specify --shape, one of \(words)."
+            )
         }
         guard let shape = OutageShape(rawValue: word) else {
             let near = Suggestion.nearest(to: word, among: known.map(\.rawValue))
             throw FaultError(
-                "there is no shape \(word)",
-                hint: (near.map { "Did you mean \($0)? " } ?? "") + "Known are \(words)."
+                "unknown shape \(word)",
+                hint: (near.map { "Did you mean \($0)? " } ?? "") + "Valid shapes: \(words)."
             )
         }
         guard known.contains(shape) else {
             throw FaultError(
-                "an endpoint alone cannot be \(word)",
+                "the endpoint fault does not support --shape \(word)",
                 hint: "For the whole region: atoll fault region-down REGION --shape \(word)"
             )
         }
@@ -63,7 +66,7 @@ public struct Outage: Equatable, Sendable {
         }
         let latency = try arguments.count("latencyUs")
         guard latency <= TopologyLimits.latencyMax / 1_000 else {
-            throw FaultError("a delay of more than a minute is too much")
+            throw FaultError("the delay must be at most one minute")
         }
         guard latency == 0 || shape == .slow else {
             let text = Quantity.text(nanoseconds: latency * 1_000)
@@ -81,8 +84,8 @@ public struct Outage: Equatable, Sendable {
         let kind = arguments.json["kind"]?.string ?? RegionDownFault.kind
         let region = arguments.json["region"]?.string ?? "REGION"
         return FaultError(
-            "\(option) goes with --shape \(shape.rawValue)",
-            hint: "Write: atoll fault \(kind) \(region) --shape \(shape.rawValue) \(option)"
+            "\(option) requires --shape \(shape.rawValue)",
+            hint: "Use: atoll fault \(kind) \(region) --shape \(shape.rawValue) \(option)"
         )
     }
 

@@ -21,13 +21,13 @@ public struct PartialErrors: Hashable, Sendable {
         }
         guard let error = outage.error else {
             throw FaultError(
-                "--operations, --table and --share go with --shape errors",
+                "--operations, --table and --share require --shape errors",
                 hint: "For example: --shape errors --operations PutItem,UpdateItem --share 30%"
             )
         }
         let share = json["sharePpm"] == nil ? UInt64(Self.whole) : try arguments.count("sharePpm")
         guard (1...UInt64(Self.whole)).contains(share) else {
-            throw FaultError("a share is more than 0%, and at most 100%")
+            throw FaultError("--share must be more than 0% and at most 100%")
         }
         self.error = error
         self.operations = json.texts("operations")
@@ -70,14 +70,14 @@ public struct PartialErrors: Hashable, Sendable {
         let text = { (count: Int?) in count.map { Figures.count($0, "rule") } ?? "no answer" }
         return try [
             Measurement(
-                "errors at the gateway",
+                "gateway error rules",
                 before: text(before),
                 after: text(after),
                 expected: text(expected),
                 isAsExpected: after == expected,
                 unproved: before == expected ? Measurement.sameAsBefore([]) : nil
             )
-        ].proven(or: "the endpoint does not behave as asked")
+        ].proven(or: "the endpoint does not behave as expected")
     }
 
     @FleetLoop private static func count(_ region: Int, _ fleet: Supervisor) async -> Int? {

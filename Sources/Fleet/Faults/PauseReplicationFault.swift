@@ -20,7 +20,10 @@ struct PauseReplicationFault: Fault {
             ? [try arguments.region("b")]
             : arguments.topology.presentRanks.filter { $0 != a }
         guard !others.contains(a), !others.isEmpty else {
-            throw FaultError("replication needs two regions", hint: "Name two that differ.")
+            throw FaultError(
+                "replication needs two regions",
+                hint: "Specify two different regions."
+            )
         }
         var pairs: Set<RegionPair> = []
         for other in others {
@@ -88,7 +91,7 @@ extension Supervisor {
     ) async throws(FaultError) -> [Measurement] {
         try await self.enforce(nodes: Set(nodes))
         return try await self.measureReplication(nodes, before)
-            .proven(or: "not every node replicates as it should")
+            .proven(or: "some nodes did not apply the replication change")
     }
 
     func measureReplication(_ nodes: [Int], _ before: [[String]?]) async -> [Measurement] {
@@ -97,7 +100,7 @@ extension Supervisor {
             let region = Int(self.nodes[nodes[index]].node.region.rank)
             let whole = self.plan.pausedTargets(of: region).map { self.topology.regions[$0].name }
             let single = self.plan.pausedTables(of: region).map { table, target in
-                "\(self.topology.regions[target].name) of \(table)"
+                "\(self.topology.regions[target].name) (table \(table))"
             }
             let expected = (whole + single).sorted()
             return Measurement(
@@ -114,6 +117,6 @@ extension Supervisor {
     private static func text(_ paused: [String]?) -> String {
         guard let paused else { return "no answer" }
         return paused.isEmpty
-            ? "replicates to all" : "sends nothing to \(paused.joined(separator: ", "))"
+            ? "replicating to all regions" : "paused to \(paused.joined(separator: ", "))"
     }
 }

@@ -87,10 +87,10 @@ extension Supervisor {
             return Measurement.sameAsBefore(others)
         }
         if self.plan.faults(keeping: node, .stopped).contains(id) {
-            return "it is dead, and frozen as soon as it runs"
+            return "the node is down and will be frozen when it starts"
         }
         // What heals may have frozen it.
-        return self.plan.holds(fault: id) ? Measurement.sameAsBefore(others) : "it stays dead"
+        return self.plan.holds(fault: id) ? Measurement.sameAsBefore(others) : "the node stays down"
     }
 
     private static func matches(_ result: HTTPResult, _ effect: ProcessEffect?) -> Bool {
@@ -105,7 +105,7 @@ extension Supervisor {
         switch effect {
         case .killed: HTTPFailure.refused.description
         case .stopped: HTTPFailure.timedOut.description
-        case nil: "answers"
+        case nil: "responds"
         }
     }
 
@@ -113,7 +113,7 @@ extension Supervisor {
         switch result {
         case .success(let answer):
             let pid = answer.json?["pid"]?.int.map { "process \($0) " } ?? ""
-            return "\(pid)answers in \(Figures.duration(answer.elapsed))"
+            return "\(pid)responds in \(Figures.duration(answer.elapsed))"
         case .failure(let failure): return failure.description
         }
     }

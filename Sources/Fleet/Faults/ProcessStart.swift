@@ -52,16 +52,19 @@ extension Supervisor {
             if let dead = nodes.first(where: { self.nodes[$0].condition == .dead }) {
                 let ending = self.ending(of: self.nodes[dead])
                 throw FaultError(
-                    "\(self.nodes[dead].name) ended while it started: \(ending)",
+                    "\(self.nodes[dead].name) exited during startup: \(ending)",
                     hint: self.nodes[dead].isDamaged
                         ? "To \(self.nodes[dead].wayBack)"
-                        : "Its log: "
-                            + (self.nodes[dead].agent.map { "that of its agent on \($0.host)" }
+                        : "Log: "
+                            + (self.nodes[dead].agent.map { "see the agent's output on \($0.host)" }
                                 ?? self.directory.nodeLog(self.nodes[dead].name))
                 )
             }
             guard self.loop.now < deadline else {
-                throw FaultError("not ready in time", hint: "\"atoll status\" shows how it goes.")
+                throw FaultError(
+                    "timed out waiting for the nodes to become ready",
+                    hint: "Check their progress: atoll status"
+                )
             }
             await self.loop.sleep(milliseconds: 20)
         }

@@ -24,10 +24,10 @@ public struct RestartFault: Fault {
             let holds = fleet.plan.faults(keeping: node, .stopped).map { "f\($0)" }
             guard let first = holds.first else { continue }
             // A dead one would be stopped as soon as it runs.
-            let state = fleet.plan.process(of: node) == .stopped ? "is" : "would at once be"
+            let state = fleet.plan.process(of: node) == .stopped ? "is" : "would immediately be"
             throw FaultError(
                 "\(fleet.nodes[node].name) \(state) frozen by \(holds.joined(separator: ", "))",
-                hint: "Let it go on first: atoll heal \(first)"
+                hint: "Heal that fault first: atoll heal \(first)"
             )
         }
         try fleet.hosts?.checkAgents(of: self.nodes)
@@ -59,11 +59,11 @@ public struct RestartFault: Fault {
                 process.name,
                 before: old.text,
                 after: "\(new.text), \(state) in \(elapsed)",
-                expected: self.wipe == nil ? "another process" : "another process and incarnation",
+                expected: self.wipe == nil ? "a new process" : "a new process and incarnation",
                 isAsExpected: new.pid != nil && new.pid != old.pid && isOther
             )
         }
-        return try measurements.proven(or: "not every node came back anew")
+        return try measurements.proven(or: "some nodes did not restart")
             + DiskWipe.measurements(losses)
     }
 
@@ -78,7 +78,8 @@ public struct RestartFault: Fault {
         }
         let incarnation = answer.json?["incarnation"]?.int
         // Its region has not let it in yet, and will not while the catalog has no majority.
-        let suffix = incarnation.map { $0 == 0 ? ", not let in yet" : ", incarnation \($0)" } ?? ""
+        let suffix =
+            incarnation.map { $0 == 0 ? ", not rejoined yet" : ", incarnation \($0)" } ?? ""
         return (pid, incarnation, "process \(pid)\(suffix)")
     }
 }

@@ -15,16 +15,16 @@ struct SlowFault: LinkFault {
         let loss = try arguments.count("lossPpm")
         guard loss <= UInt64(TopologyLimits.lossPerMillionMax) else {
             throw FaultError(
-                "a loss of \(loss) ppm is too much",
-                hint: "At most \(TopologyLimits.lossPerMillionMax) ppm; to cut the links: "
-                    + "atoll fault partition"
+                "a packet loss of \(loss) ppm is too high",
+                hint: "The maximum is \(TopologyLimits.lossPerMillionMax) ppm; to drop all "
+                    + "traffic: atoll fault partition"
             )
         }
         let bandwidth = try arguments.count("bandwidth")
         let latency = try arguments.count("latencyUs")
         let jitter = try arguments.count("jitterUs")
         guard max(latency, jitter) <= TopologyLimits.latencyMax / 1_000 else {
-            throw FaultError("a delay of more than a minute is too much")
+            throw FaultError("the delay must be at most one minute")
         }
         let effect = LinkSettings(
             latency: latency * 1_000,
@@ -34,8 +34,8 @@ struct SlowFault: LinkFault {
         )
         guard effect != LinkSettings() else {
             throw FaultError(
-                "nothing would be slower",
-                hint: "Give --latency, --jitter, --loss or --bandwidth."
+                "a slow fault requires at least one nonzero setting",
+                hint: "Specify --latency, --jitter, --loss or --bandwidth."
             )
         }
         self.links = try arguments.links(effect)

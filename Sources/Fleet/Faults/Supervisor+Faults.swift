@@ -28,15 +28,18 @@ extension Supervisor {
         _ = try FaultRegistry.fault(arguments)
         let milliseconds = try arguments.count("forMs")
         guard milliseconds <= Self.durationMax else {
-            throw FaultError("a fault cannot heal itself after more than a year")
+            throw FaultError("the duration of a fault must be at most one year")
         }
         guard self.phase == .ready || isOfStart else {
-            throw FaultError("the cluster is still starting", hint: "Wait: atoll status")
+            throw FaultError(
+                "the cluster is still starting",
+                hint: "Try again when it is ready: atoll status"
+            )
         }
         await self.faultTurn.enter()
         defer { self.faultTurn.leave() }
         guard !self.isStopping else { throw FaultError("the cluster is stopping") }
-        guard isWanted() else { throw FaultError("nobody waits for it any more") }
+        guard isWanted() else { throw FaultError("the request was cancelled") }
         // Nodes may have come or gone while it waited for its turn.
         let fault = try FaultRegistry.fault(self.arguments(json))
         self.faultCount += 1
@@ -56,7 +59,7 @@ extension Supervisor {
             let result = await self.undo(id, fault, error)
             await self.remark(
                 "note",
-                "\(active.name) did not take effect and was undone: \(fault.title)"
+                "\(active.name) did not take effect and was rolled back: \(fault.title)"
             )
             active.end = .withoutEffect
             self.film(active)
@@ -90,11 +93,11 @@ extension Supervisor {
         var result = error
         do throws(FaultError) {
             _ = try await fault.heal(id, in: self)
-            if result.hint.isEmpty, fault.lasts { result.hint = "Nothing of it is left." }
+            if result.hint.isEmpty, fault.lasts { result.hint = "The fault was rolled back." }
         } catch {
             self.plan.remove(fault: id)
             await self.apply(toNodes: Set(self.nodes.indices))
-            result.hint = "Undoing it failed too: \(error.message)"
+            result.hint = "The rollback also failed: \(error.message)"
         }
         return result
     }
@@ -203,7 +206,7 @@ extension Supervisor {
             active.end = .removed
             self.faults.removeAll { $0 === active }
             self.film(active)
-            self.note("\(active.name) is over: what it broke has left", .heal, of: active)
+            self.note("\(active.name) ended: its target has left the cluster", .heal, of: active)
         }
     }
 
@@ -215,15 +218,15 @@ extension Supervisor {
         let ended = self.ended(tried)
         guard !ended.isEmpty else { return [] }
         tried.formUnion(ended.map(\.index))
-        let texts = ended.map { "\($0.name), which had ended: \($0.lastExit ?? "?")" }
+        let texts = ended.map { "\($0.name), which had exited: \($0.lastExit ?? "?")" }
         do throws(FaultError) {
             try await self.startAgain(ended.map(\.index))
-            for text in texts { self.note("started again \(text)", .node) }
+            for text in texts { self.note("restarted \(text)", .node) }
             return texts
         } catch {
             // What does not run is left, and told as such.
             if !self.isStopping {
-                self.note(self.style.red("cannot start what had ended: ") + error.message)
+                self.note(self.style.red("cannot restart the nodes that exited: ") + error.message)
             }
             return []
         }
@@ -249,7 +252,9 @@ extension Supervisor {
     private var newsSinceHeal: [String]? {
         guard !self.isStopping else { return ["the cluster is stopping"] }
         // Injected since the heal gave up its turn: then nothing is as the topology says.
-        return self.plan.inForce.map { ["\($0), in force since; heal all again: atoll heal --all"] }
+        return self.plan.inForce.map {
+            ["\($0), injected during the heal; run again: atoll heal --all"]
+        }
     }
 
     private func measureLeftovers() async -> [String] {
@@ -260,11 +265,13 @@ extension Supervisor {
                 continue
             }
             guard node.pid != nil else {
-                left.append("\(node.name) does not run: \(self.ending(of: node)); \(node.wayBack)")
+                left.append(
+                    "\(node.name) is not running: \(self.ending(of: node)); \(node.wayBack)"
+                )
                 continue
             }
             if let pid = node.localPid, ProcessTable.isStopped(pid) {
-                left.append("\(node.name) is stopped; continue it: kill -CONT \(pid)")
+                left.append("\(node.name) is stopped; to resume it: kill -CONT \(pid)")
             }
         }
         for (node, report) in zip(self.nodes, await self.askAll("/_atoll/status")) {
@@ -281,24 +288,24 @@ extension Supervisor {
         where self.charter.nodes[node].stays || clocks[index] != nil && paused[index] != nil {
             let name = self.nodes[node].name
             guard let clock = clocks[index], let halted = paused[index] else {
-                left.append("\(name) did not say how it stands")
+                left.append("\(name) did not report its state")
                 continue
             }
             if clock.settings != self.plan.baseClock(of: node) {
-                left.append("\(name) has a wrong clock")
+                left.append("\(name) still has clock skew")
             }
-            if !halted.isEmpty { left.append("\(name) does not replicate everywhere") }
+            if !halted.isEmpty { left.append("\(name) still has replication paused") }
         }
         guard await self.gateway.serves(withinMilliseconds: 3_000) else {
             let how = self.gateway.lastEnd.map { ": \($0.how)" } ?? ""
             return left + [
-                "the gateway does not serve\(how); its log: \(self.directory.gatewayLog)"
+                "the gateway is unavailable\(how); log: \(self.directory.gatewayLog)"
             ]
         }
         for region in self.topology.presentRanks {
             let endpoint = await self.askEndpoint(region).result
             if case .success(let answer) = endpoint, answer.status == 200 { continue }
-            left.append("the endpoint of \(self.topology.regions[region].name) does not answer")
+            left.append("the endpoint of \(self.topology.regions[region].name) does not respond")
         }
         var links: [DirectedLink] = []
         for source in alive {
@@ -310,7 +317,7 @@ extension Supervisor {
         for measurement in await self.verify(sample)
         where !measurement.isAsExpected {
             left.append(
-                "\(measurement.what): \(measurement.after), not \(measurement.expected)"
+                "\(measurement.what): \(measurement.after), expected \(measurement.expected)"
                     + Self.busyNote
             )
         }

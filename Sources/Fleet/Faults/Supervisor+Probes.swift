@@ -47,12 +47,12 @@ extension Supervisor {
                 return Measurement(
                     "\(source) → \(self.nodes[link.target].name)",
                     before: before?[index]?.text ?? "not measured",
-                    after: probe?.text ?? "\(source) does not answer",
+                    after: probe?.text ?? "\(source) does not respond",
                     expected: expectation.text
                         + (probe?.distance == nil || probe?.roundTrips == []
-                            ? "" : ", beside the real distance"),
+                            ? "" : ", plus real network latency"),
                     isAsExpected: probe.map(expectation.accepts) ?? false,
-                    unproved: isTold ? nil : "no difference can be measured"
+                    unproved: isTold ? nil : "no measurable difference"
                 )
             }
             if isLast || measurements.allSatisfy(\.isAsExpected) { return measurements }

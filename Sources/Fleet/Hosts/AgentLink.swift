@@ -56,10 +56,14 @@ import Primitives
 
     /// The supervisor that it obeys instead.
     var rival: String? {
-        guard let trouble = self.trouble, trouble.hasPrefix(AgentReport.otherSupervisor) else {
-            return nil
-        }
-        return String(trouble.dropFirst(AgentReport.otherSupervisor.count))
+        guard case .refusing(let reason) = self.contact else { return nil }
+        return Self.rival(in: reason)
+    }
+
+    /// The supervisor named in an agent's rejection, whose prefix is part of the wire protocol.
+    private static func rival(in reason: String) -> String? {
+        guard reason.hasPrefix(AgentReport.otherSupervisor) else { return nil }
+        return String(reason.dropFirst(AgentReport.otherSupervisor.count))
     }
 
     /// Why it cannot be given orders, to follow "its agent"; nil when it can.
@@ -68,9 +72,11 @@ import Primitives
     private static func trouble(of contact: Contact) -> String? {
         switch contact {
         case .heard: nil
-        case .unasked: "has not answered yet"
-        case .gone: "does not run"
-        case .silent(let reason), .refusing(let reason): reason
+        case .unasked: "has not responded yet"
+        case .gone: "is not running"
+        case .silent(let reason): reason
+        case .refusing(let reason):
+            Self.rival(in: reason).map { "is attached to another supervisor: \($0)" } ?? reason
         }
     }
 
@@ -110,11 +116,11 @@ import Primitives
     /// Of a question that has brought no report.
     private static func contact(by result: HTTPResult, _ error: String?) -> Contact {
         switch result {
-        case .success: .refusing(error ?? "gives no report")
+        case .success: .refusing(error ?? "returned no status report")
         case .failure(.refused): .gone
-        case .failure(.otherKey): .refusing("has another key")
-        case .failure(.timedOut): .silent("does not answer")
-        case .failure(let failure): .silent("is out of reach: \(failure.description)")
+        case .failure(.otherKey): .refusing("uses a different key")
+        case .failure(.timedOut): .silent("does not respond")
+        case .failure(let failure): .silent("is unreachable: \(failure.description)")
         }
     }
 

@@ -89,7 +89,8 @@ public struct AgentReport: Equatable, Sendable {
     }
 
     /// What is said of an agent whose shape is another.
-    public static let otherShape = "has a topology with another name, other nodes or other copies"
+    public static let otherShape =
+        "has a topology with a different name, nodes or replication factor"
     /// What is said before the name of the one that it obeys.
     public static let otherSupervisor = "obeys another supervisor: "
 }

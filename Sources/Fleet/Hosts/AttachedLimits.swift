@@ -12,25 +12,25 @@ public enum AttachedLimits {
         guard command.has("--attach") == topology.hasHosts else {
             throw topology.hasHosts
                 ? ClusterError(
-                    "\(topology.path) names hosts, on which agents keep its nodes",
-                    hint: "Join them: \(start.line(adding: [("--attach", "")])); or leave out "
-                        + "'hosts', to run all here."
+                    "\(topology.path) lists hosts, so agents run its nodes",
+                    hint: "Attach to them: \(start.line(adding: [("--attach", "")])); or remove "
+                        + "'hosts' to run all nodes on this machine."
                 )
                 : ClusterError(
-                    "\(topology.path) names no hosts to attach to",
-                    hint: "Write 'hosts:' into it; topologies/three-hosts.yaml shows how."
+                    "\(topology.path) lists no hosts to attach to",
+                    hint: "Add 'hosts:' to it; see topologies/three-hosts.yaml for an example."
                 )
         }
         guard topology.hasHosts else { return }
         let ways: KeyValuePairs = [
-            "--replication": "Write 'replication' into the topology that all hosts have.",
-            "--time": "Write 'time' into the topology that all hosts have.",
-            "--traces": "Nodes send spans only to a collector on the machine of a whole cluster.",
-            "--snapshot": "Put copies of the agents' folders back, while all are stopped.",
-            "--fresh-region": "All regions can begin anew together: --fresh",
+            "--replication": "Set 'replication' in the topology file on every host.",
+            "--time": "Set 'time' in the topology file on every host.",
+            "--traces": "Tracing requires a cluster that runs on one machine.",
+            "--snapshot": "Stop all agents and restore copies of their data directories.",
+            "--fresh-region": "You can only erase all regions together: --fresh",
         ]
         guard let (option, way) = ways.first(where: { command.has($0.key) }) else { return }
-        throw ClusterError("\(option) does not reach nodes that run on other hosts", hint: way)
+        throw ClusterError("\(option) is not supported when nodes run on other hosts", hint: way)
     }
 
     /// Of an order to the control API; nil for one that can be carried out.
@@ -39,14 +39,16 @@ public enum AttachedLimits {
         switch path {
         case "/v1/plan", "/v1/change":
             way =
-                "Give all agents the new topology and restart them one by one; its nodes must "
-                + "stay the same."
-        case "/v1/upgrade": way = "Restart the agents one by one with the other binary."
+                "Copy the new topology to all agents and restart them one by one; the list of "
+                + "nodes must stay the same."
+        case "/v1/upgrade": way = "Restart the agents one by one with the new binary."
         case "/v1/snapshot/save", "/v1/snapshot/load":
-            way = "Stop all agents and copy their folders; for empty tables attach with --fresh."
+            way =
+                "Stop all agents and copy their data directories; to erase all data, attach "
+                + "with --fresh."
         default: return nil
         }
-        return .error(409, "\(self.elsewhere), where that is not up to this supervisor", hint: way)
+        return .error(409, "this command is not supported because \(self.elsewhere)", hint: way)
     }
 
     /// Why one of the operations on backups, exports and imports cannot be; nil for those that can.
@@ -60,7 +62,7 @@ public enum AttachedLimits {
 
     /// Of a trigger that runs a command or writes a file.
     public static let function = ClusterError(
-        "\(elsewhere), and could neither run a command of this machine nor write its files",
+        "\(elsewhere), so they cannot run commands or write files on this machine",
         hint: "Read the table's stream with an SDK instead."
     )
 }

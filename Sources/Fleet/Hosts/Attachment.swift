@@ -44,8 +44,8 @@ import Topology
         let others = self.fleet.nodes.filter { $0.agent?.report.map { $0.file != file } ?? false }
         guard !others.isEmpty else { return }
         self.fleet.say(
-            warning + "the topology of \(NameList.text(others.map(\.name), max: 4)) is not the "
-                + "same text as this one; nodes go by their own, but for links and clocks"
+            warning + "the topology file of \(NameList.text(others.map(\.name), max: 4)) differs "
+                + "from this one; nodes use their own file, except for link and clock settings"
         )
     }
 
@@ -60,8 +60,8 @@ import Topology
         }
         guard troubles.isEmpty else {
             throw ClusterError(
-                "not all data are deleted: " + NameList.text(troubles, max: 3),
-                hint: "Once all agents answer, do it again: \(self.fleet.options.start.line())"
+                "some data was not deleted: " + NameList.text(troubles, max: 3),
+                hint: "When all agents respond, run again: \(self.fleet.options.start.line())"
             )
         }
         // Who is not told now is by the next order.
@@ -81,12 +81,14 @@ import Topology
                 let reasons = refusing.map { self.hosts.sentence($0.node, $0.trouble ?? "") }
                 throw ClusterError(
                     Self.lines(reasons),
-                    hint: "A cluster has one key, one topology and one \"atoll up --attach\"."
+                    hint: "All hosts must use the same key and topology, and only one \"atoll up "
+                        + "--attach\" can run."
                 )
             }
             guard waited < .milliseconds(self.fleet.options.readyMilliseconds) else {
                 throw ClusterError(
-                    "not attached after \(Figures.seconds(waited)):\n  " + Self.lines(self.missing),
+                    "could not attach within \(Figures.seconds(waited)):\n  "
+                        + Self.lines(self.missing),
                     hint: "Each node needs an agent on its host: atoll agent --help"
                 )
             }
@@ -106,9 +108,9 @@ import Topology
         let late = self.fleet.nodes.filter { $0.agent?.contact == .heard && $0.condition != .ready }
         return unheard
             + late.map { node in
-                "\(node.name) does not serve: "
+                "\(node.name) is not ready: "
                     + (node.stall ?? node.lastExit
-                        ?? "it was started, and has not said that it is ready")
+                        ?? "it is still starting")
             }
     }
 

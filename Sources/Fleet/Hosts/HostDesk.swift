@@ -35,7 +35,7 @@ import Views
         var host = [UInt8](repeating: 0, count: 256)
         gethostname(&host, host.count - 1)
         self.name =
-            "process \(getpid()) of \(String(decoding: host.prefix { $0 != 0 }, as: UTF8.self)), "
+            "process \(getpid()) on \(String(decoding: host.prefix { $0 != 0 }, as: UTF8.self)), "
             + "since \(TimeText.moment(TimeText.now))"
         self.shape = AgentReport.shape(of: fleet.file)
         self.hosts = fleet.file.hostNames
@@ -81,20 +81,20 @@ import Views
         if let trouble = link.trouble, let rival = link.rival, self.isOutnumbered(by: rival) {
             // Its faults are undone, and its gateway leads to a cluster that it knows nothing of.
             return self.fleet.fail(
-                ClusterError(self.sentence(link.node, trouble), hint: "This one ends.")
+                ClusterError(self.sentence(link.node, trouble), hint: "This supervisor is exiting.")
             )
         }
         let (style, agent) = (self.fleet.style, "the agent of \(node.name) on \(link.host)")
         if let trouble = link.trouble, former == .heard {
             self.fleet.note(style.red("\(agent) \(trouble)"), .node)
         } else if link.contact == .heard, former != .heard {
-            self.fleet.note("\(agent) answers again", .node)
+            self.fleet.note("\(agent) is reachable again", .node)
         }
         guard link.contact == .heard, node.farProcess?.id != before else { return }
         if node.pid == nil, link.wish != .dead {
             let fate = node.isDamaged ? "\n  it stays down; \(node.wayBack)" : ""
             self.fleet.note(
-                style.red("\(node.name) does not run: ") + (node.lastExit ?? "?") + fate,
+                style.red("\(node.name) is not running: ") + (node.lastExit ?? "?") + fate,
                 .node
             )
         } else if node.pid != nil, !wasAwaited {
@@ -177,7 +177,7 @@ import Views
         for node in nodes {
             let trouble = await self.tell([node], .erase)
             if trouble.isEmpty { self.fleet.nodes[node].erased() }
-            troubles += trouble.map { $0 + "; whether its data are deleted is not known" }
+            troubles += trouble.map { $0 + "; its data may or may not have been deleted" }
         }
         // Only a fault in force keeps a node down.
         for node in nodes where !troubles.isEmpty && self.fleet.plan.process(of: node) == nil {

@@ -19,7 +19,7 @@ public struct HostView {
         guard !self.hosts.isEmpty else { return "" }
         var table = ReportTable(
             indent: indent,
-            headings: ["host", "agents", "round trip", "its clock against this machine's"]
+            headings: ["host", "agents", "round trip", "clock offset from this machine"]
         )
         var troubles = ""
         for host in self.hosts {
@@ -38,9 +38,9 @@ public struct HostView {
         }
         for cut in self.cuts {
             let names = ["from", "to", "source", "target"].map { cut[$0]?.string ?? "?" }
-            troubles += self.style.red("\(names[0]) does not reach \(names[1])")
+            troubles += self.style.red("\(names[0]) cannot reach \(names[1])")
             troubles +=
-                ": \(names[2]) has no stream to \(names[3]), port \(cut["port"]?.int ?? 0)\n"
+                ": \(names[2]) has no connection to \(names[3]), port \(cut["port"]?.int ?? 0)\n"
         }
         return table.rendered(self.style) + troubles
     }
@@ -48,7 +48,7 @@ public struct HostView {
     private func line(_ agent: JSONValue) -> String {
         let heard = agent["heardAgoMs"]?.uint64.map { "\(Figures.duration($0 * 1_000_000)) ago" }
         return self.style.yellow("the agent of \(agent["node"]?.string ?? "?") ")
-            + "\(agent["trouble"]?.string ?? "?"); last heard: \(heard ?? "never")\n"
+            + "\(agent["trouble"]?.string ?? "?"); last contact: \(heard ?? "never")\n"
     }
 
     /// Stands out where the clocks differ for certain.

@@ -29,11 +29,13 @@ import HTTP
     /// `POST /v1/partitions/split` and `…/merge`: answers once it has begun, and with 202 while the
     /// middle of a large partition is still looked for.
     func reshape(_ wish: JSONValue, isMerge: Bool) async -> ControlAnswer {
-        guard let table = wish["table"]?.string else { return .error(400, "no table is named") }
+        guard let table = wish["table"]?.string else {
+            return .error(400, "a table name is required")
+        }
         guard ["partition", "key", "at"].count(where: { wish[$0] != nil }) == 1 else {
             let ways = isMerge ? "--partition and --key" : "--partition, --key and --at"
-            let hint = "atoll partitions \(table) lists them."
-            return .error(400, "name the partition by one of \(ways)", hint: hint)
+            let hint = "List the partitions: atoll partitions \(table)"
+            return .error(400, "specify the partition with exactly one of \(ways)", hint: hint)
         }
         let region = wish["region"]?.string
         if let region, let error = self.fleet.unknown([region]) { return error }
@@ -46,7 +48,11 @@ import HTTP
             guard let census = regions.first(where: { $0.latest == nil || !$0.tables.isEmpty })
             else { return Self.missing(table, region) }
             guard census.latest != nil else {
-                return .error(503, "no node of \(census.region) answers", hint: "See atoll status.")
+                return .error(
+                    503,
+                    "no node in \(census.region) responds",
+                    hint: "See atoll status."
+                )
             }
             let isLate = self.fleet.loop.now >= end
             switch ReshapeOrder(wish, isMerge: isMerge, census) {
@@ -97,12 +103,12 @@ import HTTP
             }
             if answer?.status == 409, let reason = answer?.json?["error"]?.string {
                 let hint = "See atoll partitions \(table) --region \(census.region)"
-                return .error(409, "not \(at == nil ? "merged" : "split"): \(reason)", hint: hint)
+                return .error(409, "cannot \(at == nil ? "merge" : "split"): \(reason)", hint: hint)
             }
         }
         return .error(
             503,
-            "the catalog of \(census.region) has not taken it; it may still begin",
+            "the catalog of \(census.region) did not confirm the request; it may still take effect",
             hint: "See atoll status, and atoll partitions \(table)"
         )
     }
@@ -136,6 +142,6 @@ import HTTP
 
     private static func missing(_ table: String, _ region: String?) -> ControlAnswer {
         let text = "there is no table \(table)" + (region.map { " in \($0)" } ?? "")
-        return .error(404, text, hint: "atoll status lists them.")
+        return .error(404, text, hint: "List the tables: atoll status")
     }
 }

@@ -17,9 +17,9 @@ public struct PartitionView {
     public var text: String {
         let tables = self.json.list("tables")
         let silent = self.json.texts("silent").map {
-            self.style.yellow("no node of \($0) answers") + ": its partitions are missing\n"
+            self.style.yellow("no node in \($0) responds") + ": its partitions are not shown\n"
         }.joined()
-        guard !tables.isEmpty else { return "no table is known\n" + silent }
+        guard !tables.isEmpty else { return "no tables found\n" + silent }
         return tables.map(self.text).joined(separator: "\n") + "\n" + self.limits + silent
     }
 
@@ -37,11 +37,11 @@ public struct PartitionView {
         let head =
             self.style.bold(Self.name(table)) + " in \(table["region"]?.string ?? "?"): "
             + Figures.count(partitions.count, "partition")
-            + (born == partitions.count ? "" : ", born with \(born)")
+            + (born == partitions.count ? "" : ", initially \(born)")
         let lines =
             Self.obstacles(partitions).map(self.style.yellow) + Self.hottest(partitions)
             + table.list("underWay").map {
-                self.style.yellow("under way") + ": " + Self.progress($0)
+                self.style.yellow("in progress") + ": " + Self.progress($0)
             }
             + Self.retired(table.list("retired")) + Self.history(table.list("history"))
         return head + "\n" + grid.rendered(self.style) + lines.map { "  \($0)\n" }.joined()
@@ -80,7 +80,7 @@ public struct PartitionView {
     private static func obstacles(_ partitions: [JSONValue]) -> [String] {
         partitions.compactMap { partition in
             partition["obstacle"]?.string.map {
-                "partition \(partition["place"]?.numberText ?? "?") is not split: \($0)"
+                "partition \(partition["place"]?.numberText ?? "?") cannot be split: \($0)"
             }
         }
     }
@@ -100,7 +100,7 @@ public struct PartitionView {
                 guard least > 0 else { continue }
                 let name = KeyText.line(key["key"]?.string ?? "", max: 60)
                 lines.append(
-                    (least, "hot key: \(name) takes \(rate) units/s, in partition \(place)")
+                    (least, "hot key: \(name) consumes \(rate) units/s, in partition \(place)")
                 )
             }
         }
@@ -111,14 +111,14 @@ public struct PartitionView {
     public static func story(_ succession: JSONValue) -> String {
         let cause =
             switch succession["cause"]?.string {
-            case "size": "for its size"
-            case "heat": "for its heat"
-            case "cold": "both cold"
-            default: "by hand"
+            case "size": "due to size"
+            case "heat": "due to load"
+            case "cold": "due to low load"
+            default: "requested manually"
             }
         return "\(succession["kind"]?.string ?? "?") of \(Self.range(succession)) at "
             + "\(Self.place("at", of: succession)), \(cause)"
-            + (succession["phase"] == "abandoned" ? ": given up" : "")
+            + (succession["phase"] == "abandoned" ? ": aborted" : "")
     }
 
     public static func progress(_ succession: JSONValue) -> String {
@@ -126,7 +126,7 @@ public struct PartitionView {
         let sizes = [copied, all].map { $0.map(Figures.bytes) ?? "?" }
         let isFilling = succession["phase"] != "closing"
         return Self.story(succession) + ": "
-            + (isFilling ? "\(sizes[0]) of \(sizes[1]) copied" : "handing over")
+            + (isFilling ? "\(sizes[0]) of \(sizes[1]) copied" : "switching over")
     }
 
     /// Those that wait for nothing are only counted: there may be hundreds.
@@ -134,10 +134,20 @@ public struct PartitionView {
         let waiting = partitions.filter { !$0.texts("waitsFor").isEmpty }
         let kept = Figures.count(partitions.count - waiting.count, "partition")
         return waiting.map {
-            "retired: \(Self.range($0)), waits for " + $0.texts("waitsFor").joined(separator: ", ")
+            "retired: \(Self.range($0)), waiting for "
+                + $0.texts("waitsFor").map(Self.awaited).joined(separator: ", ")
         }
             + (waiting.count == partitions.count
-                ? [] : ["retired: \(kept), kept a while for late requests and transactions"])
+                ? [] : ["retired: \(kept), kept temporarily for delayed requests and transactions"])
+    }
+
+    /// A value of `waitsFor`, which is stable JSON, in words for people.
+    private static func awaited(_ value: String) -> String {
+        switch value {
+        case "the end of its shards": "its stream shards to expire"
+        case "the end of its conflicts": "its conflict records to expire"
+        default: value
+        }
     }
 
     private static func history(_ successions: [JSONValue]) -> [String] {
@@ -153,9 +163,10 @@ public struct PartitionView {
         let limit = { (name: String) in self.json["limits"]?[name]?.uint64 ?? 0 }
         let period = self.json["periodNs"]?.uint64.map { " in the last " + Figures.duration($0) }
         return self.style.dim(
-            "capacity units a second\(period ?? ""); split above \(Figures.bytes(limit("bytes"))), "
-                + "or after \(Figures.duration(limit("splitAfterNs"))) of \(limit("readUnits")) "
-                + "reads/s or \(limit("writeUnits")) writes/s"
+            "capacity units per second\(period ?? ""); a partition splits above "
+                + "\(Figures.bytes(limit("bytes"))), or after "
+                + "\(Figures.duration(limit("splitAfterNs"))) of \(limit("readUnits")) reads/s "
+                + "or \(limit("writeUnits")) writes/s"
         ) + "\n"
     }
 }

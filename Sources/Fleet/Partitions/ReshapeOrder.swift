@@ -16,9 +16,11 @@ public enum ReshapeOrder: Equatable, Sendable {
     public init(_ wish: JSONValue, isMerge: Bool, _ census: PartitionCensus) {
         let index = wish["index"] ?? .null
         let name = wish["table"]?.string ?? ""
-        let list = "atoll partitions \(name) --region \(census.region) lists them."
+        let list = "List the partitions: atoll partitions \(name) --region \(census.region)"
         guard let table = census.tables.first(where: { $0["index"] == index }) else {
-            let text = "\(name) has no global index \(index.string ?? "") in \(census.region)"
+            let text =
+                "\(name) has no global secondary index \(index.string ?? "") in "
+                + "\(census.region)"
             self = .refuse(status: 404, text, hint: list)
             return
         }
@@ -27,7 +29,7 @@ public enum ReshapeOrder: Equatable, Sendable {
             guard let partition = partitions.first(where: { $0["id"] == id }) else {
                 self = .refuse(
                     status: 409,
-                    "the partition was split or merged meanwhile",
+                    "the partition has already been split or merged",
                     hint: list
                 )
                 return
@@ -38,17 +40,22 @@ public enum ReshapeOrder: Equatable, Sendable {
         let place = table["place"]?.string
         if let key = (wish["at"] ?? wish["key"])?.string, place == nil {
             let form = table["keyForm"]?.string ?? ""
-            self = .refuse(status: 400, "\(key) is no key there", hint: "Write values of \(form).")
+            self = .refuse(
+                status: 400,
+                "\(key) does not match the key schema",
+                hint: "Specify values for \(form)."
+            )
             return
         }
         let position =
             place.map { place in partitions.count { KeySpan(json: $0).from <= place } }
             ?? wish["partition"]?.int ?? 0
         guard position >= 1, position <= partitions.count - (isMerge ? 1 : 0) else {
-            let has = "\(name) has \(Figures.count(partitions.count, "partition")) there"
+            let has = "\(name) has \(Figures.count(partitions.count, "partition")) in this region"
             let text =
                 position == partitions.count
-                ? "partition \(position) is the last: there is none to merge it with"
+                ? "partition \(position) is the last one: there is no next partition to merge it "
+                    + "with"
                 : "there is no partition \(position): \(has)"
             self = .refuse(status: 404, text, hint: list)
             return
@@ -79,8 +86,8 @@ public enum ReshapeOrder: Equatable, Sendable {
         let span = KeySpan(json: partition)
         let (first, last) = (KeySpan.token(of: span.from), KeySpan.token(of: span.to))
         guard last - first >= 2 else {
-            let text = "the partition has no middle: \(obstacle)"
-            self = .refuse(status: 409, text, hint: "Name a key: --at KEY")
+            let text = "cannot find a split point: \(obstacle)"
+            self = .refuse(status: 409, text, hint: "Specify a key: --at KEY")
             return
         }
         self = .propose(parents: [id], at: KeySpan.place(of: last - (last - first) / 2))

@@ -162,7 +162,7 @@ public struct StrongTable: Sendable {
     public static func text(_ tables: [JSONValue], _ style: TextStyle) -> String {
         guard !tables.isEmpty else { return "" }
         var table = ReportTable(
-            headings: ["strong table", "region", "role", "state", "logs led", "entries behind"]
+            headings: ["MRSC table", "region", "role", "state", "log leaders", "entries behind"]
         )
         for entry in tables {
             for region in entry.list("regions") {

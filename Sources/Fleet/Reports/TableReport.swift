@@ -92,7 +92,7 @@ public struct TableReport: Sendable {
         if self.isKeyless { return .bad(self.status) }
         if !self.awaited.isEmpty {
             return .plain(
-                "\(self.status), waits for \(self.awaited.sorted().joined(separator: ", "))"
+                "\(self.status), waiting for \(self.awaited.sorted().joined(separator: ", "))"
             )
         }
         guard self.status == "ACTIVE", self.led < self.partitions.count else {

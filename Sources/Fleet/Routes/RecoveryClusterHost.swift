@@ -30,7 +30,9 @@ import Routing
 
     func answer(_ call: ServiceCall) async -> ServiceReply {
         do throws(ServiceFailure) {
-            guard let json = call.json else { throw .invalid("The body is no JSON object.") }
+            guard let json = call.json else {
+                throw .invalid("The request body is not a JSON object.")
+            }
             return ServiceReply(try await self.perform(call.operation, Input(json: json)), .json10)
         } catch {
             return ServiceReply(error, .json10)
@@ -99,7 +101,7 @@ import Routing
                 throw ServiceFailure("ConflictException", message, status: 409)
             case .gatewaySilent:
                 let code = "EndpointTemporarilyUnavailableException"
-                throw ServiceFailure(code, "The gateway does not answer.", status: 503)
+                throw ServiceFailure(code, "The gateway does not respond.", status: 503)
             }
         }
     }

@@ -16,7 +16,7 @@ import Topology
     private static let file = "routing-controls"
     nonisolated static let absence = (
         message: "this cluster has no global endpoint",
-        hint: "Start it with one: atoll down; atoll up --global-endpoint failover"
+        hint: "Restart it with one: atoll down; atoll up --global-endpoint failover"
     )
 
     private unowned let fleet: Supervisor
@@ -170,14 +170,16 @@ import Topology
         case .control(.noneWouldBeOn):
             .error(
                 409,
-                "at least one region must stay on that is neither joining nor leaving",
+                "at least one region must stay on, not counting regions that are joining or "
+                    + "leaving",
                 hint: "Switch another one on first: atoll route on REGION; or add --force."
             )
         case .gatewaySilent:
             .error(
                 503,
-                "the gateway does not answer",
-                hint: "Switches are kept, and hold once it does. See: atoll status"
+                "the gateway does not respond",
+                hint: "Routing controls are saved and apply when the gateway is back. See: atoll "
+                    + "status"
             )
         }
     }

@@ -24,18 +24,19 @@ public struct RouteView {
             self.style.dim("\(self.age(event["at"])) ago: ") + Self.sentence(event) + "\n"
         }
         let read = self.json["table"]?.string.map {
-            "a check is a strongly consistent Scan of \($0), and counts in its metrics and bill\n"
+            "each health check is a strongly consistent Scan of \($0) and counts toward its "
+                + "metrics and cost\n"
         }
         return self.doors + (read ?? "")
-            + "checks every \(time("intervalMs")), \(self.json.count("threshold")) in a row "
-            + "decide; answers are kept for \(time("ttlMs"))\n\n" + self.table
+            + "health checks every \(time("intervalMs")), failure threshold "
+            + "\(self.json.count("threshold")); DNS TTL \(time("ttlMs"))\n\n" + self.table
             + (events.isEmpty ? "" : "\n" + events.joined())
     }
 
     /// How it is reached.
     var doors: String {
-        "global endpoint \(self.url), by \(self.json["policy"]?.string ?? "?")\n"
-            + "  dig @127.0.0.1 -p \(self.json.count("dnsPort")) \(RouteName.global.text)\n"
+        "global endpoint \(self.url), \(self.json["policy"]?.string ?? "?") routing\n  dig "
+            + "@127.0.0.1 -p \(self.json.count("dnsPort")) \(RouteName.global.text)\n"
     }
 
     /// The line of `atoll status`; none without a global endpoint.
@@ -52,7 +53,7 @@ public struct RouteView {
             return names.isEmpty
                 ? "" : "; " + self.style.yellow("\(word): \(NameList.text(names, max: 4))")
         }
-        return "global endpoint \(self.url) leads to \(target)\(troubles.joined())\n"
+        return "global endpoint \(self.url) routes to \(target)\(troubles.joined())\n"
     }
 
     private static func troubles(of region: JSONValue) -> [String] {
@@ -65,8 +66,8 @@ public struct RouteView {
     private var table: String {
         var table = ReportTable(
             headings: [
-                "region", "address", "health", "for", "control", "its clients are told",
-                "the proxy holds",
+                "region", "address", "health", "for", "control", "DNS answer",
+                "cached by proxy",
             ],
             conceding: [.drop("address"), .drop("for")]
         )
@@ -107,14 +108,14 @@ public struct RouteView {
         let region = event["region"]?.string ?? "?"
         let clients = "clients" + (event["from"]?.string.map { " in \($0)" } ?? "")
         return switch kind {
-        case .checkFailed: "a check of \(region) fails"
-        case .checkPassed: "a check of \(region) passes"
-        case .healthy, .unhealthy: "\(region) is called \(kind.rawValue)"
+        case .checkFailed: "health check of \(region) failed"
+        case .checkPassed: "health check of \(region) passed"
+        case .healthy, .unhealthy: "\(region) is marked \(kind.rawValue)"
         case .switchedOff: "\(region) is switched off"
         case .switchedOn: "\(region) is switched on"
-        case .recordEmptied: "the record of \(region) is empty"
-        case .recordRestored: "the record of \(region) is back"
-        case .answerChanged: "\(clients) are told \(region.isEmpty ? "nothing" : region)"
+        case .recordEmptied: "the DNS record of \(region) is empty"
+        case .recordRestored: "the DNS record of \(region) is restored"
+        case .answerChanged: "DNS returns \(region.isEmpty ? "no address" : region) to \(clients)"
         case .redirected: "the proxy sends \(clients) to \(region)"
         }
     }

@@ -50,7 +50,7 @@ import Protocols
                 )
             }
             guard let address = self.address(of: action) else {
-                done("no address stands for it; see atoll alarm route --help")
+                done("the action has no route; see atoll alarm route --help")
                 continue
             }
             self.posted += 1
@@ -58,7 +58,11 @@ import Protocols
             let message = alarm.notification(of: change, in: region, topic: action, id: id)
             self.messenger.post(message, to: address) { [unowned self] failure in
                 done(failure)
-                if let failure { self.tell("nobody was told of alarm \(change.name): \(failure)") }
+                if let failure {
+                    self.tell(
+                        "could not deliver the notification for alarm \(change.name): \(failure)"
+                    )
+                }
             }
         }
     }

@@ -28,7 +28,7 @@ import HTTP
         done: @escaping (_ failure: String?) -> Void
     ) {
         guard self.waiting.count < Self.waitingMax else {
-            return done("\(Self.waitingMax) messages wait already")
+            return done("the queue is full (\(Self.waitingMax) notifications)")
         }
         self.waiting.append(Letter(address: address, message: message, done: done))
         self.goOn()

@@ -30,16 +30,19 @@ struct AlarmRoutes: Sendable {
     mutating func set(_ text: String?, for action: String) throws(ClusterError) {
         guard let text else {
             guard self.addresses.removeValue(forKey: action) == nil else { return }
-            throw ClusterError("there is no route for \(action)", hint: "atoll alarms lists them.")
+            throw ClusterError(
+                "there is no route for \(action)",
+                hint: "List the routes: atoll alarms"
+            )
         }
         guard let address = LocalAddress(text) else {
-            let hint = "Write \(LocalAddress.form)."
-            throw ClusterError("\(text) is no address on this machine", hint: hint)
+            let hint = "Use \(LocalAddress.form)."
+            throw ClusterError("\(text) is not an address on this machine", hint: hint)
         }
         guard self.addresses[action] != nil || self.addresses.count < Self.countMax else {
             throw ClusterError(
-                "there are \(Self.countMax) routes already",
-                hint: "One route for '*' stands for all others."
+                "the limit of \(Self.countMax) routes is reached",
+                hint: "A route for '*' matches every action that has no route of its own."
             )
         }
         self.addresses[action] = address

@@ -46,9 +46,9 @@ import Topology
         for (port, purpose) in ports {
             guard let other = reserved.first(where: { $0.port == port }) else { continue }
             throw ClusterError(
-                "\(other.purpose) and \(purpose) would both have port \(port)",
-                hint: "Start it as it was before, and delete that DAX cluster: aws dax "
-                    + "delete-cluster"
+                "\(other.purpose) and \(purpose) would both use port \(port)",
+                hint: "Start the cluster with its previous settings and delete that DAX cluster: "
+                    + "aws dax delete-cluster"
             )
         }
         if let taken = await PortCheck(on: self.context.loop).taken(ports).first {
@@ -76,7 +76,7 @@ import Topology
         for (cluster, place) in service.takeReboots() {
             let name = DaxSettings.nodeName(region: region, cluster: cluster, place: place)
             self.keeper.nodes.first { $0.name == name }?.kill()
-            self.context.note("\(name) is rebooted")
+            self.context.note("\(name) was rebooted")
         }
         self.services[region] = service
         self.follow()
@@ -108,7 +108,7 @@ import Topology
         self.keeper.keep(self.plans, from: .api)
         for name in Set(before).symmetricDifference(names()).sorted() {
             let deed = before.contains(name) ? "deleted" : "created"
-            self.context.note("DAX cluster \(name) is \(deed)")
+            self.context.note("DAX cluster \(name) was \(deed)")
         }
     }
 

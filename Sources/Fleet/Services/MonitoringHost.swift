@@ -30,7 +30,7 @@ import Protocols
             do throws(ServiceFailure) {
                 _ = try self.dashboards.perform("PutDashboard", input, at: context.now)
             } catch {
-                context.note("a dashboard could not be made again: \(error.message)")
+                context.note("could not restore a CloudWatch dashboard: \(error.message)")
             }
         }
     }
@@ -108,7 +108,7 @@ import Protocols
         var watch = CloudWatch(region: region)
         let definitions = self.context.shelf.load("alarms-" + region) ?? []
         for failure in watch.restore(definitions, at: self.context.now) {
-            self.context.note("an alarm of \(region) could not be made again: \(failure)")
+            self.context.note("could not restore an alarm in \(region): \(failure)")
         }
         self.saved[region] = watch.revision
         self.watches[region] = watch

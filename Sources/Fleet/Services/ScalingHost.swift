@@ -79,7 +79,8 @@ import Scaling
         if let table { isSeen = await self.refresh(table) }
         if let table, !isSeen, call.operation == "RegisterScalableTarget" {
             let message =
-                "DynamoDB in \(call.region) does not tell of \(table.name); see: atoll status"
+                "DynamoDB in \(call.region) could not describe table \(table.name); see: atoll "
+                + "status"
             return ServiceReply(
                 ServiceFailure("InternalServiceException", message, status: 500),
                 .json11
@@ -257,7 +258,7 @@ import Scaling
         -> ServiceReply
     {
         func silence(_ region: String) -> ServiceFailure {
-            let message = "DynamoDB in \(region) does not answer; see: atoll status"
+            let message = "DynamoDB in \(region) does not respond; see: atoll status"
             return ServiceFailure("InternalServerError", message, status: 500)
         }
         // A node checks the request against the model, and describes the table as it is so far.

@@ -23,7 +23,7 @@ import HTTP
         guard Files.exists(path) else { return nil }
         if let json = try? JSONValue(parsing: Files.read(path)) { return json }
         try? Files.move(path, to: path + ".spoilt")
-        self.warn("\(path) cannot be read: what it defined has to be made again")
+        self.warn("\(path) cannot be read: create the resources that it defined again")
         return nil
     }
 
@@ -38,7 +38,9 @@ import HTTP
             try Files.write(value.serialized(), to: self.path(name))
             self.hasFailed = false
         } catch {
-            if !self.hasFailed { self.warn("\(error): it will not outlast this start") }
+            if !self.hasFailed {
+                self.warn("\(error): the change will be lost when the cluster stops")
+            }
             self.hasFailed = true
         }
         return !self.hasFailed

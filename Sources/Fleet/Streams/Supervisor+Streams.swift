@@ -20,15 +20,17 @@ extension Supervisor {
     ///
     /// `body` names a `table`, and perhaps a `region`.
     func rollShards(_ body: JSONValue) async -> ControlAnswer {
-        guard let table = body["table"]?.string else { return .error(400, "no table is named") }
+        guard let table = body["table"]?.string else {
+            return .error(400, "a table name is required")
+        }
         let region = body["region"]?.string
         if let region, let error = self.unknown([region]) { return error }
         let census = await self.streams()
         if let silent = census.silent.first(where: { region == nil || $0 == region }) {
             return .error(
                 409,
-                "no node of \(silent) answers",
-                hint: region == nil ? "Name another region: --region" : "See atoll status."
+                "no node in \(silent) responds",
+                hint: region == nil ? "Choose another region with --region." : "See atoll status."
             )
         }
         let open = census.openShards(of: table).filter { region == nil || $0.key == region }
@@ -36,7 +38,7 @@ extension Supervisor {
             return .error(
                 404,
                 "table \(table) has no stream" + (region.map { " in \($0)" } ?? ""),
-                hint: "atoll streams lists all."
+                hint: "List the streams: atoll streams"
             )
         }
         var left: [String: [UInt64: UInt64]] = [:]
@@ -44,7 +46,7 @@ extension Supervisor {
             guard let shards else {
                 return .error(
                     409,
-                    "the stream of \(table) in \(region) does not have all its shards now",
+                    "some shards of the stream of \(table) in \(region) are unavailable",
                     hint: "See atoll streams \(table), and atoll status."
                 )
             }
@@ -72,7 +74,7 @@ extension Supervisor {
                 let regions = left.keys.sorted().joined(separator: ", ")
                 return .error(
                     409,
-                    "\(Figures.count(count, "shard")) of \(table) did not give way in \(regions)",
+                    "\(Figures.count(count, "shard")) of \(table) did not roll over in \(regions)",
                     hint: "See atoll streams \(table), and atoll status."
                 )
             }

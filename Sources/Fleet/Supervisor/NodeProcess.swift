@@ -87,7 +87,7 @@ import Topology
             self.isStopped = false
             self.isDamaged = signal == 0 && status == Int64(ExitCode.damagedData)
             let end = ChildProcess.end(status: status, signal: signal)
-            self.lastExit = self.isDamaged ? "its data are damaged" : end
+            self.lastExit = self.isDamaged ? "its data is corrupt" : end
             let wasExpected = self.condition == .stopping
             self.condition = .dead
             let waiters = self.exitWaiters
@@ -124,15 +124,16 @@ import Topology
         self.isStopped = process?.isFrozen ?? false
         guard process == nil else { return self.isAwaited = false }
         self.isDamaged = report?.isDamaged ?? false
-        self.lastExit = report == nil ? "its agent does not run" : report?.absence
+        self.lastExit = report == nil ? "its agent is not running" : report?.absence
     }
 
     /// How it comes back, for whoever reads that it ended.
     var wayBack: String {
-        if self.agent?.contact == .gone { return "start that on \(self.agent?.host ?? "?")" }
+        if self.agent?.contact == .gone { return "start the agent on \(self.agent?.host ?? "?")" }
         return self.isDamaged
-            ? "begin it anew, and the others refill it: atoll fault restart \(self.name) --wipe"
-            : "start it again: atoll fault restart \(self.name)"
+            ? "wipe it and rebuild it from the other replicas: atoll fault restart \(self.name) "
+                + "--wipe"
+            : "restart it: atoll fault restart \(self.name)"
     }
 
     /// Its disk is gone.

@@ -37,11 +37,12 @@ extension Supervisor {
         guard !self.options.address.isLoopback else { return }
         let isClear = security.tls != .required
         self.say(
-            self.style.yellow("  open at \(self.options.address.text): ")
+            self.style.yellow("  listening on \(self.options.address.text): ")
                 + (security.signatures == .checked
-                    ? "whoever has a key can come in" + (isClear ? ", also without TLS" : "")
-                    : "whoever reaches these ports can read and write everything;\n"
-                        + "  no credentials are checked")
+                    ? "any client with an access key can connect"
+                        + (isClear ? ", even without TLS" : "")
+                    : "any client that can reach these ports can read and write everything;\n  no "
+                        + "credentials are checked")
         )
     }
 
@@ -78,16 +79,15 @@ extension Supervisor {
         if !trips.isEmpty { self.say(self.roundTripText(trips)) }
         if let traces = self.options.traces {
             self.say(
-                "  traces go to \(traces.address): of \(traces.shareText) of the requests, "
-                    + "or as their clients decide"
+                "  sending traces to \(traces.address): sampling \(traces.shareText) of requests, "
+                    + "unless the client sets the sampling flag"
             )
         }
         let delay = self.topology.replication
         if !delay.isNone {
             self.say(
-                "  changes wait \(Quantity.text(nanoseconds: delay.delay)) to "
-                    + "\(Quantity.text(nanoseconds: delay.longest)) before they are sent to other "
-                    + "regions"
+                "  added replication lag: \(Quantity.text(nanoseconds: delay.delay)) to "
+                    + "\(Quantity.text(nanoseconds: delay.longest))"
             )
         }
         let home = self.topology.region(self.topology.defaultRegion).name
@@ -96,7 +96,7 @@ extension Supervisor {
         let region = serving.contains(home) ? home : serving.first ?? home
         self.say(
             """
-              watch  http://127.0.0.1:\(self.ports.control)  (Prometheus: /metrics)
+              dashboard  http://127.0.0.1:\(self.ports.control)  (Prometheus: /metrics)
               try:  export AWS_ENDPOINT_URL_DYNAMODB=\(endpoint)
                     export AWS_ENDPOINT_URL_DYNAMODB_STREAMS=$AWS_ENDPOINT_URL_DYNAMODB
                     export AWS_ENDPOINT_URL_LAMBDA=$AWS_ENDPOINT_URL_DYNAMODB
@@ -151,7 +151,7 @@ extension Supervisor {
         }.first { !$0.1.isEmpty }
         for region in joining {
             self.say(
-                "  \(region) is new here and has no tables yet; give it one:\n        "
+                "  \(region) is new and has no tables yet; to add a replica:\n        "
                     + ReplicaHint.command(
                         to: region,
                         from: donor?.0 ?? regions[0],
@@ -169,7 +169,7 @@ extension Supervisor {
         }
         var table = ReportTable(indent: 2, headings: ["region", "endpoint", "nodes", "zones"])
         table.row([
-            .plain("all, by signature"),
+            .plain("any (from signature)"),
             .plain("\(self.scheme)://127.0.0.1:\(self.ports.gateway)"),
             count(self.members), .plain(""),
         ])
@@ -229,7 +229,7 @@ extension Supervisor {
             // Too many for a start-up; `atoll topology show` lists what is asked.
             let list = wrong.map { "\n  " + self.style.red("✗ ") + self.text($0) }
             return "  round trips measured: \(trips.count - wrong.count) of \(trips.count) pairs "
-                + "as asked" + list.joined()
+                + "as configured" + list.joined()
         }
         let lines = trips.map { trip in
             (trip.isAsAsked ? "" : self.style.red("✗ ")) + self.text(trip)
@@ -239,8 +239,9 @@ extension Supervisor {
 
     private func text(_ trip: RoundTrip) -> String {
         let measured = trip.measured.map(Figures.milliseconds) ?? "no answer"
-        let real = trip.distance.map { ", on top of \(Figures.milliseconds($0)) real" } ?? ""
-        return "\(trip.from) ⇄ \(trip.to) \(measured) "
-            + "(asked \(Figures.milliseconds(trip.asked))\(real))"
+        let real =
+            trip.distance.map { ", plus \(Figures.milliseconds($0)) real network latency" } ?? ""
+        return "\(trip.from) ⇄ \(trip.to) \(measured) (configured "
+            + "\(Figures.milliseconds(trip.asked))\(real))"
     }
 }

@@ -104,25 +104,28 @@ extension Supervisor {
     private func tell(_ event: GatewayKeeper.Event) {
         switch event {
         case .ended(let end):
-            var text = self.style.red("the gateway ended: \(end.how)")
+            var text = self.style.red("the gateway exited: \(end.how)")
             if end.inARow > 1 { text += ", \(end.inARow) times in a row" }
-            let pause = end.pause == 0 ? "at once" : "in \(Figures.duration(end.pause))"
+            let pause = end.pause == 0 ? "now" : "in \(Figures.duration(end.pause))"
             self.note(
-                text + "; it is started again \(pause)" + self.tail(self.directory.gatewayLog)
+                text + "; restarting \(pause)" + self.tail(self.directory.gatewayLog)
             )
         case .cannotStart(let error):
             self.note(self.style.red(error.message) + "\n  " + error.hint, .gateway)
         case .servesAgain(let elapsed, let end):
-            self.note("the gateway serves again after \(Figures.duration(elapsed))", .gateway)
+            self.note("the gateway is back after \(Figures.duration(elapsed))", .gateway)
             FleetLoop.start {
                 await self.remark(
                     "note",
-                    "the gateway ended (\(end.how)) and another serves; what was under way then "
-                        + "stays open"
+                    "the gateway exited (\(end.how)) and was restarted; requests in flight have "
+                        + "unknown outcomes"
                 )
             }
         case .historyEnded(let reason):
-            self.note(self.style.red("the history ends here: ") + "\(reason); requests go on")
+            self.note(
+                self.style.red("history recording stopped: ")
+                    + "\(reason); requests are still served"
+            )
         }
         self.saveState()
     }

@@ -19,7 +19,10 @@ extension Supervisor {
             "type": .string(type), "text": .string(text), "at": .integer(time ?? self.loop.now),
         ]
         if case .failure(let error) = await self.tellGateway("/_atoll/remark", remark) {
-            self.note(self.style.yellow("warning: ") + "the history lacks \"\(text)\": \(error)")
+            self.note(
+                self.style.yellow("warning: ")
+                    + "could not record \"\(text)\" in the history: \(error)"
+            )
         }
     }
 
@@ -70,7 +73,7 @@ extension Supervisor {
 
     /// Why replicas need not hold the same by now; nil when all changes have arrived everywhere.
     private func whyUnsettled() async -> String? {
-        guard self.hosts == nil else { return "nodes on other hosts record nothing" }
+        guard self.hosts == nil else { return "nodes on other hosts do not record history" }
         let deadline = self.loop.now + Self.settleNanoseconds
         let all = Set(self.regionNames)
         while true {
@@ -78,13 +81,13 @@ extension Supervisor {
             var reason: String?
             if report["drained"]?.bool != true {
                 let missing = report["backlogChanges"]?.int ?? 0
-                reason = Figures.count(missing, "change") + " on the way"
+                reason = Figures.count(missing, "change") + " not yet replicated"
             } else if report["result"]?.string == ComparisonResult.different.word {
                 reason = "the regions differ"
             } else if report["equal"]?.bool != true {
-                reason = "a region, or a partition of one, does not answer"
+                reason = "a region or partition does not respond"
             } else if await !self.replicasAreLevel() {
-                reason = "replicas of a region differ"
+                reason = "replicas within a region differ"
             }
             guard let reason else { return nil }
             if self.loop.now > deadline { return reason }
@@ -121,7 +124,8 @@ extension Supervisor {
             status != .null || failure != nil
         else {
             self.say(
-                self.style.yellow("warning: ") + "the gateway is gone; \(folder) may lack its end"
+                self.style.yellow("warning: ")
+                    + "the gateway is unavailable; the history in \(folder) may be truncated"
             )
             return
         }
@@ -130,10 +134,14 @@ extension Supervisor {
             if let error = answer?["applyLogError"]?.string { errors.append(error) }
         }
         for error in errors {
-            self.say(self.style.red("error: ") + "the history is not whole: \(error)")
+            self.say(self.style.red("error: ") + "the history is incomplete: \(error)")
         }
         guard errors.isEmpty else { return }
-        self.say(Figures.count(status["operations"]?.int ?? 0, "operation") + " in \(folder)")
-        self.say(self.style.dim("  judge them: atoll history check \(StartCommand.quoted(folder))"))
+        self.say(
+            Figures.count(status["operations"]?.int ?? 0, "operation") + " recorded in \(folder)"
+        )
+        self.say(
+            self.style.dim("  to check them: atoll history check \(StartCommand.quoted(folder))")
+        )
     }
 }

@@ -40,7 +40,7 @@ extension Supervisor {
             case .success(let answer) where answer.status == 200: continue
             case .success(let answer):
                 let reason = answer.json?["error"]?.string ?? answer.text
-                problems.append("\(names[index]) refuses it: \(reason)")
+                problems.append("\(names[index]) rejected the settings: \(reason)")
             case .failure(let failure):
                 problems.append("\(names[index]): \(failure.description)")
             }

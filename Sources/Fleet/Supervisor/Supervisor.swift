@@ -230,7 +230,10 @@ struct SupervisorOptions: Sendable {
         // In good order they would write into whatever has the directory's path now.
         let isOrderly = !self.hasLostDirectory
         for trouble in await self.hosts?.detach() ?? [] {
-            self.say(self.style.yellow("warning: ") + trouble + "; it heals its node by itself")
+            self.say(
+                self.style.yellow("warning: ") + trouble
+                    + "; the agent will heal its node automatically"
+            )
         }
         let children = self.nodes.filter { $0.localPid != nil }
         for node in children {

@@ -8,17 +8,17 @@ extension ParsedCommand {
         let example = "For example: --traces http://localhost:4318 --trace-share 10%"
         guard let address = self.value("--traces") else {
             guard self.has("--trace-share") else { return nil }
-            throw UsageError("--trace-share needs --traces, where spans go", hint: example)
+            throw UsageError("--trace-share requires --traces", hint: example)
         }
         guard var settings = TraceSettings(address: address) else {
             throw UsageError(
-                "--traces \(address) is no HTTP address of this machine with a port",
-                hint: example + "; a collector here can pass spans on to any other."
+                "--traces \(address) must be an HTTP address on this machine, with a port",
+                hint: example + "; a local collector can forward spans to a remote one."
             )
         }
         guard let share = self.value("--trace-share") else { return settings }
         guard let millionths = try? Quantity.partsPerMillion(share) else {
-            throw UsageError("--trace-share \(share) is not from 0% to 100%", hint: example)
+            throw UsageError("--trace-share \(share) must be between 0% and 100%", hint: example)
         }
         settings.millionths = millionths
         return settings

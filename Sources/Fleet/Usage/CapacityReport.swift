@@ -34,7 +34,7 @@ struct CapacityReport {
             return .error(
                 404,
                 "there is no table \(table)\(place)",
-                hint: "atoll status lists them."
+                hint: "List the tables: atoll status"
             )
         }
         let report = CapacityReport(summary: summary, scale: scale)

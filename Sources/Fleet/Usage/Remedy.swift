@@ -13,18 +13,20 @@ struct Remedy {
             + "--table-name \(self.subject.table)"
         let pressure =
             self.subject.index != nil && use == .write
-            ? "an index that cannot keep up has writes to its table refused; " : ""
+            ? "a throttled index also throttles writes to its table; " : ""
         switch self.reason.cause {
         case .provisioned:
-            return pressure + "provision more \(use) capacity, let auto scaling do it, or go on "
-                + "demand: \(update) --billing-mode PAY_PER_REQUEST"
+            return pressure
+                + "provision more \(use) capacity, enable auto scaling, or switch to on-demand: "
+                + "\(update) --billing-mode PAY_PER_REQUEST"
         case .maxOnDemand:
             let name = use == .read ? "MaxReadRequestUnits" : "MaxWriteRequestUnits"
-            return pressure + "raise or remove its own maximum"
+            return pressure + "raise or remove the maximum on-demand throughput"
                 + (self.subject.index == nil
                     ? ": \(update) --on-demand-throughput \(name)=-1" : ", \(name)")
         case .accountLimit:
-            return pressure + "this is the account's quota for one table: on AWS, have it raised"
+            return pressure
+                + "this is the account's per-table quota: on AWS, request a quota increase"
         case .keyRange:
             let refusals = { (key: HotKeys.Key) in use == .read ? key.reads : key.writes }
             let hot = refusedKeys.hottest.first { 2 * refusals($0) >= consumption.refused(use) }
@@ -35,7 +37,8 @@ struct Remedy {
             return pressure
                 + "more capacity does not help the key \(KeyText.line(hot.text, max: 60)): "
                 + (use == .read
-                    ? "cache it, read it eventually consistent, or keep copies under several keys"
+                    ? "cache it, use eventually consistent reads, or keep copies under several "
+                        + "keys"
                     : "spread its writes over several keys, as in atoll demo hot-partition")
         }
     }

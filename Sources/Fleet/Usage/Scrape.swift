@@ -56,17 +56,27 @@ struct Scrape {
             page.begin(name, kind, help)
             for node in nodes { page.sample(node.labels, value(node.json)) }
         }
-        each("node_ready", .gauge, "Whether the node serves, as atoll status says.") {
+        each("node_ready", .gauge, "1 if the node's state in atoll status is ready.") {
             $0["state"] == "ready" ? 1 : 0
         }
-        each("node_uncounted", .gauge, "Whether it runs and does not tell what it has counted.") {
+        each(
+            "node_uncounted",
+            .gauge,
+            "1 if the node is running but does not report its usage counters."
+        ) {
             self.silent.contains($0["name"]?.string ?? "") ? 1 : 0
         }
-        each("node_resident_bytes", .gauge, "Its memory.") { $0["report"]?["residentBytes"] }
-        each("node_cpu_seconds_total", .counter, "Processor time of its process.") {
+        each("node_resident_bytes", .gauge, "Resident memory of the node, in bytes.") {
+            $0["report"]?["residentBytes"]
+        }
+        each("node_cpu_seconds_total", .counter, "CPU time used by the node, in seconds.") {
             $0["report"]?["cpuMicroseconds"]?.uint64.map { .decimal($0, places: 6) }
         }
-        each("node_groups_led", .gauge, "Partitions and catalogs that it leads.") {
+        each(
+            "node_groups_led",
+            .gauge,
+            "Raft groups (partitions and catalogs) that the node leads."
+        ) {
             $0["report"]?["groups"]?["leading"]
         }
     }
@@ -84,10 +94,25 @@ struct Scrape {
                 page.sample(labels, digits.map { .number(value < 0 ? "-" + $0 : $0) })
             }
         }
-        seconds("clock_offset", "clockOffsetNs", places: 9, "Its time of day is so far ahead.")
-        seconds("clock_error", "clockErrorNs", places: 9, "The offset may be wrong by so much.")
-        seconds("round_trip", "roundTripUs", places: 6, "From the supervisor and back.")
-        page.begin("agent_heard", .gauge, "Whether the node's agent answers and takes orders.")
+        seconds(
+            "clock_offset",
+            "clockOffsetNs",
+            places: 9,
+            "Wall-clock offset of the host from the supervisor, in seconds."
+        )
+        seconds(
+            "clock_error",
+            "clockErrorNs",
+            places: 9,
+            "Error bound of the clock offset, in seconds."
+        )
+        seconds(
+            "round_trip",
+            "roundTripUs",
+            places: 6,
+            "Round-trip time from the supervisor to the host, in seconds."
+        )
+        page.begin("agent_heard", .gauge, "1 if the node's agent responds and accepts commands.")
         for (labels, json) in hosts {
             for agent in json.list("agents") {
                 let isHeard = agent["trouble"]?.string == nil
@@ -100,19 +125,27 @@ struct Scrape {
         let outages = self.status.list("regions").map {
             (region: $0["name"]?.string ?? "", text: $0["outage"]?.string)
         }
-        page.begin("region_outage", .gauge, "Whether a fault has its endpoint fail all requests.")
+        page.begin(
+            "region_outage",
+            .gauge,
+            "1 if a fault makes the region's endpoint fail all requests."
+        )
         for (region, text) in outages {
             let isOut = text != nil && text != OutageWords.failsSome
             page.sample([("region", region)], isOut ? 1 : 0)
         }
-        page.begin("region_partial_outage", .gauge, "Whether a fault has it fail only some.")
+        page.begin(
+            "region_partial_outage",
+            .gauge,
+            "1 if a fault makes the region's endpoint fail some requests."
+        )
         for (region, text) in outages {
             page.sample([("region", region)], text == OutageWords.failsSome ? 1 : 0)
         }
         let faults = self.status.list("faults")
-        page.begin("faults", .gauge, "Faults in force.")
+        page.begin("faults", .gauge, "Number of active faults.")
         page.sample([], .integer(faults.count))
-        page.begin("fault_info", .gauge, "One for each fault in force.")
+        page.begin("fault_info", .gauge, "One series per active fault; always 1.")
         for fault in faults {
             page.sample(["id", "kind", "title"].map { ($0, fault[$0]?.string ?? "") }, 1)
         }
@@ -123,13 +156,13 @@ struct Scrape {
         page.begin(
             "capacity_scale",
             .gauge,
-            "The part of every limit at which it is met; 0 is off."
+            "Factor applied to DynamoDB's capacity limits; 0 if throttling is off."
         )
         page.sample([], self.scale == nil ? 0 : .decimal(millionths, places: 6))
         page.begin(
             "capacity_limit_units",
             .gauge,
-            "Units a second at that scale; on demand what is taken before there was a peak."
+            "Scaled limit in capacity units per second; for on-demand tables, the initial limit."
         )
         for resource in self.resources {
             for use in CapacityUse.allCases {
@@ -140,7 +173,7 @@ struct Scrape {
                 )
             }
         }
-        page.begin("consumed_units_total", .counter, "Capacity units that were really used.")
+        page.begin("consumed_units_total", .counter, "Capacity units consumed, unscaled.")
         for (subject, counts) in subjects {
             let tallies = [
                 ("read", "local", counts.reads), ("write", "local", counts.writes),
@@ -151,7 +184,7 @@ struct Scrape {
                 page.sample(labels, .units(half: tally.sum))
             }
         }
-        page.begin("throttle_events_total", .counter, "Reads and writes that were refused.")
+        page.begin("throttle_events_total", .counter, "Throttled reads and writes.")
         for (subject, counts) in subjects {
             for reason in ThrottleReason.all {
                 page.sample(
@@ -169,7 +202,7 @@ struct Scrape {
                 (labels: subject.labels + [("operation", $0.key)], counts: $0.value)
             }
         }
-        page.begin("requests_total", .counter, "Requests, once for each table that they name.")
+        page.begin("requests_total", .counter, "Requests, counted once per table that they access.")
         for (labels, counts) in rows {
             let outcomes = [
                 ("success", counts.latencies.tally.count), ("throttled", counts.throttled),
@@ -180,15 +213,19 @@ struct Scrape {
                 page.sample(labels + [("outcome", name)], count: count)
             }
         }
-        page.begin("request_duration_seconds", .histogram, "Of requests that succeeded, in a node.")
+        page.begin(
+            "request_duration_seconds",
+            .histogram,
+            "Latency of successful requests, measured in the node, in seconds."
+        )
         for (labels, counts) in rows { page.histogram(labels, counts.latencies) }
-        page.begin("user_errors_total", .counter, "Requests that were refused for what they asked.")
+        page.begin("user_errors_total", .counter, "Requests rejected because of a client error.")
         for region in self.regions {
             page.sample([("region", region)], count: self.totals.userErrors[region] ?? 0)
         }
-        page.begin("expired_items_total", .counter, "Items that their time to live has deleted.")
+        page.begin("expired_items_total", .counter, "Items deleted by Time to Live (TTL).")
         for (subject, counts) in tables { page.sample(subject.labels, count: counts.expired) }
-        page.begin("stream_records_total", .counter, "Records that GetRecords has returned.")
+        page.begin("stream_records_total", .counter, "Stream records returned by GetRecords.")
         for (subject, counts) in tables { page.sample(subject.labels, count: counts.records.sum) }
     }
 
@@ -209,18 +246,34 @@ struct Scrape {
             }
         }
         let routes = arrivals.sorted { $0.key < $1.key }
-        page.begin("replication_lag_seconds", .histogram, "Of changes that have arrived.")
+        page.begin(
+            "replication_lag_seconds",
+            .histogram,
+            "Replication lag of changes received from another region, in seconds."
+        )
         for (route, arrived) in routes { page.histogram(route.labels, arrived.lags) }
-        page.begin("replication_bytes_total", .counter, "Of changes that have arrived.")
+        page.begin(
+            "replication_bytes_total",
+            .counter,
+            "Bytes of changes received from another region."
+        )
         for (route, arrived) in routes { page.sample(route.labels, count: arrived.bytes) }
         let backlogs = self.backlogs.sorted { $0.key < $1.key }
-        page.begin("replication_backlog_changes", .gauge, "At least so many have not arrived.")
+        page.begin(
+            "replication_backlog_changes",
+            .gauge,
+            "Changes not yet replicated (lower bound)."
+        )
         for (route, backlog) in backlogs {
             // A source that was level when it fell silent may have anything by now.
             let least = backlog.changes == .atLeast(0) ? nil : backlog.changes.least
             page.sample(route.labels, least.map { .integer($0) })
         }
-        page.begin("replication_backlog_age_seconds", .gauge, "The oldest of them is about so old.")
+        page.begin(
+            "replication_backlog_age_seconds",
+            .gauge,
+            "Approximate age of the oldest unreplicated change, in seconds."
+        )
         for (route, backlog) in backlogs {
             let age = backlog.age.most ?? backlog.age.least
             page.sample(route.labels, age.map { .decimal($0, places: 6) })

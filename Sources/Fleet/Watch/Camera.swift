@@ -159,7 +159,7 @@ import Views
             do throws(ClusterError) {
                 try await self.sample.make()
             } catch {
-                self.add(.table, "the sample item could not be made: \(error.message)")
+                self.add(.table, "could not create the sample item: \(error.message)")
             }
             self.viewers.send("sample", self.sample.json)
         }

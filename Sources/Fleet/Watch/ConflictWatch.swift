@@ -74,7 +74,7 @@ import Views
         var event = FilmEvent(
             at: 0,
             .conflict,
-            "\(loser) lost a write of \(table) \(key) to \(winner)"
+            "conflict on \(table) \(key): the write in \(loser) lost to \(winner)"
         )
         let difference = story.list("differences").first
         event.conflict = [

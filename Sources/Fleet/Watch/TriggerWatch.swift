@@ -87,7 +87,7 @@ public struct TriggerWatch {
             return FilmEvent(
                 at: 0,
                 .trigger,
-                "\(figure.name) waits in \(trigger.region): \(error)"
+                "\(figure.name) is blocked in \(trigger.region): \(error)"
             )
         }
         // A new leader tries again, and has not failed yet: it is over when nothing waits any more
@@ -98,11 +98,11 @@ public struct TriggerWatch {
         }
         self.holds[figure.id] = nil
         let lost = abandoned - min(abandoned, hold.abandoned)
-        let price = lost > 0 ? "; \(Figures.count(Int(lost), "change")) given up" : ""
+        let price = lost > 0 ? "; \(Figures.count(Int(lost), "change")) discarded" : ""
         return FilmEvent(
             at: 0,
             .heal,
-            "\(figure.name) goes on in \(trigger.region) after \(Figures.duration(held))\(price)"
+            "\(figure.name) resumed in \(trigger.region) after \(Figures.duration(held))\(price)"
         )
     }
 
@@ -116,7 +116,9 @@ public struct TriggerWatch {
 
     /// One line.
     private static func text(_ error: String?) -> String {
-        let line = (error ?? "it fails").split(whereSeparator: \.isNewline).joined(separator: " ")
+        let line = (error ?? "the function failed").split(whereSeparator: \.isNewline).joined(
+            separator: " "
+        )
         return line.count > Self.errorMax ? line.prefix(Self.errorMax) + "…" : line
     }
 }

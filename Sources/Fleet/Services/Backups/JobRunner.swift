@@ -63,7 +63,8 @@ import HTTP
         command.endWithParent(signal: "KILL")
         do throws(LoopError) {
             let child = try self.loop.spawn(command) { status, signal in
-                let end = signal != 0 ? "was killed by signal \(signal)" : "ended with \(status)"
+                let end =
+                    signal != 0 ? "was killed by signal \(signal)" : "exited with status \(status)"
                 let line =
                     Self.last(of: path, limit: Self.lineBytesMax, ["result", "failure"])
                     ?? Self.failure("its job \(end): \(Files.lastLine(path + ".log") ?? "")")

@@ -29,7 +29,7 @@ import Topology
             inventory.globalTables = tables
             return inventory
         }
-        throw FaultError("no node of \(region) tells its tables")
+        throw FaultError("cannot list tables: no node in \(region) responds")
     }
 
     private func globalTables(
@@ -79,7 +79,7 @@ import Topology
         json["isUnscaled"] = true
         let name = try await self.fleet.inject(json, isWanted: isWanted)["id"]?.string
         guard let fault = self.fleet.faults.first(where: { $0.name == name }) else {
-            throw FaultError("it was over at once")
+            throw FaultError("the fault ended immediately")
         }
         return fault
     }

@@ -74,7 +74,9 @@ import Topology
             let archival = Archival(table: name, tableID: id, beganAt: self.context.now)
             let others = self.host[region].archivals.filter { $0.table != name }
             self.host[region].archivals = others + [archival]
-            self.context.note("\(name) in \(region) is archived: it has lost \(key)")
+            self.context.note(
+                "\(name) in \(region) is archived: its KMS key \(key) is inaccessible"
+            )
             await self.host.tell()
         }
         return isWhole

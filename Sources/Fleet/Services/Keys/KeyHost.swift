@@ -70,7 +70,7 @@ import Topology
             output = try self[call.region].answer(call.operation, input, time, at: self.context.now)
             guard self.isSaved || self.regions == former else {
                 self.keep(former)
-                let text = "The keys cannot be saved, so nothing is changed."
+                let text = "The keys could not be saved, so nothing was changed."
                 throw ServiceFailure("KMSInternalException", text, status: 500)
             }
         } catch {
@@ -90,7 +90,9 @@ import Topology
             self.fleet.programs.program(of: $0).formats.newest < Formats.longRules
         }
         guard let older else { return }
-        let text = "Node \(older) runs an Atoll that has no KMS; finish with: atoll cluster upgrade"
+        let text =
+            "Node \(older) runs an Atoll version without KMS; finish the upgrade: atoll "
+            + "cluster upgrade"
         throw ServiceFailure("UnsupportedOperationException", text)
     }
 
