@@ -27,7 +27,10 @@ public struct EndpointFaults: Equatable, Sendable {
 
     /// Reads `{"refuse", "silent", "error", "rules", "latencyUs", "emptyRecord"}`, all optional.
     public init(json: JSONValue) throws(GatewayError) {
-        self.init(refuses: json["refuse"]?.bool ?? false, isSilent: json["silent"]?.bool ?? false)
+        self.init(
+            refuses: json["refuse"]?.bool ?? false,
+            isSilent: (json["silent"] ?? json["blackhole"])?.bool ?? false
+        )
         self.hasEmptyRecord = json["emptyRecord"]?.bool ?? false
         if let error = json["error"], error != .null { self.answer = try ErrorAnswer(json: error) }
         for rule in json["rules"]?.array ?? [] { self.rules.append(try ErrorRule(json: rule)) }

@@ -152,6 +152,7 @@ extension Gateway {
             "requests": .integer(region.requests), "failures": .integer(region.failures),
             "retries": .integer(region.retries), "refuse": .bool(region.faults.refuses),
             "silent": .bool(region.faults.isSilent),
+            "blackhole": .bool(region.faults.isSilent),
             "error": region.faults.answer.map { .string($0.type) } ?? .null,
             "errorRules": .integer(region.faults.rules.count),
             "latencyUs": .integer(region.faults.latency / 1_000), "nodes": .array(nodes),

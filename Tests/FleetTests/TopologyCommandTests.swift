@@ -41,9 +41,9 @@ struct TopologyCommandTests {
         #expect(result.exitCode == 1)
         #expect(
             result.output == """
-                \(path):2: stamps is 'x'; allowed are hybrid, wall
-                \(path):3: durability is 'y'; allowed are process, disk
-                2 faults
+                \(path):2: stamps is 'x'; expected one of hybrid, wall
+                \(path):3: durability is 'y'; expected one of process, disk
+                2 errors
 
                 """
         )
@@ -61,14 +61,14 @@ struct TopologyCommandTests {
         #expect(result.exitCode == 1)
         #expect(
             result.output
-                == "topology 'three-region': unknown; there are cached, closed, five-regions, "
-                + "global-ten, "
-                + "one-region, three-hosts, three-regions, two-small, or name a file; "
+                == "topology 'three-region': not found; specify a file or one of "
+                + "cached, closed, five-regions, global-ten, "
+                + "one-region, three-hosts, three-regions, two-small; "
                 + "did you mean 'three-regions'?\n"
         )
         #expect(
             self.check("./nowhere.yaml").output
-                == "./nowhere.yaml: no such file; allowed is a topology's name or file\n"
+                == "./nowhere.yaml: no such file; expected a topology name or file\n"
         )
         #expect(self.check("").exitCode == 1)
         #expect(self.check("/dev/zero").output.contains("larger than 1024 KiB"))

@@ -82,8 +82,8 @@ def test_what_cannot_change_is_refused_before_anything_starts(filled):
     filled.create_table("alone", EU)
     change(filled, regions_text(US, AP, nodes=3))
     text = refused(filled)
-    assert "replication-factor is 1 and cannot become 3" in text
-    assert f"{EU} has table alone, and no region that stays has a replica" in text
+    assert "replication-factor cannot change from 1 to 3" in text
+    assert f"{EU} has table alone, and no remaining region has a replica" in text
     assert "--cluster NAME" in text and "--fresh" in text
     assert filled.cluster_directory.joinpath("topology.yaml").read_text() == before
     # The first way out: put it back.
@@ -200,7 +200,7 @@ def test_links_clocks_and_defaults_change_without_a_restart(filled):
     filled.client(EU).update_table(TableName="kept", DeletionProtectionEnabled=True)
     for text, reason in [
         (regions_text(US, EU, durability="disk"), "durability cannot change while the cluster runs"),
-        (regions_text(EU), f"{US} has table later, and no region that stays"),
+        (regions_text(EU), f"{US} has table later, and no remaining region"),
         (regions_text(US), f"table kept has deletion protection enabled in {EU}"),
     ]:
         write(filled, text)

@@ -231,7 +231,7 @@ def test_a_collector_that_is_absent_hangs_or_refuses_holds_nobody_up():
     with contextlib.closing(Cluster(text=regions_text(US), options=options)) as cluster:
         client = cluster.client(US)
         client.list_tables()
-        wait_until(lambda: "0 sent, 2 waiting; nobody listens there" in spans_line(cluster))
+        wait_until(lambda: "0 sent, 2 waiting; the connection failed" in spans_line(cluster))
 
         with contextlib.closing(Collector(port)) as collector:
             collector.path("", "DynamoDB.ListTables", "ListTables")
@@ -242,7 +242,7 @@ def test_a_collector_that_is_absent_hangs_or_refuses_holds_nobody_up():
             wait_until(lambda: collector.asked == asked + 2)
             client.describe_limits()
             collector.open.set()
-            wait_until(lambda: "2 sent, 0 waiting, 4 dropped; it answers 400" in spans_line(cluster))
+            wait_until(lambda: "2 sent, 0 waiting, 4 dropped; it returned status 400" in spans_line(cluster))
 
             collector.status = 200
             client.describe_endpoints()

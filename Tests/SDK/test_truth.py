@@ -350,7 +350,7 @@ def test_commands_tell_what_clients_did(recorded):
     eventually(lambda: cluster.moments()[-1]["behind"], [9, 4])
     assert "13 writes not yet replicated" in " ".join(cluster.atoll("top", "--once").stdout.split())
     compared = cluster.atoll("sql", r"\regions SELECT * FROM things", check=False).stdout
-    for text in (f"4 to come from {EU} since ", f"9 to come from {US} since ",
+    for text in (f"4 pending from {EU} since ", f"9 pending from {US} since ",
                  f"9 of {len(items)} items differ"):
         assert text in compared
     assert cluster.lag(EU)["isWhole"] is False, "what the dead node had measured is gone"

@@ -60,7 +60,8 @@ public enum FaultEnd: String, Sendable {
 
     func json(now: UInt64) -> JSONValue {
         [
-            "id": .string(self.name), "kind": .string(type(of: self.fault).kind),
+            "id": .string(self.name),
+            "kind": self.request["kind"] ?? .string(type(of: self.fault).kind),
             "title": .string(self.fault.title), "wipes": .bool(self.fault.wipes),
             "ageMs": .integer((now - (self.startedAt ?? now)) / 1_000_000),
             "remainingMs": self.remaining(now: now).map { .integer($0 / 1_000_000) } ?? .null,

@@ -12,6 +12,22 @@ struct EndpointFault: Fault {
 
     init(_ arguments: FaultArguments) throws(FaultError) {
         self.region = try arguments.region("region")
+        let shapeless = try Self.outagesWithoutShape(arguments)
+        if !shapeless.isEmpty {
+            // Rejects --operations, --table and --share, which need an explicit shape.
+            var probe = shapeless[0]
+            probe.error = nil
+            _ = try PartialErrors(arguments, probe)
+            self.effect = EndpointEffect(
+                refuses: arguments.flag("refuse"),
+                isSilent: arguments.flag("blackhole"),
+                error: shapeless.compactMap(\.error).first,
+                latency: shapeless.map(\.latency).max() ?? 0
+            )
+            let effects = shapeless.map(\.text).joined(separator: ", ")
+            self.title = "endpoint \(try arguments.text("region")) \(effects)"
+            return
+        }
         let outage = try Outage(arguments, among: OutageShape.ofEndpoints)
         var title = "endpoint \(try arguments.text("region")) \(outage.text)"
         var effect = outage.endpoint
@@ -22,6 +38,23 @@ struct EndpointFault: Fault {
         }
         self.effect = effect
         self.title = title
+    }
+
+    /// Reads the deprecated request form, which has no shape and may combine several effects.
+    private static func outagesWithoutShape(_ arguments: FaultArguments) throws(FaultError)
+        -> [Outage]
+    {
+        guard arguments.json["shape"]?.string == nil else { return [] }
+        let keys = ["refuse", "blackhole", "error", "latencyUs"]
+        let unset: [JSONValue] = [.null, false, 0]
+        var outages: [Outage] = []
+        for (key, shape) in zip(keys, [OutageShape.refuse, .silent, .errors, .slow]) {
+            guard let value = arguments.json[key], !unset.contains(value) else { continue }
+            var single = arguments
+            single.json = [key: value]
+            outages.append(try Outage(single, among: [shape], default: shape))
+        }
+        return outages
     }
 
     func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {

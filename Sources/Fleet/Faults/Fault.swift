@@ -248,7 +248,8 @@ public enum FaultRegistry {
     ]
 
     public static func fault(_ arguments: FaultArguments) throws(FaultError) -> any Fault {
-        let kind = try arguments.text("kind")
+        let requested = try arguments.text("kind")
+        let kind = requested == FreezeFault.formerKind ? FreezeFault.kind : requested
         if arguments.daxNodes() != nil, let type = self.ofDax.first(where: { $0.kind == kind }) {
             return try type.init(arguments)
         }

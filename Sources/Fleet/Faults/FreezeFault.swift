@@ -2,6 +2,8 @@
 /// collection of garbage or a frozen virtual machine.
 struct FreezeFault: Fault {
     static let kind = "freeze"
+    /// The deprecated name. A fault injected under this name is also reported under it.
+    static let formerKind = "pause"
     let title: String
     private let nodes: [Int]
 
