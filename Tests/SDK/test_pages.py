@@ -30,6 +30,8 @@ START = next(block for _, block in BLOCK.findall(CLIENTS) if "export" in block)
 # Commands that change nothing, and show what comes about a moment after the command before them.
 LOOKS = ("atoll capacity", "atoll dax", "atoll status", "atoll streams", "atoll triggers",
          "aws dax describe-clusters")
+PYTEST = (f"ATOLL_BINARY={BINARY} PYTHONPATH={ROOT}/scripts/python "
+          "python3 -Bm pytest -p pytest_atoll.plugin")
 TOOLS = {
     "boto3": [sys.executable],
     "AWS CLI": ["sh", "-e"],
@@ -82,7 +84,7 @@ class Clone:
             ["bash", "-c", command], cwd=self.directory, env=self.environment, text=True,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         # Of a cluster without ports of its own "atoll up" is enough.
-        return re.sub(r"go on with it: atoll up .*\n", "", done.stdout)
+        return re.sub(r"to start it again: atoll up .*\n", "", done.stdout)
 
     def is_level(self):
         """Whether all replicas of each partition have applied the same."""
@@ -98,6 +100,8 @@ class Clone:
 
     def type(self, command):
         """Runs a command when what earlier ones wrote has spread, as it has when people type."""
+        if command.startswith("pytest "):
+            command = f"{PYTEST} {command.removeprefix('pytest ')}"
         if command == "atoll lag":
             self.run("atoll diff --wait 30s")
         if command.startswith("atoll sql") and "SELECT" in command:
@@ -130,7 +134,7 @@ def shape(text):
     text = re.sub(r"\b([0-9a-f]{8}){1,2}\b", "0", text)
     text = re.sub(r"[+–-]?\d[\d.,:]*( ?(ns|µs|ms|s|B|kB|MB)\b)?", "N", text)
     # Races of some milliseconds, which a busy machine decides otherwise.
-    text = re.sub(r"(there at once:|nothing to come; max N from) \S+", r"\1 EITHER", text)
+    text = re.sub(r"(visible immediately:|nothing pending; max N from) \S+", r"\1 EITHER", text)
     return [" ".join(line.split()) for line in text.splitlines()]
 
 

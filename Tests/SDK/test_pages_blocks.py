@@ -13,7 +13,7 @@ import textwrap
 
 import pytest
 import test_pages
-from conftest import BINARY, ROOT, end_with_parent, regions_text
+from conftest import ROOT, end_with_parent, regions_text
 from test_fis import pause_of
 from test_pages import DOCS, NAMED, PAGES
 from test_pages_commands import BLOCK
@@ -29,10 +29,10 @@ UNTRIED = {
     "needs other machines, Kubernetes, Docker or systemd": {
         "hosts": ["openssl rand -hex 32  ", "openssl rand -hex 32 | kubectl",
                   "atoll topology export three-regions", "atoll topology export far.yaml"]},
-    "needs S3": {"backups": ["awswrangler.s3"]},
+    "needs S3": {"exports": ["awswrangler.s3"]},
     "needs a project of the reader's": {"testing": ["with-atoll -- npm test"]},
     "is a form with blanks": {
-        "backups": ["PREFIX/AWSDynamoDB/ID", "PREFIX/AWSDynamoDB/Bulk", '{"Item"'],
+        "exports": ["PREFIX/AWSDynamoDB/ID", "PREFIX/AWSDynamoDB/Bulk", '{"Item"'],
         "security": ['{"root"']},
 }
 # These tests read the block from its page.
@@ -162,8 +162,7 @@ IMPORTED = {
     "failover": "import boto3\n",
     "snapshots": "import pytest\ndef load_the_catalogue(table): pass\n",
 }
-RUNNERS = {"snapshots": f"ATOLL_BINARY={BINARY} PYTHONPATH={ROOT}/scripts/python "
-                        "python3 -Bm pytest -p pytest_atoll.plugin"}
+RUNNERS = {"snapshots": test_pages.PYTEST}
 # Ports are the test's own, and what is long is cut short.
 INSTEAD = {
     " --port-offset 3000": "", r"127\.0\.0\.1:11": "127.0.0.1:8",
@@ -244,7 +243,7 @@ def test_an_experiment_holds_in_virtual_time_or_is_read(clone, block):
     (clone.directory / "it.yaml").write_text(block.text)
     printed = clone.run("atoll run it.yaml --simulate && echo it held")
     # That is said only of a file that was understood.
-    assert re.search(r"it held\n\Z|can be simulated, and|is not simulated", printed), printed
+    assert re.search(r"it held\n\Z|can be simulated, but|is not simulated", printed), printed
 
 
 def test_the_lines_of_histories_are_read(clone):
