@@ -16,7 +16,7 @@ public struct FleetCommands {
         do throws(ClusterError) {
             return try FleetCommands(command: command, console: console).run(reader)
         } catch {
-            guard command.spec.name == "diff" else { throw error }
+            guard command.spec.name == "diff", command.alias == nil else { throw error }
             // A comparison that did not take place found no difference.
             console.error(error.message, hint: error.hint)
             return ExitCode.undecided
@@ -108,7 +108,7 @@ public struct FleetCommands {
         if let text = self.command.value("--window") {
             let span = try OptionValue.duration("--window", text)
             guard span == 10_000_000_000 || span == 60_000_000_000 else {
-                throw ClusterError("--window \(text) is not measured", hint: "Write 10s or 60s.")
+                throw ClusterError("--window \(text) is not supported", hint: "Use 10s or 60s.")
             }
             seconds = Int(span / 1_000_000_000)
         }
@@ -190,13 +190,15 @@ public struct FleetCommands {
         let json = try self.client.ask("POST", "/v1/streams/roll", body)
         let lines = json.list("rolled").map { region in
             let shards = Figures.count(region["shards"]?.int ?? 0, "shard")
-            return "\(region["region"]?.string ?? "?"): \(shards) closed, as many opened\n"
+            return "\(region["region"]?.string ?? "?"): \(shards) closed and replaced\n"
         }
         self.console.print(json, for: self.command, or: lines.joined())
         return ExitCode.done
     }
 
     private func diff() throws(ClusterError) -> Int32 {
+        // The deprecated "verify" has its own route, and exits 1 where "diff" is inconclusive.
+        let isVerify = self.command.alias == "verify"
         var wait: UInt64 = 0
         var parameters: [String] = []
         if let text = self.command.value("--wait") {
@@ -210,7 +212,7 @@ public struct FleetCommands {
             parameters.append("among=\(PercentCoding.encoded(regions))")
         }
         let json = try self.ask(
-            "/v1/diff?" + parameters.joined(separator: "&"),
+            (isVerify ? "/v1/verify?" : "/v1/diff?") + parameters.joined(separator: "&"),
             timeoutMilliseconds: Int(wait) + 60_000
         )
         let among = self.command.value("--regions").map { " --regions \($0)" } ?? ""
@@ -224,7 +226,7 @@ public struct FleetCommands {
         switch json["result"]?.string {
         case "equal": return ExitCode.done
         case "different": return ExitCode.failed
-        default: return ExitCode.undecided
+        default: return isVerify ? ExitCode.failed : ExitCode.undecided
         }
     }
 
@@ -232,8 +234,8 @@ public struct FleetCommands {
         let id = self.command.positional(0)
         guard (id == nil) == self.command.has("--all") else {
             throw ClusterError(
-                "heal needs one fault's id, or --all",
-                hint: "atoll faults lists the ids."
+                "heal needs either a fault ID or --all",
+                hint: "atoll faults lists the IDs."
             )
         }
         let body: JSONValue = id.map { ["id": .string($0)] } ?? [:]

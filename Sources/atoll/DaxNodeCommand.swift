@@ -6,9 +6,9 @@ enum DaxNodeCommand {
     static let all = CommandSpec.all(
         in: """
             (dax-node): run one node of a DAX cluster ("atoll up" starts these)
-            FILE: the cluster's nodes, ports and times to live, as JSON
-            --place N: which of its nodes; needed
-            --die-with-parent: end when standard input closes
+            FILE: the cluster's nodes, ports and TTLs, as JSON
+            --place N: index of the node to run (required)
+            --die-with-parent: exit when standard input closes
             $ atoll dax-node cache.json --place 0 # one node by hand
             """
     )
@@ -27,7 +27,7 @@ enum DaxNodeCommand {
         } catch {
             throw ClusterError(
                 error.message,
-                hint: "A topology with dax: {nodes: 3} has \"atoll up\" do this."
+                hint: "\"atoll up\" starts DAX nodes if the topology has dax: {nodes: 3}."
             )
         }
     }

@@ -13,20 +13,21 @@ enum GatewayCommand {
     static let all = CommandSpec.all(
         in: """
             (gateway): run the gateway ("atoll up" starts it)
-            --topology FILE: the topology; needed
-            --record FOLDER: write a part of a recording, behind what is there
-            --recording ID: what all its parts say in their first line
+            --topology FILE: the topology (required)
+            --record FOLDER: append to the recording in FOLDER
+            (--history FILE): like --record, in the file layout of "atoll up --history"
+            --recording ID: the ID in the header of each file of the recording
             --listen ADDRESS: as for "atoll up"
             --traces ADDRESS: as for "atoll up"
             --trace-share PERCENT: as for "atoll up"
             --global-endpoint VALUE: as for "atoll up"
             --routes JSON: which regions are switched off, and whether health checks run
-            --endpoints JSON: endpoint faults that are in force from the start
-            --keys FILE: who may ask, where the topology has signatures checked
-            --audit FILE: where calls are written down, where the topology asks for that
-            --certificates FOLDER: where they are kept, or made, where the topology has TLS
-            --charter FILE: the cluster's charter: the numbers of its regions and nodes
-            --die-with-parent: end when standard input closes
+            --endpoints JSON: endpoint faults that are active at startup
+            --keys FILE: users, roles and access keys, if signatures are checked
+            --audit FILE: the audit log, if the topology enables it
+            --certificates FOLDER: where TLS certificates are stored or created
+            --charter FILE: the membership file, with the IDs of regions and nodes
+            --die-with-parent: exit when standard input closes
             \(CommonOptions.offset)
             $ atoll gateway --topology t.yaml # the gateway by hand
             """
@@ -55,9 +56,9 @@ enum GatewayCommand {
                 throw .malformed(error.message)
             }
         }
-        let history = command.value("--record").map { folder in
+        let history = Recording(for: command).map { recording in
             HistorySettings(
-                file: Recording(folder).clients,
+                file: recording.clients,
                 recording: command.value("--recording"),
                 topology: topology.name,
                 regions: topology.regions.map(\.name)
@@ -134,7 +135,7 @@ enum GatewayCommand {
                 diesWithParent: command.has("--die-with-parent")
             )
         } catch {
-            throw ClusterError(error.message, hint: "Other ports: --port-offset 1000")
+            throw ClusterError(error.message, hint: "Try other ports: --port-offset 1000")
         }
     }
 

@@ -10,27 +10,29 @@ enum NodeCommand {
     static let all = CommandSpec.all(
         in: """
             (node): run one replica node ("atoll up" starts these)
-            --topology FILE: the topology; needed
-            --node NAME: which of its nodes; needed
-            --data FOLDER: where its data lives; needed
+            --topology FILE: the topology (required)
+            --node NAME: the node to run (required)
+            --data FOLDER: the data directory (required)
             --bootstrap: first start of a new cluster, or of a node that joins one
             --cluster NAME: the cluster's name (default atoll)
-            --charter FILE: the cluster's charter: the numbers of its regions and nodes
-            --record FOLDER: write a part of a recording, behind what is there
-            --recording ID: what all its parts say in their first line
+            --charter FILE: the membership file, with the IDs of regions and nodes
+            --record FOLDER: append to the recording in FOLDER
+            (--history FILE): like --record, in the file layout of "atoll up --history"
+            (--apply-log FILE): deprecated; use --record FOLDER
+            --recording ID: the ID in the header of each file of the recording
             --replication DELAY: as for "atoll up"
             --time FACTOR: as for "atoll up"
             --traces ADDRESS: as for "atoll up"
-            --functions FOLDER: where functions of triggers are defined by name
-            --together: all nodes were dead: elect at once, and replicate only when told to
+            --functions FOLDER: the definitions of trigger functions
+            --together: all nodes are starting: elect at once, replicate only on command
             --vault FOLDER: where archives and backups are kept
-            --cluster-key FILE: by which nodes know each other, where the inside is closed
-            --storage-keys FILE: what its data are encrypted with, where the topology says so
-            --listen ADDRESS: where other hosts are let in, if the topology names any
-            --founding NAME: only nodes that have the same are of its cluster
-            --clock-origin NS: added to the monotonic clock, so that hosts have the same
-            --last-start N: refuse data that count fewer starts and stops
-            --die-with-parent: end when standard input closes
+            --cluster-key FILE: the key that authenticates nodes to each other
+            --storage-keys FILE: the keys for encryption at rest
+            --listen ADDRESS: the address that accepts connections from other hosts
+            --founding NAME: the cluster's identity; peers must have the same value
+            --clock-origin NS: offset that aligns the monotonic clocks of all hosts
+            --last-start N: reject data whose start and stop counter is below N
+            --die-with-parent: exit when standard input closes
             \(CommonOptions.offset)
             $ atoll node --topology t.yaml --node us-east-1-a --data /tmp/a --bootstrap # by hand
             """
@@ -48,7 +50,8 @@ enum NodeCommand {
         options.startsTogether = command.has("--together")
         options.portOffset = try command.portOffset()
         options.diesWithParent = command.has("--die-with-parent")
-        options.applyLog = command.value("--record").map { Recording($0).part(of: options.node) }
+        options.applyLog =
+            command.value("--apply-log") ?? Recording(for: command)?.part(of: options.node)
         options.recording = command.value("--recording")
         options.charter = command.value("--charter")
         options.functions = command.value("--functions")
@@ -66,7 +69,7 @@ enum NodeCommand {
                 options.replicationDelay = try ReplicationDelay(text: text)
             } catch {
                 throw UsageError(
-                    "--replication \(text) is not understood",
+                    "--replication \(text) is invalid",
                     hint: "For example: --replication 400ms"
                 )
             }
@@ -78,7 +81,7 @@ enum NodeCommand {
             console.error(
                 error.description,
                 hint: error.isDamage
-                    ? "Begin it anew while others run: atoll fault restart \(options.node) --wipe"
+                    ? "Rebuild it from its peers: atoll fault restart \(options.node) --wipe"
                     : "Nodes are started by: atoll up"
             )
             return error.isDamage ? ExitCode.damagedData : ExitCode.failed

@@ -10,25 +10,27 @@ import Topology
 enum OwnCommands {
     static let all = CommandSpec.all(
         in: """
-            version: print the version, the build, and the formats that it reads and writes
+            version: print the version, the build, and the supported data formats
             \(CommonOptions.json)
             $ atoll version # print the version
 
-            operations: every operation of DynamoDB, and what it does here
-            (--markdown): as docs/reference/operations.md has it
-            $ atoll operations # name, area, and whether it is here
+            operations: list the DynamoDB operations and whether Atoll supports them
+            (--markdown): print the source of docs/reference/operations.md
+            $ atoll operations # name, support and notes
 
-            completion: print what makes a shell complete commands, options, regions and nodes
+            completion: print a shell completion script
             SHELL: bash, zsh or fish
             $ atoll completion bash # in ~/.bashrc: source <(atoll completion bash)
             $ atoll completion fish # into ~/.config/fish/completions/atoll.fish
 
-            (complete): print what may stand in place of the last word
+            (complete): print the completions of the last word
             -- WORDS: the command line so far
             $ atoll complete -- fault k # kill
 
             (manual): print the manual page
             $ atoll manual # for man -l -
+
+            \(AgreeCommand.specification)
             """
     )
 
@@ -37,6 +39,7 @@ enum OwnCommands {
         case "version": console.print(self.version(asJSON: command.has("--json")))
         case "operations": console.print(self.operations(asMarkdown: command.has("--markdown")))
         case "completion": console.print(try Completion.script(for: command.positionals[0]))
+        case "agree": return try AgreeCommand.run(command, console)
         case "complete":
             let completion = Completion(commands: Atoll.commands, values: self.values)
             let found = completion.candidates(for: command.program)

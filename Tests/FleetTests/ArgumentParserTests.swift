@@ -23,6 +23,12 @@ private func parsed(_ line: String) throws -> ParsedCommand {
     return command
 }
 
+private func warnings(_ line: String) throws -> [String] {
+    var found: [String] = []
+    _ = try parser.parse(words(of: line)) { found.append($0) }
+    return found
+}
+
 private func refusal(_ line: String) -> UsageError? {
     do throws(UsageError) {
         _ = try parser.parse(line.split(separator: " ").map(String.init))
@@ -66,8 +72,6 @@ private func refusal(_ line: String) -> UsageError? {
             ("fault kil x", "fault kill"),
             ("lag --wndow 3s", "--window"), ("fault", "atoll fault --help"),
             ("topology chekc x", "topology check"), ("up --detahc", "--detach"),
-            ("apply more.yaml", "Write: atoll cluster apply more.yaml"),
-            ("partitions split t", "Write: atoll partition split t"),
             ("trigger list", "\"atoll triggers\" shows"),
         ]
     )
@@ -76,21 +80,28 @@ private func refusal(_ line: String) -> UsageError? {
         #expect((error.message + error.hint).contains(hint))
     }
 
-    @Test("a word of an earlier version is answered with today's, and all that followed it")
-    func formerNames() throws {
-        let error = try #require(refusal("apply five-regions --json"))
-        #expect(error.message == "\"atoll apply\" is called \"atoll cluster apply\" now")
-        #expect(error.hint == "Write: atoll cluster apply five-regions --json")
+    @Test(
+        "a former name parses like the current name and warns once",
+        arguments: [
+            ("apply five-regions --json", "cluster apply five-regions --json", "cluster apply"),
+            ("partitions split t", "partition split t", "partition split"),
+            ("capacity music --last 15m --json", "capacity music --since 15m --json", "--since"),
+            ("capacity --last=1m --last=2m", "capacity --since 1m --since 2m", "--since"),
+        ]
+    )
+    func formerNames(former: String, current: String, advice: String) throws {
+        let (old, new) = (try parsed(former), try parsed(current))
+        #expect(old.spec.name == new.spec.name && old.positionals == new.positionals)
+        #expect(old.options.elementsEqual(new.options) { $0 == $1 })
+        #expect(try warnings(former).map { $0.contains(advice) } == [true])
+        #expect(try warnings(current).isEmpty)
     }
 
-    @Test("an option's earlier name is answered with the whole line as it is written today")
-    func formerOptions() throws {
-        for line in ["capacity music --last 15m --json", "capacity music --last=15m --json"] {
-            let error = try #require(refusal(line))
-            #expect(error.message == "\"--last\" is called \"--since\" now")
-            let today = line.replacingOccurrences(of: "last", with: "since")
-            #expect(error.hint == "Write: atoll \(today)")
-        }
+    @Test("only options that the user wrote cause a deprecation warning")
+    func deprecatedOptions() throws {
+        #expect(try warnings("up --history h") == ["--history is deprecated; use --record FOLDER"])
+        #expect(try warnings("up --history h --detached").isEmpty)
+        #expect(try warnings("diff -- --among").isEmpty)
     }
 
     @Test(

@@ -209,7 +209,7 @@ struct ConflictStoryTests {
     )
     fileprivate func carried(clocks: [WrongClock], text: String?) throws {
         let story = try self.story(self.skewed(2_000, 1_900), clocks)
-        let unknown = "stamped 2.0 s ahead of its time: a clock was off, nobody knows whose"
+        let unknown = "timestamp 2.0 s ahead: clock skew on an unknown node"
         #expect(self.text(story) == text ?? unknown)
     }
 

@@ -20,7 +20,7 @@ import Testing
         let error = try #require(throws: ClusterError.self) {
             try DirectoryLock.take(directory) { "atoll up mine.yaml --cluster c-2" }
         }
-        #expect(error.message.contains("is just starting"), "\(error)")
+        #expect(error.message.contains("is already starting"), "\(error)")
         #expect(error.hint.hasSuffix("beside it: atoll up mine.yaml --cluster c-2"))
         lock.release()
         #expect(!directory.isStarting && !Files.exists(place))
@@ -59,7 +59,7 @@ import Testing
         #expect(state.standstill == nil)
         try child.kill(SIGSTOP)
         #expect(loop.run { ProcessTable.isStopped(child.pid) })
-        #expect(state.standstill?.hint == "Continue it: kill -CONT \(child.pid)")
+        #expect(state.standstill?.hint == "Resume it: kill -CONT \(child.pid)")
         try child.kill(SIGKILL)
         loop.run()
         #expect(state.standstill == nil)

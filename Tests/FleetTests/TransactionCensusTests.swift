@@ -89,6 +89,6 @@ private func census(_ eu: [JSONValue?], _ backlog: Backlog? = nil) -> JSONValue 
             "partition": "bank 2", "waitsFor": "bank 4", "items": 3, "ageNs": .integer(14 * second),
         ]
         let text = TransactionView(census([node(held: [held])]), TextStyle(isColored: false)).text
-        #expect(text.contains("held: 3 items in partition bank 2 of eu, for 14.0 s: partition"))
+        #expect(text.contains("locked: 3 items in partition bank 2 of eu, for 14.0 s: partition"))
     }
 }

@@ -486,7 +486,7 @@ def test_a_pause_of_one_direction(healthy):
     assert healthy.get(name, EU, "there") is None
     assert healthy.backlog(name) == {(US, EU): 1, (EU, US): 0}
     told = healthy.atoll("diff", name, check=False).stdout
-    assert re.search(r"^1 change from before \S+ is still to arrive", told, re.MULTILINE), told
+    assert re.search(r"^1 change from before \S+ is not yet replicated", told, re.MULTILINE), told
     # By its place in the table, whatever other tables there are.
     assert re.search(rf"^  {name} +[1-4]  {US}  {EU} +1$", told, re.MULTILINE), told
     listed = healthy.atoll("status", "--partitions").stdout
@@ -571,14 +571,14 @@ def test_what_a_dead_region_had_alone_is_told(healthy):
     # What arrived in the dead region nobody can say.
     assert routes()[(EU, US)]["count"] is None
 
-    told = r"≥ 100 changes of us-east-1 are nowhere else; last heard of \S+ m?s ago"
+    told = r"≥ 100 changes exist only in us-east-1; last seen \S+ m?s ago"
     assert re.search(told, healthy.atoll("lag").stdout)
     assert re.search(told, healthy.atoll("status").stdout)
     (stranded,) = healthy.json("status")["stranded"]
     assert (stranded["region"], stranded["backlogChangesMin"]) == (US, 100)
     done = healthy.atoll("diff", name, check=False)
     assert done.returncode == 2, "not different, and not proven equal"
-    assert re.search(told, done.stdout) and "us-east-1, which does not answer" in done.stdout
+    assert re.search(told, done.stdout) and "us-east-1, which does not respond" in done.stdout
     done = healthy.atoll("diff", name, "--regions", f"{EU},{AP}")
     assert "equal" in done.stdout
 

@@ -118,7 +118,7 @@ def test_operators_roll_shards(cluster):
     stream.put("a", 2)
     assert values(stream) == [1, 2]
     text = cluster.atoll("stream", "roll", stream.table, "--region", US).stdout
-    assert text == f"{US}: {len(before)} shards closed, as many opened\n"
+    assert text == f"{US}: {len(before)} shards closed and replaced\n"
     for arguments, hint in (((stream.table, "--region", EU), f"no stream in {EU}"),
                             (("absent",), "no stream"), ((stream.table, "--region", "eu"), EU)):
         refused = cluster.atoll("stream", "roll", *arguments, check=False)

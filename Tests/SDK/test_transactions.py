@@ -154,7 +154,7 @@ def test_another_region_sees_half_a_transaction(healthy):
     # What was last to arrive may just have done so.
     wait_until(told, 10, "the halves being told of")
     shown = healthy.atoll("transactions").stdout
-    assert table in shown and "still apart" in shown
+    assert table in shown and "still partial" in shown
 
 
 def test_regions_that_write_at_once_keep_half_of_each(healthy):

@@ -233,7 +233,7 @@ def test_refusals_are_told_with_their_reason_their_key_and_a_remedy(cluster):
     assert (refused["key"], refused["writes"], refused["error"]) == ("big", 6, 0)
     assert (part["partition"], part["writesRefused"]) == (refused["partition"], 6)
     text = cluster.atoll("capacity", "--since", "10m").stdout
-    assert "6 writes refused: ProvisionedThroughputExceeded" in text
+    assert "6 writes throttled: ProvisionedThroughputExceeded" in text
     assert f"--table-name {name} --billing-mode PAY_PER_REQUEST" in text
     for words, said in [(["nope"], "no table nope"), (["--region", "moon"], "no region moon"),
                         (["--since", "x"], "--since")]:
@@ -278,7 +278,7 @@ def test_an_index_is_refused_and_counted_by_itself(cluster):
 
     [told] = [row for row in capacity(cluster, name)["tables"] if row["index"] == "by-pk"]
     assert (told["reads"]["refused"], told["writes"]["refused"]) == (1, 2)
-    assert any("has writes to its table refused" in remedy for remedy in told["remedies"])
+    assert any("also throttles writes to its table" in remedy for remedy in told["remedies"])
     report = cluster.client(EAST, service="cloudwatch").get_insight_rule_report(
         RuleName=rule, **lately())
     assert [(c["Keys"], c["ApproximateAggregateValue"]) for c in report["Contributors"]] == [
@@ -457,4 +457,4 @@ def test_usage_is_counted_while_capacity_is_off_and_errors_while_no_node_answers
         metric(cluster, "UserErrors")
     for operation in ("GetItem", "BatchGetItem"):
         expect(cluster, "SystemErrors", 2, TableName="free", Operation=operation)
-    assert f"no node answers in {EAST}" in cluster.atoll("capacity").stdout
+    assert f"no node responds in {EAST}" in cluster.atoll("capacity").stdout

@@ -85,7 +85,7 @@ public struct ClusterDirectory: Equatable, Sendable {
             guard access(path, mode) != 0, errno == EACCES else { continue }
             throw ClusterError(
                 FileError(operation: "use", path: path, code: EACCES).description,
-                hint: "Start it as the user who made it; or let this one have all of it: "
+                hint: "Start it as the user who created it, or take ownership: "
                     + "sudo chown -R \"$USER\" \(StartCommand.quoted(self.path))"
             )
         }
@@ -122,8 +122,8 @@ extension ClusterDirectory {
     private static func checkStarted(_ names: [String]) throws(ClusterError) {
         guard let name = names.first(where: { Self(cluster: $0).isStarting }) else { return }
         throw ClusterError(
-            "cluster \(name) is just being started, or stopped",
-            hint: "Ask again in a moment."
+            "cluster \(name) is starting or stopping",
+            hint: "Try again in a moment."
         )
     }
 

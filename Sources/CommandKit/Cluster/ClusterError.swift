@@ -19,7 +19,9 @@ public struct ClusterError: Error, Equatable, Sendable {
     }
 
     /// The system has no room for another loop.
-    public init(_ error: LoopError) { self.init(error.description, hint: "See ulimit -a.") }
+    public init(_ error: LoopError) {
+        self.init(error.description, hint: "Check the resource limits: ulimit -a")
+    }
 
     /// The cluster's directory cannot be written.
     public init(_ error: FileError) {
@@ -28,12 +30,13 @@ public struct ClusterError: Error, Equatable, Sendable {
 
     /// What to do about a system call that failed while a cluster was set up.
     public static func hint(for code: Int32) -> String {
-        let elsewhere = "another place: ATOLL_DIR=/path atoll up"
+        let elsewhere = "another directory: ATOLL_DIR=/path atoll up"
         switch code {
-        case EMFILE, ENFILE, EAGAIN, ENOMEM: return "See ulimit -a."
-        case ENOSPC, EDQUOT: return "Make room there; or choose " + elsewhere
-        case EISDIR, ENOTDIR: return "Move away what lies in its place; or choose " + elsewhere
-        case ENOENT: return "Put it back; or choose " + elsewhere
+        case EMFILE, ENFILE, EAGAIN, ENOMEM: return "Check the resource limits: ulimit -a"
+        case ENOSPC, EDQUOT: return "Free some disk space, or choose " + elsewhere
+        case EISDIR, ENOTDIR:
+            return "Move the conflicting file or directory, or choose " + elsewhere
+        case ENOENT: return "Restore the missing path, or choose " + elsewhere
         default: return "Choose " + elsewhere
         }
     }

@@ -164,6 +164,8 @@ extension ClusterState {
         guard let bytes = try? Files.read(directory.stateFile),
             let json = try? JSONValue(parsing: bytes), var state = ClusterState(json: json)
         else { return nil }
+        // The first release did not record the directory.
+        if state.directory.isEmpty { state.directory = Files.withoutLinks(directory.path) }
         // Where the original is gone, this is it: moved after a crash, maybe to another disk.
         let original = ClusterDirectory(path: state.directory)
         if state.phase == .starting || state.phase == .ready,

@@ -43,21 +43,21 @@ public struct ControlClient: Sendable {
             if let standstill = self.cluster.standstill { throw standstill }
             throw ClusterError(
                 "the supervisor of \(self.cluster.name) (process \(self.cluster.pid)) does not "
-                    + "answer: \(error.description)",
+                    + "respond: \(error.description)",
                 hint: method == "GET"
-                    ? "Look at it: kill -0 \(self.cluster.pid); or start anew: atoll up"
-                    : "It may still do what was asked; see atoll faults, atoll status."
+                    ? "Check the process: kill -0 \(self.cluster.pid); or restart: atoll up"
+                    : "The request may still take effect; check atoll faults and atoll status."
             )
         }
         throw ClusterError(
-            "the supervisor of \(self.cluster.name) ended the connection without an answer",
-            hint: "See whether it still runs: atoll status"
+            "the supervisor of \(self.cluster.name) closed the connection without a response",
+            hint: "Check that it is running: atoll status"
         )
     }
 
     public static func error(_ json: JSONValue, _ status: Int) -> ClusterError {
         ClusterError(
-            json["error"]?.string ?? "the supervisor answered \(status)",
+            json["error"]?.string ?? "the supervisor returned HTTP \(status)",
             hint: json["hint"]?.string ?? ""
         )
     }
@@ -68,8 +68,8 @@ extension ClusterState {
     public var standstill: ClusterError? {
         guard ProcessTable.isStopped(self.pid) else { return nil }
         return ClusterError(
-            "the supervisor of \(self.name) (process \(self.pid)) is stopped, as by Ctrl-Z",
-            hint: "Continue it: kill -CONT \(self.pid)"
+            "the supervisor of \(self.name) (process \(self.pid)) is stopped (Ctrl-Z or SIGSTOP)",
+            hint: "Resume it: kill -CONT \(self.pid)"
         )
     }
 }

@@ -42,9 +42,9 @@ public struct DirectoryLock: Sendable {
             let name = directory.path.split(separator: "/").last.map(String.init) ?? ""
             let choice = ClusterDirectory.choice(of: name)
             throw ClusterError(
-                "another \"atoll up\" is just starting the cluster in \(directory.path)",
-                hint: "See how it goes: atoll status\(choice); stop it: atoll down\(choice); or "
-                    + "start another beside it: \(beside())"
+                "another \"atoll up\" is already starting the cluster in \(directory.path)",
+                hint: "Check it: atoll status\(choice); stop it: atoll down\(choice); or "
+                    + "start a second cluster: \(beside())"
             )
         }
     }
@@ -143,9 +143,9 @@ extension ClusterState {
     public func runsAlready(beside: String) -> ClusterError {
         let choice = ClusterDirectory.choice(of: self.name)
         return ClusterError(
-            "cluster \(self.name) runs already (process \(self.pid))",
-            hint: "Look at it: atoll status\(choice); stop it: atoll down\(choice); or start "
-                + "another beside it: \(beside)"
+            "cluster \(self.name) is already running (process \(self.pid))",
+            hint: "Check it: atoll status\(choice); stop it: atoll down\(choice); or start "
+                + "a second cluster: \(beside)"
         )
     }
 }

@@ -7,8 +7,13 @@ import EventLoop
 /// us-east-1-a.jsonl   what the replicas of that node did; one a node
 /// history.jsonl       all in one, of a simulation
 /// ```
+///
+/// The deprecated `--history FILE` has another layout: client operations go to `FILE`, each node
+/// writes `FILE.NODE.applies`, and a new recording overwrites the previous one.
 public struct Recording: Equatable, Sendable {
     public let folder: String
+    /// The main file of the `--history` layout; nil for a recording that owns its folder.
+    private var file: String?
 
     private static let ending = ".jsonl"
     private static let firstName = "clients" + ending
@@ -16,17 +21,48 @@ public struct Recording: Equatable, Sendable {
     public init(_ folder: String) { self.folder = folder }
 
     /// The recording that a gateway writes to.
-    public init(clients path: String) { self.folder = Files.directory(of: path) }
+    public init(clients path: String) {
+        self.folder = Files.directory(of: path)
+        self.file = path.hasSuffix("/" + Self.firstName) ? nil : path
+    }
 
-    public var clients: String { self.folder + "/" + Self.firstName }
-    public func part(of node: String) -> String { self.folder + "/" + node + Self.ending }
-    public var simulation: String { self.part(of: "history") }
+    /// The recording that the last `--record` or `--history` option selects, if any.
+    public init?(for command: ParsedCommand) {
+        let option = command.options.last { ["--record", "--history"].contains($0.name) }
+        guard let option else { return nil }
+        let path = Files.absolute(option.value)
+        self.file = option.name == "--history" ? path : nil
+        self.folder = self.file.map(Files.directory) ?? path
+    }
 
-    /// The parts that are there, the clients' first.
+    /// The folder or file that the user named.
+    public var path: String { self.file ?? self.folder }
+    /// The option that makes a child process write to this recording.
+    public var arguments: [String] { [self.file == nil ? "--record" : "--history", self.path] }
+    /// The shell words that pass every part to `atoll history check`.
+    public var checkArguments: String {
+        let path = StartCommand.quoted(self.path)
+        return self.file == nil ? path : "\(path) \(path).*.applies"
+    }
+
+    public var clients: String { self.file ?? self.folder + "/" + Self.firstName }
+    public var simulation: String { self.file ?? self.part(of: "history") }
+
+    public func part(of node: String) -> String {
+        self.file.map { "\($0).\(node).applies" } ?? "\(self.folder)/\(node)\(Self.ending)"
+    }
+
+    /// The parts that exist, starting with the client operations.
     public var parts: [String] {
-        let names = Files.names(in: self.folder).filter { $0.hasSuffix(Self.ending) }
-        let first = names.filter { $0 == Self.firstName }
-        return (first + names.filter { $0 != Self.firstName }).map { self.folder + "/" + $0 }
+        let paths = Files.names(in: self.folder).map { self.folder + "/" + $0 }
+        return paths.filter { $0 == self.clients } + paths.filter(self.isOtherPart)
+    }
+
+    private func isOtherPart(_ path: String) -> Bool {
+        guard let file else { return path != self.clients && path.hasSuffix(Self.ending) }
+        // Node names have no dots: FILE.2.NODE.applies belongs to the recording FILE.2.
+        let node = path.dropFirst(file.count + 1).prefix { $0 != "." }
+        return path == self.part(of: String(node))
     }
 
     /// Refuses a folder that holds something: a recording cannot be made again, and is all that
@@ -34,9 +70,10 @@ public struct Recording: Equatable, Sendable {
     ///
     /// - Throws: what is there, and the ways out.
     public func checkIsFree() throws(ClusterError) {
-        let other = "Name another folder: --record FOLDER"
+        guard self.file == nil else { return }
+        let other = "Choose another folder: --record FOLDER"
         guard !Files.exists(self.folder) || Files.isDirectory(self.folder) else {
-            throw ClusterError("\(self.folder) is a file; a recording is a folder", hint: other)
+            throw ClusterError("\(self.folder) is a file; a recording needs a folder", hint: other)
         }
         let held = Files.names(in: self.folder).filter { name in
             !name.hasSuffix(Self.ending) || Self.holdsEvents(self.folder + "/" + name)
@@ -45,14 +82,14 @@ public struct Recording: Equatable, Sendable {
         let more = held.count > 1 ? " and \(held.count - 1) more" : ""
         guard held.allSatisfy({ $0.hasSuffix(Self.ending) }) else {
             throw ClusterError(
-                "\(self.folder) holds \(first)\(more); a recording has a folder of its own",
+                "\(self.folder) contains \(first)\(more); a recording needs an empty folder",
                 hint: other
             )
         }
         throw ClusterError(
-            "\(self.folder)/\(first)\(more) would be lost: an earlier recording is there",
+            "\(self.folder)/\(first)\(more) would be lost: the folder contains a recording",
             hint:
-                "\(other); or delete what is there: rm \(StartCommand.quoted(self.folder))/*.jsonl"
+                "\(other); or delete the recording: rm \(StartCommand.quoted(self.folder))/*.jsonl"
         )
     }
 
@@ -76,12 +113,12 @@ public struct Recording: Equatable, Sendable {
             try Files.createDirectory(self.folder)
             for part in self.parts where part != self.clients { try Files.remove(part) }
         } catch {
-            throw ClusterError(error.description, hint: "Name another folder: --record FOLDER")
+            throw ClusterError(error.description, hint: "Choose another folder: --record FOLDER")
         }
         do throws(LoopError) {
             try AppendFile(self.clients, emptied: true).close()
         } catch {
-            throw ClusterError(error.description, hint: "Name another folder: --record FOLDER")
+            throw ClusterError(error.description, hint: "Choose another folder: --record FOLDER")
         }
     }
 }

@@ -8,6 +8,8 @@ public struct ParsedCommand: Sendable {
     public var options: [(name: String, value: String)]
     /// The words behind `--`, of a command that runs another one.
     public var program: [String] = []
+    /// The former name that selected the command, if one did.
+    public var alias: String?
 
     /// The value of an option; the last one wins.
     public func value(_ name: String) -> String? { self.options.last { $0.name == name }?.value }
@@ -55,20 +57,26 @@ public struct ArgumentParser: Sendable {
 
     public init(commands: [CommandSpec]) { self.commands = commands }
 
-    public func parse(_ words: [String]) throws(UsageError) -> CommandRequest {
+    /// Resolves aliases to current names, and calls `warn` for each deprecated name in `words`.
+    public func parse(
+        _ words: [String],
+        warn: (String) -> Void = { _ in }
+    ) throws(UsageError) -> CommandRequest {
         guard let first = words.first else { return .help([]) }
         if first == "--help" || first == "-h" { return .help([]) }
         if first == "--version" { return try self.parse(["version"]) }
-        if first == "help" { return .manual(Array(words.drop { $0 == "help" })) }
-        let spec = try self.command(in: words)
-        guard let spec else { return .help(Array(words.prefix { !$0.hasPrefix("-") })) }
-        return try self.parse(Array(words.dropFirst(spec.path.count)), of: spec)
+        let (current, alias) = self.resolvingAlias(Array(words.drop { $0 == "help" }), warn)
+        if first == "help" { return .manual(current) }
+        let spec = try self.command(in: current)
+        guard let spec else { return .help(Array(current.prefix { !$0.hasPrefix("-") })) }
+        let arguments = Array(current.dropFirst(spec.path.count))
+        for warning in spec.deprecationWarnings(for: arguments) { warn(warning) }
+        return try self.parse(arguments, of: spec, alias: alias)
     }
 
     /// The command with the longest path that the words start with; nil when only help was asked
     /// for a group of commands.
     private func command(in words: [String]) throws(UsageError) -> CommandSpec? {
-        try self.checkFormerNames(words)
         let matches = self.commands.filter { words.starts(with: $0.path) }
         let group = self.commands.verbs(of: words[0])
         if let spec = matches.max(by: { $0.path.count < $1.path.count }) {
@@ -87,8 +95,8 @@ public struct ArgumentParser: Sendable {
         let list = known.joined(separator: ", ")
         let showing = self.commands.first { $0.name == words[0] + "s" }
         let more =
-            (showing.map { "\"atoll \($0.name)\" shows what there is. " } ?? "")
-            + "\"atoll \(words[0]) --help\" explains each."
+            (showing.map { "\"atoll \($0.name)\" shows the existing ones. " } ?? "")
+            + "\"atoll \(words[0]) --help\" lists the subcommands."
         guard words.count > 1 else {
             throw UsageError(
                 "\"atoll \(words[0])\" needs one of: \(list)",
@@ -97,51 +105,31 @@ public struct ArgumentParser: Sendable {
         }
         if words[1] == "--help" || words[1] == "-h" { return nil }
         throw UsageError(
-            "unknown command \"\(words[0]) \(words[1])\"; known are: \(list)",
+            "unknown command \"\(words[0]) \(words[1])\"; expected one of: \(list)",
             hint: self.didYouMean(words[1], known, prefix: words[0] + " ") + more
         )
     }
 
-    /// Answers a word of an earlier version with today's.
-    private func checkFormerNames(_ words: [String]) throws(UsageError) {
+    /// Replaces a former command name at the start of `words` with the current name.
+    private func resolvingAlias(
+        _ words: [String],
+        _ warn: (String) -> Void
+    ) -> (words: [String], alias: String?) {
         for spec in self.commands {
             for name in spec.formerNames {
                 let path = name.split(separator: " ").map(String.init)
                 guard words.starts(with: path) else { continue }
-                throw UsageError(
-                    "\"atoll \(name)\" is called \"atoll \(spec.name)\" now",
-                    hint: Self.line(spec, words.dropFirst(path.count))
-                )
+                warn("\"atoll \(name)\" is deprecated; use \"atoll \(spec.name)\"")
+                return (spec.path + words.dropFirst(path.count), name)
             }
         }
+        return (words, nil)
     }
 
-    /// Answers an option's earlier name with today's.
-    private func checkFormerOptions(_ words: [String], of spec: CommandSpec) throws(UsageError) {
-        for (index, word) in words.prefix(while: { $0 != "--" }).enumerated() {
-            let name = word.prefix { $0 != "=" }
-            guard let option = spec.options.first(where: { $0.formerNames.contains(String(name)) })
-            else { continue }
-            var today = words
-            today[index] = option.name + word.dropFirst(name.count)
-            throw UsageError(
-                "\"\(name)\" is called \"\(option.name)\" now",
-                hint: Self.line(spec, today[...])
-            )
-        }
-    }
-
-    /// How to write a command today, to be copied.
-    private static func line(_ spec: CommandSpec, _ words: ArraySlice<String>) -> String {
-        let line = ["atoll"] + spec.path + words
-        return "Write: " + line.map(StartCommand.quoted).joined(separator: " ")
-    }
-
-    private func parse(_ words: [String], of spec: CommandSpec) throws(UsageError)
+    private func parse(_ words: [String], of spec: CommandSpec, alias: String?) throws(UsageError)
         -> CommandRequest
     {
-        try self.checkFormerOptions(words, of: spec)
-        var parsed = ParsedCommand(spec: spec, positionals: [], options: [])
+        var parsed = ParsedCommand(spec: spec, positionals: [], options: [], alias: alias)
         var index = 0
         var optionsEnded = false
         while index < words.count {
@@ -173,7 +161,7 @@ public struct ArgumentParser: Sendable {
         let spec = parsed.spec
         let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         let name = String(parts[0])
-        guard let option = spec.options.first(where: { $0.name == name }) else {
+        guard let option = spec.option(named: name) else {
             let known = spec.shownOptions.map(\.name) + ["--help"]
             throw UsageError(
                 "\"atoll \(spec.name)\" has no option \"\(name)\"",
@@ -183,20 +171,20 @@ public struct ArgumentParser: Sendable {
         }
         guard let valueName = option.value else {
             if parts.count > 1 {
-                throw UsageError("\"\(name)\" takes no value", hint: "Write it alone: \(name).")
+                throw UsageError("\"\(name)\" takes no value", hint: "Use \(name) without \"=\".")
             }
-            parsed.options.append((name, ""))
+            parsed.options.append((option.name, ""))
             return
         }
         if parts.count > 1 {
-            parsed.options.append((name, String(parts[1])))
+            parsed.options.append((option.name, String(parts[1])))
         } else if index < words.count, !words[index].hasPrefix("--") {
-            parsed.options.append((name, words[index]))
+            parsed.options.append((option.name, words[index]))
             index += 1
         } else {
             throw UsageError(
                 "\"\(name)\" needs a value: \(name) \(valueName)",
-                hint: "What it does: \(option.help)."
+                hint: "\(name): \(option.help)."
             )
         }
     }

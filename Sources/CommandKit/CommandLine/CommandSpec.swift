@@ -17,7 +17,7 @@ public struct CommandSpec: Sendable {
         /// How help names the value; nil for a switch.
         public var value: String?
         public var help: String
-        /// What it was called before.
+        /// Hidden aliases that still work and print a deprecation warning.
         public var formerNames: [String] = []
         /// Given by other commands; absent from help.
         public var isInternal: Bool
@@ -40,7 +40,7 @@ public struct CommandSpec: Sendable {
     public var examples: [Example] = []
     /// What the exit statuses from 0 on mean, where they say more than done or failed.
     public var exits: [String] = []
-    /// What it was called before.
+    /// Hidden aliases that still work and print a deprecation warning.
     public var formerNames: [String] = []
     /// Takes a program and its words behind `--`.
     public var runsProgram = false
@@ -59,6 +59,33 @@ public struct CommandSpec: Sendable {
     }
 
     var shownOptions: [Option] { self.options.filter { !$0.isInternal } }
+
+    /// The option with this current or former name.
+    func option(named name: String) -> Option? {
+        self.options.first { $0.name == name || $0.formerNames.contains(name) }
+    }
+
+    /// One warning if this command is deprecated, and one for each deprecated option in use.
+    func deprecationWarnings(for arguments: [String]) -> [String] {
+        let marker = "deprecated;"
+        let names = Set(arguments.prefix { $0 != "--" }.map { String($0.prefix { $0 != "=" }) })
+        var warnings: [String] = []
+        if self.summary.hasPrefix(marker) {
+            warnings.append("\"atoll \(self.name)\" is \(self.summary)")
+        }
+        for name in names.sorted() {
+            guard let option = self.option(named: name) else { continue }
+            if option.name != name {
+                warnings.append("\(name) is deprecated; use \(option.name)")
+            } else if option.help.hasPrefix(marker) {
+                warnings.append("\(name) is \(option.help)")
+            } else if option.isInternal {
+                // A parent process built this command line and has already printed the warnings.
+                return []
+            }
+        }
+        return warnings
+    }
 
     /// `atoll fault slow A B [options]`.
     public var usage: String {
@@ -104,7 +131,8 @@ extension CommandSpec {
     ///     (--worker): be a child                in parentheses what only other commands write
     ///     $ atoll fault kill us-east-1-a # why  examples
     ///     -- PROGRAM …: what is run             it takes a program behind two dashes
-    ///     ~ fault murder                        what it was called before; or the option above
+    ///     ~ fault murder                        a former name of it, or of the option above
+    ///     (--old): deprecated; use --new        hidden; prints this text as a warning
     ///     = it is dead                          what the exit statuses mean, from 0 on
     public static func all(in text: String) -> [CommandSpec] {
         text.split(separator: "\n", omittingEmptySubsequences: false).split(separator: "").map {

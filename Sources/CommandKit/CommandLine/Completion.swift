@@ -95,7 +95,7 @@ public struct Completion {
 
                 """#
         default:
-            throw UsageError("there is no completion for \(shell)", hint: "Name bash, zsh or fish.")
+            throw UsageError("unsupported shell \(shell)", hint: "Use bash, zsh or fish.")
         }
     }
 }

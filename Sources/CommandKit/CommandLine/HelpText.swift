@@ -3,21 +3,21 @@
 /// `--help` fits a screen, so specifications name first what is needed most; `atoll help` is whole.
 public struct HelpText {
     public static let screenRows = 24
-    static let purpose = "a DynamoDB-compatible, multi-region cluster to break on purpose"
-    static let exits = "0 done, 1 failed, 2 not understood, or not decided by a check"
+    static let purpose = "DynamoDB global tables on one machine, with lag, conflicts and failover"
+    static let exits = "0 success or PASS, 1 error or FAIL, 2 usage error or INCONCLUSIVE"
 
     /// What does nine tenths of the work; these alone may be verbs without a noun.
     private static let daily = [
         ("up", "start a cluster: three regions, nine nodes"),
-        ("down", "stop it; its data stay"),
-        ("status", "regions, nodes, tables, leaders and faults right now"),
-        ("top", "the same, live in this terminal"),
-        ("fault", "kill, freeze, cut, slow, skew, take a region down"),
-        ("heal", "undo a fault, and prove it"),
-        ("lag", "how far regions are behind each other"),
-        ("diff", "compare the regions, down to the keys"),
-        ("run", "break a cluster while your program uses it; give a verdict"),
-        ("demo", "show what happens between regions, in half a minute"),
+        ("down", "stop the cluster and keep its data"),
+        ("status", "show regions, nodes, tables, leaders and active faults"),
+        ("top", "monitor the cluster live in the terminal"),
+        ("fault", "inject a fault: region outage, network partition, clock skew, …"),
+        ("heal", "remove a fault and verify recovery"),
+        ("lag", "show replication lag between regions"),
+        ("diff", "compare a table's replicas and list the keys that differ"),
+        ("run", "inject faults while your program runs; measure RPO and RTO"),
+        ("demo", "play a 30-second demo of multi-region behavior"),
     ]
 
     private let commands: [CommandSpec]
@@ -44,12 +44,12 @@ public struct HelpText {
         }
         if let first = verbs.first {
             return self.list(self.commands.filter { $0.name == noun + "s" } + verbs)
-                + "\n\"atoll \(first.name) --help\" explains one.\n"
+                + "\n\"atoll \(first.name) --help\" shows a command's options.\n"
         }
         let word = path.joined(separator: " ")
         throw UsageError(
-            "no command \"\(word)\"",
-            hint: self.commands.suggestion(for: word) + "\"atoll help\" lists all."
+            "unknown command \"\(word)\"",
+            hint: self.commands.suggestion(for: word) + "\"atoll help\" lists all commands."
         )
     }
 
@@ -58,10 +58,10 @@ public struct HelpText {
         let nouns = others.filter { !self.commands.verbs(of: $0).isEmpty }
         return "\(self.style.bold("atoll")): \(Self.purpose)\n\n"
             + self.table(Self.daily)
-            + "\natoll NOUN VERB acts on one:\n" + self.flowing(nouns)
-            + "atoll NOUN shows, or is a tool of its own:\n"
+            + "\nCommands with subcommands (atoll NOUN VERB):\n" + self.flowing(nouns)
+            + "Other reports and tools:\n"
             + self.flowing(others.filter { !nouns.contains($0) })
-            + "\n\"atoll COMMAND --help\" explains one; \"atoll help\" lists all.\n"
+            + "\n\"atoll COMMAND --help\" shows options; \"atoll help\" lists all commands.\n"
     }
 
     private func list(_ commands: [CommandSpec]) -> String {
@@ -84,7 +84,7 @@ public struct HelpText {
             brief.options = Array(spec.shownOptions.prefix(explained))
             text =
                 self.page(brief, verbs, naming: spec.shownOptions.dropFirst(explained).map(\.name))
-                + "\n\"atoll help \(spec.name)\" tells all.\n"
+                + "\n\"atoll help \(spec.name)\" shows the full help.\n"
         }
         return text
     }
@@ -102,7 +102,7 @@ public struct HelpText {
             + section("options", options + self.flowing(more))
             + section("examples", self.examples(spec.examples))
             + section("exit status", self.table(spec.exits.enumerated().map { ("\($0)", $1) }))
-            + section("also", self.list(verbs))
+            + section("subcommands", self.list(verbs))
     }
 
     /// Never broken, so that they can be copied.

@@ -9,7 +9,9 @@ public enum ManualPage {
             ] + commands.shown.flatMap(self.lines) + [".SH ENVIRONMENT"]
             + self.item("ATOLL_DIR", "where clusters and runs are kept (default .atoll)")
             + self.item("ATOLL_HOME", "where topologies and experiments are looked up by name")
-            + self.item("NO_COLOR", "switches colours off") + [".SH EXIT STATUS", HelpText.exits]
+            + self.item("NO_COLOR", "disables colored output") + [
+                ".SH EXIT STATUS", HelpText.exits,
+            ]
         return lines.joined(separator: "\n") + "\n"
     }
 

@@ -18,8 +18,8 @@ public enum OptionValue {
             return try parse(text)
         } catch {
             throw ClusterError(
-                "\(option) \(text) is not understood",
-                hint: "Write \(form.allowed)."
+                "\(option) \(text) is invalid",
+                hint: "Expected \(form.allowed)."
             )
         }
     }

@@ -50,8 +50,8 @@ public enum HTTPFailure: Error, Equatable, Sendable {
         case .refused: "connection refused"
         case .timedOut: "no answer"
         case .closed: "connection closed"
-        case .malformed: "answer is not HTTP"
-        case .otherKey: "it has another key"
+        case .malformed: "response is not HTTP"
+        case .otherKey: "it uses a different key"
         case .failed(let reason): reason
         }
     }

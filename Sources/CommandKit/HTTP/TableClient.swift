@@ -68,7 +68,7 @@ public import HTTP
             guard self.loop.now < deadline else {
                 throw ClusterError(
                     "\(table) in \(region) is not active after a minute",
-                    hint: "See why: atoll status"
+                    hint: "Check the cluster: atoll status"
                 )
             }
             await self.loop.sleep(milliseconds: 20)
@@ -97,8 +97,8 @@ public import HTTP
         guard case .success(let answer) = await self.http.dynamoDB(operation, body, port: port)
         else {
             throw ClusterError(
-                "\(region) gives no answer to \(operation)",
-                hint: "See why: atoll status"
+                "\(region) did not respond to \(operation)",
+                hint: "Check the cluster: atoll status"
             )
         }
         return answer
@@ -111,6 +111,6 @@ public import HTTP
     ) throws(ClusterError) -> JSONValue {
         if answer.status == 200 { return answer.json ?? .null }
         let message = answer.json?.errorMessage ?? answer.text
-        throw ClusterError("\(region) refuses \(operation): \(message)", hint: "")
+        throw ClusterError("\(region) rejected \(operation): \(message)", hint: "")
     }
 }

@@ -6,7 +6,16 @@ import Topology
 /// `atoll fault …`: turns a command line into a request for the control API.
 public enum FaultCommand {
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
-        let request = try self.request(command)
+        var request = try self.request(command)
+        // Programs that use the former name expect it in the response.
+        if command.alias == "fault pause" { request["kind"] = "pause" }
+        if command.spec.verb == "endpoint",
+            !["--shape", "--refuse", "--blackhole"].contains(where: command.has),
+            command.has("--error") || command.has("--latency")
+        {
+            let shape = command.has("--error") ? "errors" : "slow"
+            console.error("omitting --shape is deprecated; use --shape \(shape)")
+        }
         let client = try ControlClient(for: command)
         let answer = try client.send("POST", "/v1/faults", request, timeoutMilliseconds: 120_000)
         let view = FaultView(console.style, choice: command.choice)
@@ -47,6 +56,14 @@ public enum FaultCommand {
             switch option {
             case "--one-way": json["oneWay"] = true
             case "--wipe", "--force": json[String(option.dropFirst(2))] = true
+            case "--refuse", "--blackhole":
+                guard !command.has("--shape") else {
+                    throw ClusterError(
+                        "\(option) conflicts with --shape",
+                        hint: "Use only --shape."
+                    )
+                }
+                json[String(option.dropFirst(2))] = true
             case "--shape", "--error": json[String(option.dropFirst(2))] = .string(value)
             case "--table" where isOfRegion: json["table"] = .string(value)
             case "--table": json["tables"] = .array(json.list("tables") + [.string(value)])

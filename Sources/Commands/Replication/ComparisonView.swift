@@ -58,12 +58,12 @@ public struct ComparisonView {
             return .bad(count == 1 ? "different: 1 key" : "different: \(count) keys")
         case "equal" where regions.count > 1: return .good("equal")
         case "equal" where table["lostReplica"] == true:
-            return .warning("a strong table's replica, lost for good")
+            return .warning("permanently lost MRSC replica")
         case "equal":
             let others = table.texts("separateFrom")
             guard !others.isEmpty else { return .good("one region only") }
             return .good("a table of its own, not linked with \(others.joined(separator: ", "))")
-        default: return .warning(regions.count > 1 ? "equal as far as compared" : "not compared")
+        default: return .warning(regions.count > 1 ? "equal where compared" : "not compared")
         }
     }
 
@@ -93,15 +93,15 @@ public struct ComparisonView {
     private static func reason(_ left: JSONValue) -> String {
         let region = left["region"]?.string ?? "?"
         switch left["reason"]?.string {
-        case "alone": return "of the regions asked about only \(region) has it"
-        case "joining": return "\(region), which is still being given the items"
+        case "alone": return "among the selected regions, only \(region) has a replica"
+        case "joining": return "\(region), which is still backfilling"
         case "lost":
-            return "\(region), which lost its tables for good; the way out: atoll status"
+            return "\(region), which lost its tables permanently; to recover, see atoll status"
         case "leaderless":
             let partitions = left.list("partitions").compactMap(\.numberText)
             return "partitions \(partitions.joined(separator: ", ")) of \(region), which have no "
                 + "leader"
-        default: return "\(region), which does not answer"
+        default: return "\(region), which does not respond"
         }
     }
 
@@ -112,17 +112,17 @@ public struct ComparisonView {
         guard missing == 0 else {
             let changes = Figures.count(Int(missing), "change")
             let left = "\(changes) from before \(moment) \(missing == 1 ? "is" : "are")"
-            return self.style.yellow("\(left) still to arrive") + " (after \(waited)); "
+            return self.style.yellow("\(left) not yet replicated") + " (after \(waited)); "
                 + self.arrival + "\n" + self.underWay
         }
         guard self.json["result"]?.string != "different" else {
-            return self.style.red("nothing is on its way that could mend this")
+            return self.style.red("no pending change will resolve the differences")
                 + " (after \(waited))" + self.absent + "\n"
         }
         guard self.tables.contains(where: { $0.list("regions").count > 1 }) else {
             return "nothing was compared: no table was found in two regions\n"
         }
-        return "what was written before \(moment) is in every region compared (after \(waited))"
+        return "all writes before \(moment) reached every region compared (after \(waited))"
             + self.timing + "\n"
     }
 
@@ -132,7 +132,7 @@ public struct ComparisonView {
         let ends = ways.flatMap { [$0["source"]?.string, $0["destination"]?.string] }
         let silent = self.silentRegions.filter { ends.contains($0) }
         guard silent.isEmpty else {
-            return "that takes leaders in \(silent.joined(separator: ", ")): "
+            return "replication needs leaders in \(silent.joined(separator: ", ")): "
                 + "atoll heal --all\(self.choice)"
         }
         return "wait for them: atoll diff\(self.asked) --wait 30s\(self.choice)"
@@ -150,8 +150,8 @@ public struct ComparisonView {
     private var absent: String {
         let regions = self.silentRegions
         guard !regions.isEmpty else { return "" }
-        return "; \(regions.joined(separator: ", ")) may have it, and sends it once all is well "
-            + "there: atoll heal --all\(self.choice)"
+        return "; \(regions.joined(separator: ", ")) may have the missing writes and will send "
+            + "them after recovery: atoll heal --all\(self.choice)"
     }
 
     /// Equal tables may show different counts.
@@ -159,7 +159,7 @@ public struct ComparisonView {
         let isMoving = self.tables.contains { table in
             table["result"]?.string == "equal" && Set(Self.counts(table)).count > 1
         }
-        return isMoving ? "; counts differ by what was written since" : ""
+        return isMoving ? "; item counts differ because of later writes" : ""
     }
 
     private static let waysMax = 10

@@ -15,9 +15,9 @@ public struct ConflictView {
                 + " lost to another region's write\n" + self.reservations
         }
         var table = ReportTable(
-            headings: ["id", "when", "table", "key", "won", "lost", "by", ""],
+            headings: ["id", "when", "table", "key", "won", "lost", "margin", ""],
             conceding: [
-                .shorten("won", to: 24), .shorten("lost", to: 24), .drop("by"),
+                .shorten("won", to: 24), .shorten("lost", to: 24), .drop("margin"),
                 .shorten("won", to: 16), .shorten("lost", to: 16), .shorten("key", to: 12),
                 .drop("table"),
             ]
@@ -37,7 +37,7 @@ public struct ConflictView {
             text += "\(conflicts.count) of \(total); more: atoll conflicts --limit \(total)\n"
         }
         if let id = conflicts.first?["id"]?.string {
-            text += self.style.dim("all of one: atoll conflicts \(id)\n")
+            text += self.style.dim("details: atoll conflicts \(id)\n")
         }
         return text + self.reservations
     }
@@ -46,14 +46,14 @@ public struct ConflictView {
     private var reservations: String {
         var text = ""
         if self.json["forgotten"]?.bool == true {
-            text += "older ones are forgotten: a partition keeps its latest 16,384\n"
+            text += "older conflicts were discarded: each partition keeps its latest 16,384\n"
         }
         let silent = self.json.texts("silent")
         if !silent.isEmpty {
             let regions = silent.joined(separator: ", ")
             text +=
-                self.style.yellow("\(regions) does not answer, or has partitions without a leader")
-                + ": what only it decided is not listed\n"
+                self.style.yellow("\(regions) does not respond or has partitions without a leader")
+                + ": conflicts recorded only there are not listed\n"
         }
         return text
     }
@@ -67,10 +67,10 @@ public struct ConflictView {
         text += " \(conflict["table"]?.string ?? "") \(KeyText.key(conflict["key"]))\n"
         text +=
             conflict["relation"]?.string == "concurrent"
-            ? "  neither writer had seen the other's write; the later stamp won\n"
-            : "  the loser had seen the winner, and a wrong clock gave it the earlier stamp\n"
-        text += "  decided \(TimeText.moment(conflict["decidedAtNs"]?.uint64 ?? 0)) in "
-        text += regions.joined(separator: ", ") + ", by \(Self.margin(conflict))\n"
+            ? "  the writes were concurrent; the later timestamp won\n"
+            : "  the losing write came later, but clock skew gave it the earlier timestamp\n"
+        text += "  resolved \(TimeText.moment(conflict["decidedAtNs"]?.uint64 ?? 0)) in "
+        text += regions.joined(separator: ", ") + ", margin \(Self.margin(conflict))\n"
         for note in [Self.wrongClock(conflict), Self.tornTransaction(conflict)] {
             if let note { text += "  " + self.style.yellow(note) + "\n" }
         }
@@ -80,14 +80,15 @@ public struct ConflictView {
 
     private func version(_ title: String, _ side: JSONValue?) -> String {
         let time = side?["time"]?.string ?? "0"
-        var text = "\n\(title): \(side?["region"]?.string ?? "?"), stamp "
+        var text = "\n\(title): \(side?["region"]?.string ?? "?"), timestamp "
         text += TimeText.moment(UInt64(time) ?? 0) + self.style.dim(" (\(time))") + "\n"
         switch side?["kind"]?.string {
         case "delete": return text + "  a deletion\n"
         case "put":
             let lines = (side?["item"] ?? .null).pretty().split(separator: "\n")
             return text + lines.map { "  \($0)\n" }.joined()
-        default: return text + "  an item too large to be kept in the ledger\n"
+        case "unknown": return text + "  not recorded by the release that stored this conflict\n"
+        default: return text + "  an item too large for the conflict log\n"
         }
     }
 
@@ -98,6 +99,7 @@ public struct ConflictView {
         let region = conflict[side]?["region"]?.string ?? "?"
         switch conflict[side]?["kind"]?.string {
         case "delete": return "\(region) deleted it"
+        case "unknown": return region
         case "put": break
         default: return "\(region) wrote a large item"
         }
@@ -114,7 +116,7 @@ public struct ConflictView {
 
     private static func margin(_ conflict: JSONValue) -> String {
         let margin = conflict["marginNs"]?.uint64 ?? 0
-        guard margin > 0 else { return "rank" }
+        guard margin > 0 else { return "tie" }
         return margin < 1_000 ? "\(margin) ns" : Figures.duration(margin)
     }
 
@@ -140,7 +142,7 @@ public struct ConflictView {
         let least = clock["isLeast"]?.bool == true ? "≥ " : ""
         let span = least + Figures.duration(UInt64(lead.magnitude))
         guard let region = clock["region"]?.string else {
-            return "stamped \(span) ahead of its time: a clock was off, nobody knows whose"
+            return "timestamp \(span) ahead: clock skew on an unknown node"
         }
         let nodes = clock.texts("nodes")
         let owner = nodes.isEmpty ? region : NameList.text(nodes, max: self.nodesMax)

@@ -13,14 +13,14 @@ public struct LagView {
     var text: String {
         let entries = self.json.list("lag")
         let silent = self.json.texts("silent").map {
-            self.style.yellow("no node of \($0) answers") + ": its indexes are missing\n"
+            self.style.yellow("no node of \($0) responds") + ": its indexes are not listed\n"
         }.joined()
         let strong = self.json.texts("strong")
         let unlagged =
             strong.isEmpty
             ? ""
-            : "strongly consistent, and so without lag: \(NameList.text(strong, max: 8))\n"
-                + self.style.dim("how their regions stand: atoll status\n")
+            : "strongly consistent (MRSC), no replication lag: \(NameList.text(strong, max: 8))\n"
+                + self.style.dim("for the state of their replicas: atoll status\n")
         guard !entries.isEmpty else {
             guard strong.isEmpty else { return unlagged + StrandedView.text(self.json, self.style) }
             guard silent.isEmpty else { return silent }
@@ -33,10 +33,10 @@ public struct LagView {
         var table = ReportTable(
             headings: [
                 nameHeading, "from", "to", "window", "arrived", "p50", "p90", "p99", "max",
-                "sent after", "backlog", "bytes", "oldest",
+                "send delay", "backlog", "bytes", "oldest",
             ] + (hosts.isEmpty ? [] : ["clocks"]),
             conceding: [
-                .drop("sent after"), .drop("p90"), .drop("bytes"), .drop("window"), .drop("max"),
+                .drop("send delay"), .drop("p90"), .drop("bytes"), .drop("window"), .drop("max"),
                 .drop("p50"), .shorten(nameHeading, to: 10), .drop("arrived"),
             ]
         )
@@ -48,12 +48,12 @@ public struct LagView {
             table.row(Self.row(entry, window: window) + clocks)
             if case .atLeast = Self.arrived(entry) {
                 note = self.style.dim(
-                    "≥ arrived: a node ended, or is silent, with what it measured\n"
+                    "≥ arrived: samples from a stopped or unresponsive node are missing\n"
                 )
             }
         }
         if !hosts.isEmpty {
-            note += self.style.dim("clocks: what a lag is too long by, as two hosts measure it\n")
+            note += self.style.dim("clocks: the clock offset between hosts, included in the lag\n")
             note += "\n" + hosts
         }
         return table.rendered(self.style) + note + silent + unlagged
@@ -64,7 +64,7 @@ public struct LagView {
     public static func unlinked(_ json: JSONValue, _ style: TextStyle) -> String {
         "no table replicates between regions\n"
             + style.dim(
-                "add a replica, asking a region that has the table: "
+                "add a replica from a region that has the table: "
                     + ReplicaHint.command(to: "OTHER", from: "REGION", table: "TABLE") + "\n"
             ) + StrandedView.text(json, style)
     }
@@ -108,22 +108,22 @@ public enum StrandedView {
         let region = entry["region"]?.string ?? "?"
         let heard =
             entry["sourceHeardMs"]?.uint64.map {
-                "last heard of \(Figures.duration($0 * 1_000_000)) ago"
-            } ?? "it was never heard of"
+                "last seen \(Figures.duration($0 * 1_000_000)) ago"
+            } ?? "it has never responded"
         let changes = Measured("backlogChanges", of: entry)
         guard let least = changes.least else {
-            return style.yellow("nobody knows how many changes of \(region) are nowhere else")
+            return style.yellow("the number of unreplicated changes in \(region) is unknown")
                 + "; \(heard)\n"
         }
         guard least > 0 else {
             guard entry["answers"]?.bool != true else { return "" }
             let rest =
                 entry["hasGlobalTables"]?.bool == true
-                ? "; what it had written to global tables until then is elsewhere too" : ""
-            return style.yellow("\(region) does not answer") + ", \(heard)\(rest)\n"
+                ? "; its writes to global tables until then have replicated" : ""
+            return style.yellow("\(region) does not respond") + ", \(heard)\(rest)\n"
         }
-        let noun = least == 1 ? "change of \(region) is" : "changes of \(region) are"
-        return style.red("\(changes.text()) \(noun) nowhere else") + "; \(heard)\n"
+        let noun = least == 1 ? "change exists" : "changes exist"
+        return style.red("\(changes.text()) \(noun) only in \(region)") + "; \(heard)\n"
     }
 
     /// The tables of a region that does not answer which no other region has.
@@ -134,7 +134,8 @@ public enum StrandedView {
         let count = entry["ownTableCount"]?.int ?? names.count
         let shown = names.prefix(self.namedMax)
         let more = count > shown.count ? " and \(count - shown.count) more" : ""
-        let what = Figures.count(count, "table") + " of \(region) \(count == 1 ? "is" : "are")"
-        return style.red("\(what) nowhere else") + ": \(shown.joined(separator: ", "))\(more)\n"
+        let what = Figures.count(count, "table") + (count == 1 ? " exists" : " exist")
+        return style.red("\(what) only in \(region)")
+            + ": \(shown.joined(separator: ", "))\(more)\n"
     }
 }

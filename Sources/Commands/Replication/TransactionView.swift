@@ -15,10 +15,10 @@ public struct TransactionView {
         let tables = self.json.list("tables")
         let ways = self.json.list("ways")
         var text =
-            tables.isEmpty ? "no transaction is known\n" : self.tables(tables) + self.explanation
+            tables.isEmpty ? "no transactions recorded\n" : self.tables(tables) + self.explanation
         if let since = self.json["countedSinceNs"]?.uint64 {
             text += self.style.dim(
-                "nodes count from their start on; the last began at \(TimeText.moment(since))\n"
+                "counts reset when a node starts; latest start: \(TimeText.moment(since))\n"
             )
         }
         for held in self.json.list("held") { text += self.line(held) }
@@ -26,21 +26,20 @@ public struct TransactionView {
             text += "\n" + self.ways(ways)
             text += self.style.dim(
                 """
-                apart: how long a region had a part of a transaction and not the rest, of those \
-                that nodes still know
-                reads of a part: single items that were read meanwhile
+                partial: how long a region had only some of a recent transaction's writes
+                partial reads: single-item reads during that time
 
                 """
             )
         }
         if self.json["forgotten"]?.bool == true {
-            text += "a node knows the latest 2,048 that came in\n"
+            text += "each node tracks the latest 2,048 replicated transactions\n"
         }
         let silent = self.json.texts("silent")
         if !silent.isEmpty {
             text +=
-                self.style.yellow("not every node of \(silent.joined(separator: ", ")) answers")
-                + ": what only it counted is missing\n"
+                self.style.yellow("not every node of \(silent.joined(separator: ", ")) responds")
+                + ": the counts are incomplete\n"
         }
         return text
     }
@@ -53,18 +52,16 @@ public struct TransactionView {
         let region = held["region"]?.string ?? ""
         let place = "partition \(held["partition"]?.string ?? "") of \(region)"
         let home = held["waitsFor"]?.string ?? ""
-        return self.style.yellow("held: \(what) in \(place)")
-            + "\(age): partition \(home) does not say what became of their transactions\n"
+        return self.style.yellow("locked: \(what) in \(place)")
+            + "\(age): partition \(home) has not reported the outcome of their transactions\n"
     }
 
     private var explanation: String {
         self.style.dim(
             """
-            committed, cancelled: as coordinators answered, reads only where cancelled; one over \
-            several tables counts in each
-            conflicts: actions and single writes that met an item which a transaction held
-            recovered: transactions that nobody had ended for two seconds, so that their \
-            partitions did
+            committed, cancelled: counted once per table; read transactions only if cancelled
+            conflicts: actions and single writes that hit an item locked by a transaction
+            recovered: transactions that their partitions resolved after a two-second timeout
 
             """
         )
@@ -91,10 +88,10 @@ public struct TransactionView {
     private func ways(_ ways: [JSONValue]) -> String {
         var table = ReportTable(
             headings: [
-                "from", "to", "measured", "apart p50", "p99", "max", "reads of a part",
-                "still apart",
+                "from", "to", "measured", "partial p50", "p99", "max", "partial reads",
+                "still partial",
             ],
-            conceding: [.drop("p99"), .drop("measured"), .drop("still apart")]
+            conceding: [.drop("p99"), .drop("measured"), .drop("still partial")]
         )
         for way in ways {
             let times = ["p50Us", "p99Us", "maxUs"].map { name -> TableCell in
@@ -113,7 +110,7 @@ public struct TransactionView {
                         ? .warningNumber((hasMore ? "≥ " : "") + "\(reads)") : .number("0"),
                     apart > 0
                         ? .warningNumber("\(apart)")
-                        : .number(untold > 0 ? "unknown of \(untold)" : "0"),
+                        : .number(untold > 0 ? "\(untold) unknown" : "0"),
                 ]
             )
         }

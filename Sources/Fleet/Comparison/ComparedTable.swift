@@ -16,19 +16,24 @@ struct ComparedTable {
     var comparison: TableComparison
     /// By region, what its leaders said last.
     var digests: [[PartitionDigest]]
+    /// `/v1/verify` reports more fields, and requires even a single-region table to respond.
+    private let isVerify: Bool
 
     private static let differencesMax = 50
 
-    init(_ table: LinkedTable) {
+    init(_ table: LinkedTable, isVerify: Bool) {
+        self.isVerify = isVerify
         self.table = table
         self.comparison = TableComparison(regions: table.present)
         self.digests = table.present.map { _ in [] }
     }
 
     /// A table of one region has nothing to be compared with.
-    private var isAlone: Bool { self.table.members.count < 2 && self.table.others.isEmpty }
+    private var isAlone: Bool {
+        !self.isVerify && self.table.members.count < 2 && self.table.others.isEmpty
+    }
     /// Of several regions that have it, only one was asked about.
-    private var isSingledOut: Bool { self.table.members.count == 1 && !self.isAlone }
+    private var isSingledOut: Bool { self.table.members.count == 1 && !self.table.others.isEmpty }
 
     /// Whether waiting longer would change nothing.
     func isSettled(mayAnswer: (String) -> Bool) -> Bool {
@@ -53,7 +58,7 @@ struct ComparedTable {
     func json(patience: UInt64, now: UInt64) -> JSONValue {
         let result = self.result(patience: patience)
         let differences = self.comparison.differences(patience: patience)
-        return [
+        var json: JSONValue = [
             "table": .string(self.table.name), "result": .string(result.word),
             "equal": .bool(result == .equal), "partitions": self.partitionCount,
             "regions": .array(zip(self.comparison.regions, self.digests).map(self.json)),
@@ -63,6 +68,31 @@ struct ComparedTable {
             "differencesFound": .integer(differences.count),
             "differences": .array(differences.prefix(Self.differencesMax).map(\.json)),
         ]
+        if self.isVerify { self.addVerifyFields(to: &json) }
+        return json
+    }
+
+    /// `/v1/verify` lists every region, has no null counts, and numbers partitions from 0.
+    private func addVerifyFields(to json: inout JSONValue) {
+        let count = self.table.members.map(\.partitions.count).max() ?? 0
+        let regions = self.table.members.map { member -> JSONValue in
+            let index = self.comparison.regions.firstIndex(of: member.region)
+            let digests = index.map { self.digests[$0] } ?? []
+            var region = self.json(member.region, digests)
+            region["items"] = .integer(digests.map(\.items).reduce(0, +))
+            region["bytes"] = .integer(digests.map(\.bytes).reduce(0, +))
+            return region
+        }
+        let unanswered = (json["notCompared"]?.array ?? []).map { entry -> JSONValue in
+            let leaderless = entry["partitions"]?.array?.compactMap(\.int).map { $0 - 1 }
+            let partitions = (leaderless ?? Array(0..<count)).map { JSONValue.integer($0) }
+            return ["region": entry["region"] ?? .null, "partitions": .array(partitions)]
+        }
+        json["partitions"] = .integer(count)
+        json["regions"] = .array(regions)
+        json["unanswered"] = .array(unanswered)
+        json["differingBuckets"] = .integer(self.comparison.differingSlices)
+        json["differencesListed"] = .integer(json["differences"]?.array?.count ?? 0)
     }
 
     /// Null where the regions have different numbers of them.

@@ -11,6 +11,8 @@ struct ComparisonRequest {
     var regions: Set<String>
     /// How long what differs may take to arrive, in nanoseconds; nil for as long as it should take.
     var wait: UInt64?
+    /// Selects the rules and fields of the deprecated `/v1/verify`.
+    var isVerify = false
 }
 
 /// `atoll diff`: compares the regions of each table as of the moment when it was asked.
@@ -77,7 +79,7 @@ struct ComparisonRequest {
         let former = Dictionary(grouping: self.running, by: \.table.name)
         self.running = tables.map { table in
             let known = former[table.name]?.first { $0.comparison.regions == table.present }
-            var running = known ?? ComparedTable(table)
+            var running = known ?? ComparedTable(table, isVerify: self.request.isVerify)
             running.table = table
             return running
         }

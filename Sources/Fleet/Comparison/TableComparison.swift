@@ -85,6 +85,9 @@ public struct TableComparison: Sendable {
     /// Every region has what the others had at the beginning.
     public var isEqual: Bool { self.unseen.isEmpty && self.open.isEmpty }
 
+    /// The number of key ranges whose digests still differ.
+    var differingSlices: Int { self.open.count }
+
     /// Whether everything that still differs has had so much time to arrive.
     public func isDecided(patience: UInt64) -> Bool {
         self.open.values.allSatisfy { $0.isDecided(patience) }

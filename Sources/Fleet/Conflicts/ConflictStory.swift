@@ -28,6 +28,7 @@ public enum ConflictStory {
             "decidedIn": .array(entry.regions.map { .string($0) }),
             "marginNs": .integer(margin), "winner": winner, "loser": loser,
             "differences": .array(Self.differences(winner["item"], loser["item"])),
+            "loserKind": loser["kind"] ?? .null, "loserItem": loser["item"] ?? .null,
             "wrongClock": clock ?? .null,
         ]
     }

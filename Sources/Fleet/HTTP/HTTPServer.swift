@@ -123,7 +123,7 @@ public enum ServerAnswer {
         -> ControlAnswer?
     {
         guard request.method == .get || request.method == .head || tcp.caller != .stranger else {
-            return .error(403, "only the user who has started this cluster may change it")
+            return .error(403, "only the user who started this cluster may change it")
         }
         return self.pageGuard.refusal(request, bytes)
     }

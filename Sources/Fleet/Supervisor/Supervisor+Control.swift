@@ -46,14 +46,14 @@ extension Supervisor {
         case (.get, "/v1/faults"): return ControlAnswer(200, self.faultList)
         case (.get, "/v1/copies"): return ControlAnswer(200, await self.copyStatus())
         case (.get, "/v1/change"): return self.desk.answer(id: request.value("id"))
-        case (.get, "/v1/diff"):
+        case (.get, "/v1/diff"), (.get, "/v1/verify"):
             return await self.diff(request)
         case (.post, _), (.put, _), (.delete, _):
             if self.hosts != nil, let refusal = AttachedLimits.refusal(of: request.path) {
                 return refusal
             }
             return await self.change(request)
-        default: return .error(404, "there is no \(request.path)", hint: "GET /v1 lists all.")
+        default: return .error(404, "no route \(request.path)", hint: "GET /v1 lists the routes.")
         }
     }
 
@@ -88,9 +88,9 @@ extension Supervisor {
         case .untold(let regions):
             return .error(
                 409,
-                "only \(regions.joined(separator: ", ")) has \(id) on record, and nobody there can "
-                    + "tell now",
-                hint: "Ask again when \"atoll status\" shows a leader there."
+                "\(id) is recorded only in \(regions.joined(separator: ", ")), where its "
+                    + "partition is unavailable",
+                hint: "Try again when \"atoll status\" shows a leader there."
             )
         case .unknown:
             return .error(404, "no conflict \(id) is known", hint: "atoll conflicts lists them.")
@@ -101,7 +101,7 @@ extension Supervisor {
     func unknown(_ regions: [String]) -> ControlAnswer? {
         let known = self.regionNames
         let others = "; regions are " + known.joined(separator: ", ")
-        guard !regions.isEmpty else { return .error(400, "no region is named" + others) }
+        guard !regions.isEmpty else { return .error(400, "no region given" + others) }
         guard let unknown = regions.first(where: { !known.contains($0) }) else { return nil }
         let clause = Suggestion.clause(for: unknown, among: known, otherwise: others)
         return .error(400, "there is no region \(unknown)" + clause)
@@ -114,12 +114,14 @@ extension Supervisor {
             regions = among.split(separator: ",").map(String.init)
             if let error = self.unknown(regions) { return error }
         }
+        let isVerify = request.path == "/v1/verify"
+        let wait = request.value("waitMs").flatMap { UInt64($0) } ?? (isVerify ? 0 : nil)
         return await self.compare(
             ComparisonRequest(
                 table: request.value("table"),
                 regions: Set(regions),
-                wait: request.value("waitMs").flatMap { UInt64($0) }
-                    .map { min($0, 3_600_000) * 1_000_000 }
+                wait: wait.map { min($0, 3_600_000) * 1_000_000 },
+                isVerify: isVerify
             )
         )
     }
@@ -173,7 +175,7 @@ extension Supervisor {
             let faultAt = body["faultAtNs"]?.uint64
             experiment["faultAt"] = faultAt.map { .integer(self.camera.time($0)) } ?? .null
             guard self.camera.take(experiment: experiment) else {
-                return .error(409, "the page shows another run, which is not over")
+                return .error(409, "the dashboard is showing another run that has not finished")
             }
             return ControlAnswer(200, ["ok": true])
         case (.post, "/v1/shutdown"):
@@ -182,7 +184,7 @@ extension Supervisor {
                 if !self.isStopping { self.requestStop() }
             }
             return ControlAnswer(200, ["stopping": true])
-        default: return .error(404, "there is no \(request.path)", hint: "GET /v1 lists all.")
+        default: return .error(404, "no route \(request.path)", hint: "GET /v1 lists the routes.")
         }
     }
 
@@ -191,8 +193,9 @@ extension Supervisor {
             let names = self.inForce.map(\.name)
             return .error(
                 404,
-                "no fault \(id) is in force",
-                hint: names.isEmpty ? "None is." : "In force are \(names.joined(separator: ", "))."
+                "no fault \(id) is active",
+                hint: names.isEmpty
+                    ? "No active faults." : "Active faults: \(names.joined(separator: ", "))."
             )
         }
         var results = await self.heal([fault])

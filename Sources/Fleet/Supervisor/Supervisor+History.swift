@@ -9,7 +9,7 @@ extension Supervisor {
     /// What tells a process to record; nothing when nobody wants it.
     var recordingWords: [String] {
         guard let recording = self.options.recording else { return [] }
-        return ["--record", recording.folder, "--recording", "\(self.startedAt)-\(getpid())"]
+        return recording.arguments + ["--recording", "\(self.startedAt)-\(getpid())"]
     }
 
     /// Puts a line for people into the history, of now or of a time on the machine's clock.
@@ -117,7 +117,7 @@ extension Supervisor {
 
     /// Says what was recorded, and whether all of it was.
     private func tellHistory() async {
-        guard let folder = self.options.recording?.folder else { return }
+        guard let recording = self.options.recording else { return }
         let answer = await self.http.send(.status(of: self.ports.gateway))
         let failure = self.gateway.historyFailure
         guard case .success(let answer) = answer, let status = answer.json?["history"],
@@ -125,7 +125,7 @@ extension Supervisor {
         else {
             self.say(
                 self.style.yellow("warning: ")
-                    + "the gateway is unavailable; the history in \(folder) may be truncated"
+                    + "the gateway is unavailable; the history in \(recording.path) may be truncated"
             )
             return
         }
@@ -138,10 +138,11 @@ extension Supervisor {
         }
         guard errors.isEmpty else { return }
         self.say(
-            Figures.count(status["operations"]?.int ?? 0, "operation") + " recorded in \(folder)"
+            Figures.count(status["operations"]?.int ?? 0, "operation")
+                + " recorded in \(recording.path)"
         )
         self.say(
-            self.style.dim("  to check them: atoll history check \(StartCommand.quoted(folder))")
+            self.style.dim("  to check them: atoll history check \(recording.checkArguments)")
         )
     }
 }

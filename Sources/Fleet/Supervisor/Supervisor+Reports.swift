@@ -67,6 +67,7 @@ extension Supervisor {
             "topology": .string(self.topology.path), "hosts": self.hosts?.report(self.nodes) ?? [],
             "cuts": .array(cuts), "uptimeMs": .integer((now - self.startedAt) / 1_000_000),
             "gatewayPort": .integer(self.ports.gateway), "scheme": .string(self.scheme),
+            "gatewayRuns": .bool(gateway["pid"]?.int != nil),
             "gateway": gateway, "regions": .array(regions), "dax": .array(dax),
             "programs": self.programs.json(
                 zip(self.nodes, answers).filter { !$0.0.isGone }.map { ($0.name, $1) }
@@ -94,11 +95,16 @@ extension Supervisor {
         var state = NodeState(phase: node.condition.rawValue, report: answer)
         state.take(node)
         state.hasCatalog = hasCatalog
+        // Programs that use the deprecated "fault pause" expect the state "paused".
+        let holders = self.plan.faults(keeping: node.index, .stopped)
+        let isPaused =
+            state.isRunning && state.isFrozen
+            && self.faults.contains { holders.contains($0.id) && $0.request["kind"] == "pause" }
         return [
             "name": .string(node.name), "zone": .string(node.node.zone),
             "port": .integer(node.port), "pid": node.pid.map { .integer($0) } ?? .null,
             "standing": .string(self.standing(of: node).rawValue),
-            "state": .string(state.text), "wiped": .bool(node.isErased),
+            "state": .string(isPaused ? "paused" : state.text), "wiped": .bool(node.isErased),
             "lastExit": node.lastExit.map { .string($0) } ?? .null, "report": answer ?? .null,
             "copies": node.filling?.json ?? .null,
         ]
