@@ -33,7 +33,7 @@ def test_of_two_who_heal_at_once_one_is_told_of_the_other(healthy):
         heals = [pool.submit(healthy.atoll, "heal", fault["id"]) for _ in range(2)]
     said = sorted(heal.result().stdout.splitlines()[0] for heal in heals)
     title = f"{fault['id']} {fault['title']}"
-    assert said == [f"healed {title}", f"already healed by another command: {title}"]
+    assert said == [f"already healed by another command: {title}", f"healed {title}"]
 
 
 def test_a_dead_node_that_a_fault_pauses_is_not_restarted(healthy):

@@ -100,7 +100,8 @@ extension Supervisor {
             let region = Int(self.nodes[nodes[index]].node.region.rank)
             let whole = self.plan.pausedTargets(of: region).map { self.topology.regions[$0].name }
             let single = self.plan.pausedTables(of: region).map { table, target in
-                "\(self.topology.regions[target].name) (table \(table))"
+                // Must match the form in which nodes report their paused tables.
+                "\(self.topology.regions[target].name) of \(table)"
             }
             let expected = (whole + single).sorted()
             return Measurement(
