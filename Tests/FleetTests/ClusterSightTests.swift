@@ -33,14 +33,14 @@ import Testing
     @Test("whatever is not known to be well") func doubts() {
         #expect(self.sight().doubts == [])
         let cases: [(String, (inout ClusterSight) -> Void)] = [
-            ("a does not run: exit status 1", { $0.nodes[0].end = "exit status 1" }),
-            ("a does not answer", { $0.nodes[0].report = nil }),
+            ("a is not running: exit status 1", { $0.nodes[0].end = "exit status 1" }),
+            ("a does not respond", { $0.nodes[0].report = nil }),
             ("a cannot write: full", { $0.nodes[0].report?["diskError"] = "full" }),
-            ("a knows no leader of the catalog", { $0.nodes[0].report?["ready"] = false }),
-            ("a has agreed on no format with b", { $0.nodes[0].report?["program"] = nil }),
+            ("a has no catalog leader", { $0.nodes[0].report?["ready"] = false }),
+            ("a has not negotiated a format with b", { $0.nodes[0].report?["program"] = nil }),
             ("east has 2 partitions without a leader", { $0.unled = [("east", 2), ("west", 0)] }),
             ("b has not caught up: 4 of 5 replicas in sync", { $0.nodes[1].filling?.whole = 4 }),
-            ("b has not caught up: nobody tells of its copies", { $0.nodes[1].filling = nil }),
+            ("b has not caught up: no replica status", { $0.nodes[1].filling = nil }),
         ]
         for (doubt, change) in cases {
             var sight = self.sight()
@@ -58,7 +58,7 @@ import Testing
         )
         #expect(
             self.sight(Self.program(11, 11)).objection(to: Self.program(10, 10))
-                == "the data of a are of format 11, and it reads format 10"
+                == "the data of a is in format 11, and it reads format 10"
         )
     }
 

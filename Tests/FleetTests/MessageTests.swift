@@ -108,7 +108,7 @@ import Topology
 
     @Test("counts that differ between equal regions are explained")
     func counts() {
-        let note = "counts differ by what was written since"
+        let note = "item counts differ because of later writes"
         #expect(self.text("equal", regions: [("a", 5), ("b", 7)]).contains(note))
         #expect(!self.text("equal", regions: [("a", 7), ("b", 7)]).contains(note))
     }
@@ -120,7 +120,7 @@ import Topology
         {
             let text = self.text(result, regions: [("a", 5)], left: left)
             #expect(text.contains("nothing was compared"), "\(text)")
-            #expect(!text.contains("in every region"), "\(text)")
+            #expect(!text.contains("reached every region"), "\(text)")
         }
     }
 
@@ -128,8 +128,8 @@ import Topology
     func lost() {
         let lost: JSONValue = ["region": "b", "reason": "lost"]
         let text = self.text("undecided", regions: [("a", 5)], left: [lost])
-        #expect(text.contains("the way out: atoll status") && !text.contains("being given"))
-        #expect(!text.contains("in every region"), "\(text)")
+        #expect(text.contains("recover, see atoll status") && !text.contains("backfilling"))
+        #expect(!text.contains("reached every region"), "\(text)")
     }
 
     @Test("a region that does not answer may mend what differs")
@@ -137,7 +137,7 @@ import Topology
         let regions = [("a", 5), ("b", 7)]
         let silent: JSONValue = ["region": "c", "reason": "silent"]
         let text = self.text("different", regions: regions, left: [silent])
-        #expect(text.contains("c may have it") && text.contains("atoll heal --all"), "\(text)")
+        #expect(text.contains("c may have the") && text.contains("atoll heal --all"), "\(text)")
         #expect(!self.text("different", regions: regions).contains("heal"))
     }
 
@@ -151,7 +151,7 @@ import Topology
         }
         let concerned = self.text("undecided", regions: regions, left: [silent[0]], missing: [way])
         #expect(
-            concerned.contains("takes leaders in b: atoll heal --all --cluster c"),
+            concerned.contains("needs leaders in b: atoll heal --all --cluster c"),
             "\(concerned)"
         )
         #expect(!concerned.contains("wait for"))

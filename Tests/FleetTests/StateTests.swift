@@ -109,7 +109,7 @@ import Testing
         try Files.write([1], to: recording.folder + "/letter.txt")
         for other in [recording, Recording(recording.folder + "/letter.txt")] {
             let error = try #require(throws: ClusterError.self) { try other.checkIsFree() }
-            #expect(error.hint == "Name another folder: --record FOLDER")
+            #expect(error.hint == "Choose another folder: --record FOLDER")
         }
     }
 

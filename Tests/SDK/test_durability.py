@@ -236,7 +236,7 @@ def test_a_region_starts_without_a_node_whose_data_are_damaged(stopped, what):
 def test_a_majority_of_damaged_data_is_refused_and_left_alone(stopped):
     undo = [damage(stopped, f"us-east-1-{zone}", "CURRENT") for zone in "bc"]
     text = refused(stopped)
-    assert "the data of 2 of its 3 nodes are damaged or gone" in text and "--fresh" in text
+    assert "the data of 2 of its 3 nodes is corrupt or missing" in text and "from a copy" in text
     for step in undo:
         step()
     starts_again(stopped)

@@ -409,7 +409,7 @@ def test_mistakes_are_explained_and_change_nothing(healthy, words, said):
 
 
 @pytest.mark.parametrize("words, said", [
-    (["fault", "explode", "us-east-1"], ["explode", "known are", "partition"]),
+    (["fault", "explode", "us-east-1"], ["explode", "expected one of", "partition"]),
     (["fault", "kil", "us-east-1-a"], ['Did you mean "fault kill"?']),
     (["fault", "kill"], ["TARGET"]),
     (["fault", "kill", "us-east-1-a", "--forr", "1s"], ["--forr", 'Did you mean "--for"?']),
@@ -565,7 +565,7 @@ def test_ports_in_use_are_reported_with_their_holders(small, tmp_path):
 def test_one_cluster_is_not_started_twice(small):
     done = small.atoll("up", small.topology, "--port-offset", small.offset, check=False)
     assert done.returncode == 1
-    assert f"runs already (process {small.process.pid})" in done.stderr
+    assert f"is already running (process {small.process.pid})" in done.stderr
 
 
 # Topology files

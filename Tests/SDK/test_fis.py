@@ -344,7 +344,7 @@ def test_run_fails_when_the_programs_alarm_halts_the_template(tmp_path):
     status, report, said = run(tmp_path, "template.json", "--", sys.executable, "-c", SHOP)
     assert (status, report["regions"][0]) == (1, AWAY)
     assert report["expectations"][-1]["measured"] == "halted by a stop condition"
-    assert f"left out: there is no alarm {alarms[1]}" in said
+    assert f"ignoring a stop condition: there is no alarm {alarms[1]}" in said
     assert f"in {AWAY} takes 6m 0s" in said, "twelve minutes of 30 s"
 
 

@@ -157,7 +157,7 @@ def test_a_page_that_lost_an_item_is_found(chaos):
                 and event["key"] == rows[0]["key"])))
     result = chaos.check(copy, *chaos.applies, "--pages", check=False)
     print(result.stdout)
-    assert result.returncode == 1 and "was there throughout" in result.stdout
+    assert result.returncode == 1 and "existed throughout" in result.stdout
 
 
 def test_a_strong_read_that_went_back_is_found(chaos):
@@ -346,7 +346,7 @@ def test_what_time_to_live_deletes_is_no_loss():
             ExpressionAttributeValues={":w": {"S": "b-2"}},
         )[0] == "ConditionalCheckFailedException"
         cluster.stop()
-        assert "good: every check holds" in cluster.check().stdout
+        assert "PASS: all checks passed" in cluster.check().stdout
     finally:
         cluster.close()
 

@@ -78,7 +78,7 @@ def test_without_it_nothing_is_open(tmp_path: pathlib.Path):
 
 
 def test_an_address_of_another_machine_is_told(tmp_path: pathlib.Path):
-    for address, text in (("192.0.2.7", "no address of this machine"), ("::", "no IPv4 address")):
+    for address, text in (("192.0.2.7", "not an address of this"), ("::", "not an IPv4 address")):
         done = subprocess.run(
             [BINARY, "up", "one-region", "--listen", address, "--port-offset", str(port_offset())],
             cwd=tmp_path, capture_output=True, text=True, timeout=60, check=False,

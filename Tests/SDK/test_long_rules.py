@@ -92,7 +92,7 @@ def test_a_denied_replica_of_a_strong_table_refuses_and_is_lost_after_7_days(clu
     assert f"permanently lost: {name}" in cluster.atoll("heal", fault["id"]).stdout
     cluster.fault("restart", EU)
     assert is_refused() and f"in {EU} is permanently lost\n" in cluster.atoll("status").stdout
-    assert "a strong table's replica, lost for good" in cluster.atoll("diff", name).stdout
+    assert "permanently lost MRSC replica" in cluster.atoll("diff", name).stdout
     cluster.client(EU).delete_table(TableName=name)
     cluster.put(name, US, "last")
     assert set(cluster.items(name, AP)) == {"old", "new", "last"}

@@ -177,7 +177,7 @@ def test_a_cluster_that_lost_everything_does_not_start(cluster_factory):
     process = small.spawn_up()
     assert process.wait(30) == 1
     output = small.output()
-    assert "nothing here can ever serve again" in output and re.search("atoll up .* --fresh;", output)
+    assert "no region has a quorum" in output and "restore the missing node directories" in output
 
 
 def test_what_was_on_erased_disks_is_called_lost_at_once(cluster_factory):

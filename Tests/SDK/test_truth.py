@@ -397,7 +397,7 @@ def test_what_nobody_can_tell_is_not_zero(recorded):
     cluster.converged("things")
     cluster.fault("kill", US)
     assert cluster.row("triggers", [name[:8]])[4:] == ["unknown", "–", "–"]
-    assert f"no node of {US} answers" in cluster.atoll("lag", "--indexes").stdout
+    assert f"no node of {US} responds" in cluster.atoll("lag", "--indexes").stdout
     assert cluster.row("status", ["things", US])[2:] == ["unknown", "–", "–", "–"]
     assert cluster.json("streams")["silent"] == cluster.json("transactions")["silent"] == [US]
     assert cluster.json("conflicts")["silent"] == [US]
