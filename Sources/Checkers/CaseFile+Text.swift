@@ -17,14 +17,14 @@ extension CaseFile {
 
     func text(_ observed: Observed) -> String {
         switch observed {
-        case .unknown: "something not told"
+        case .unknown: "an unrecorded value"
         case .nothing: "no item"
         case .write(let write): self.names.display(write)
         }
     }
 
     func text(_ stamp: HistoryStamp?) -> String {
-        guard let stamp else { return "no stamp" }
+        guard let stamp else { return "no timestamp" }
         return "\(stamp.time) \(self.names.display(region: stamp.region))"
     }
 
@@ -55,7 +55,7 @@ extension CaseFile {
     }
 
     private func answer(_ operation: Operation) -> String {
-        let stamp = operation.stamp.map { ", stamp \(self.text($0))" } ?? ""
+        let stamp = operation.stamp.map { ", timestamp \(self.text($0))" } ?? ""
         switch operation.outcome {
         case .ok where operation.kind == .get: return self.text(operation.seen) + stamp
         case .ok:
@@ -75,13 +75,13 @@ extension CaseFile {
             record.isDelete ? "delete \(self.text(record.write))" : self.text(record.write)
         let against = record.against.map { " against \(self.text($0))" } ?? ""
         return "\(self.names.display(record.node)) partition \(record.partition) sequence "
-            + "\(record.sequence): \(version), stamp \(self.text(record.stamp)), "
+            + "\(record.sequence): \(version), timestamp \(self.text(record.stamp)), "
             + "\(record.decision.rawValue)\(against)"
     }
 
     func text(_ state: FinalState) -> String {
         let what = state.isDelete ? "deleted" : self.text(state.write)
-        let stamp = state.stamp.map { ", stamp \(self.text($0))" } ?? ""
+        let stamp = state.stamp.map { ", timestamp \(self.text($0))" } ?? ""
         return "\(self.names.display(state.node)) ends with \(what)\(stamp)"
     }
 

@@ -47,28 +47,29 @@ public enum Check: String, CaseIterable, Sendable {
     public var question: String {
         switch self {
         case .linearizability:
-            "each key of a region behaves like one register, in an order that real time allows"
+            "each key must be linearizable within its region"
         case .acrossRegions:
-            "each key behaves like one register in all regions together, as real time allows"
-        case .sameOrder: "all regions apply the same versions of a key in the same order"
+            "each key must be linearizable across all regions"
+        case .sameOrder: "all regions must apply the same versions of a key in the same order"
         case .transactions:
-            "transactions and single writes of a region fit one order, which real time allows"
-        case .convergence: "all replicas of a key hold the same at the end"
-        case .rightWinner: "where they agree, they hold the version with the greatest stamp"
-        case .nothingLost: "no region ends behind a write that was acknowledged"
-        case .monotoneReplicas: "stamps that a replica applies to a key only grow"
-        case .noResurrection: "no older version returns after a delete"
-        case .decisions: "each decision follows the two stamps it compared"
-        case .ties: "equal times are decided alike everywhere: the higher rank wins"
-        case .replicasAgree: "replicas of a region apply the same at the same place of the log"
-        case .oneStamp: "a write has one stamp, wherever it is seen"
-        case .conflicts: "what lost to whom: counted and listed, never wrong"
-        case .readYourWrites: "a client's read shows its own earlier write, or a later one"
-        case .monotonicReads: "a client's read is never older than its earlier read"
-        case .monotonicWrites: "a client's later write beats its earlier one"
-        case .writesFollowReads: "a client's write beats what the client had read"
+            "a region's transactions and single writes must be strictly serializable"
+        case .convergence: "all replicas of a key must end with the same version"
+        case .rightWinner: "replicas must converge on the version with the highest timestamp"
+        case .nothingLost: "no region may end with a version older than an acknowledged write"
+        case .monotoneReplicas: "a replica must apply a key's versions in timestamp order"
+        case .noResurrection: "an older version must not reappear after a delete"
+        case .decisions: "each conflict must be resolved by comparing the two timestamps"
+        case .ties: "on equal timestamps the region with the higher rank must win everywhere"
+        case .replicasAgree: "a region's replicas must apply the same version at each log position"
+        case .oneStamp: "a write must have the same timestamp everywhere"
+        case .conflicts:
+            "lists the writes that lost a conflict; DynamoDB allows this, so it is not a failure"
+        case .readYourWrites: "a client must read its own earlier write, or a newer one"
+        case .monotonicReads: "a client's read must not be older than its earlier read"
+        case .monotonicWrites: "a client's later write must supersede its earlier one"
+        case .writesFollowReads: "a client's write must supersede the versions that it has read"
         case .pages:
-            "queries and scans show nothing twice, miss nothing that was there, and keep the order"
+            "queries and scans must return every item exactly once, in order"
         case .staleness: "how far reads lag behind acknowledged writes"
         }
     }

@@ -207,7 +207,7 @@ public struct Evidence: Sendable {
     }
 
     private func notOpen(_ id: UInt64) -> EvidenceError {
-        EvidenceError(message: "operation \(id) ends and is not open")
+        EvidenceError(message: "operation \(id) completes but is not in flight")
     }
 
     /// The error's text is compared once.

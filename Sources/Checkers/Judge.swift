@@ -32,7 +32,8 @@ public enum Judge {
             var check = TransactionCheck(file, plan)
             results.append(check.run())
         }
-        if has(.lww) { results += self.lastWriterWins(file) }
+        let lost = has(.lww) ? file.losses().writes : []
+        if has(.lww) { results += self.lastWriterWins(file) + [self.losses(lost)] }
         if has(.sessions) {
             var check = SessionCheck(file, plan)
             results += check.run()
@@ -45,7 +46,11 @@ public enum Judge {
             var check = StalenessCheck(file, plan)
             results.append(check.run())
         }
-        return self.report(results, wanted, evidence, isExplicit: plan.checks != nil)
+        var report = self.report(results, wanted, evidence, isExplicit: plan.checks != nil)
+        if has(.lww), !evidence.applied.isEmpty {
+            report.lostToConflicts = lost.count { $0.winner != nil }
+        }
+        return report
     }
 
     /// Whether each key is one register over all regions, whatever kind its table is.
@@ -63,13 +68,12 @@ public enum Judge {
         var stamps = StampCheck(file)
         var conflicts = ConflictCheck(file)
         return convergence.results + replicas.results + [
-            stamps.run(), conflicts.run(), self.losses(file),
+            stamps.run(), conflicts.run(),
         ]
     }
 
     /// What conflicts cost is more than their losers.
-    private static func losses(_ file: CaseFile) -> CheckResult {
-        let lost = file.losses().writes
+    private static func losses(_ lost: [LostWrite]) -> CheckResult {
         var result = CheckResult(.conflicts)
         result.figures = [Figure("acknowledged writes overwritten", lost.count)]
         return result
@@ -110,7 +114,7 @@ public enum Judge {
                     if check.needsFinals, lacksFinals { leftOut.append(check) }
                     continue
                 }
-                result.verdict = .unknown("the history holds nothing that this check can judge")
+                result.verdict = .unknown("the history contains no data for this check")
             }
             results.append(result)
         }

@@ -108,27 +108,42 @@ public struct CheckReport: Equatable, Sendable {
     public var results: [CheckResult]
     /// Checks without a result, because no final states are there to judge.
     public var leftOut: [Check] = []
+    /// Acknowledged writes that another version overwrote; nil if conflicts were not checked.
+    var lostToConflicts: Int?
 
     /// Wrong if one check is, else unknown if one is.
     public var verdict: Verdict { self.results.reduce(.valid) { $0.combined(with: $1.verdict) } }
 
     public subscript(check: Check) -> CheckResult? { self.results.first { $0.check == check } }
 
+    /// Reports the writes lost to conflicts, which a passing verdict does not rule out.
+    public var conflictSummary: String {
+        let count =
+            switch self.lostToConflicts {
+            case nil: "Writes lost to conflicts were not counted: use --lww on a full recording."
+            case 1?: "1 acknowledged write was lost to conflicts."
+            case let lost?: "\(lost) acknowledged writes were lost to conflicts."
+            }
+        return count + "\nDynamoDB allows such losses: in an eventually consistent (MREC) global "
+            + "table the last writer wins."
+    }
+
     /// What the verdict means, and what it does not speak of.
     public var conclusion: String {
         let names = { (checks: [Check]) in checks.map(\.rawValue).joined(separator: ", ") }
         switch self.verdict {
-        case .valid where self.leftOut.isEmpty: return "every check holds"
+        case .valid where self.leftOut.isEmpty: return "all checks passed"
         case .valid:
-            return "every check holds of those that need no final states; "
-                + "these files have none, so not judged: " + names(self.leftOut)
-        case .invalid: return ""
+            return "all checks that ran passed; skipped because the files have no final states: "
+                + names(self.leftOut)
+        case .invalid:
+            return "violations of " + names(self.results.filter(\.verdict.isInvalid).map(\.check))
         case .unknown:
-            let known = "nothing wrong was found, not all is known"
+            let known = "no violation was found, but some checks could not complete"
             let open = self.results.filter { $0.judged == 0 && !$0.verdict.isValid }
             guard case .unknown(let why) = open.first?.verdict else { return known }
             let alike = open.filter { $0.verdict == .unknown(why) }.map(\.check)
-            return known + "; not judged: \(names(alike)), because \(why)"
+            return known + "; not checked: \(names(alike)), because \(why)"
         }
     }
 }

@@ -7,45 +7,45 @@ public enum ExperimentCommands {
 
     public static let all = CommandSpec.all(
         in: """
-            run: break a cluster while a program uses it, measure, and give a verdict
-            [EXPERIMENT]: a file, a template of AWS FIS, or a name under scripts/experiments/ \
-            (default: a region falls silent for 30 s)
-            -- PROGRAM …: what uses the cluster, in place of the file's program
-            --cluster NAME: a cluster that runs with --record (default: one of its own)
-            --expect LIMIT: in place of the file's: such as "unavailable < 5s"; may be repeated
-            --wait: let the program end by itself, also after everything is healed
-            --minute DURATION: of a template: how long its minutes take, such as 2s
-            --region REGION: of a template: where it is started (default: as its ARNs say)
-            --time FACTOR: in place of the file's: long rules run so much faster, such as x1000
-            --consistency KIND: of its tables: eventual, strong, or both side by side
-            --repeat N: so many runs, to tell habit from luck
-            --simulate: in virtual time; for experiments with a load
-            --seeds A..B: simulated runs with these seeds; the first that fails is made small
-            --no-shrink: with --seeds: it is not
-            --both: simulated and real, side by side
-            --json: print the report as JSON for programs
-            $ atoll run -- npm test # what if the region that it uses most fell silent?
-            $ atoll run lose-a-region -- python3 shop.py # an experiment that Atoll brings
-            $ atoll run template.json --minute 2s # a template of AWS FIS, in a hurry
-            $ atoll run nightly.yaml --repeat 5 # one of your own, five times
-            $ atoll run lose-a-region --seeds 1..200 # two hundred times, in virtual time
-            $ atoll run strong-or-fast --consistency both # what strong tables buy, and cost
-            $ atoll run step-in-load # what a step in load costs until auto scaling follows
-            = every expectation held
-            = one did not
-            = undecided: nothing was measured that could tell
+            run: inject faults while a program runs, measure RPO and RTO, and give a verdict
+            [EXPERIMENT]: a file, an AWS FIS template, or a name under scripts/experiments/ \
+            (default: the busiest region goes silent for 30 s)
+            -- PROGRAM …: the program to test; replaces the file's program
+            --cluster NAME: use a cluster started with --record (default: start a new one)
+            --expect LIMIT: replace the file's limits, such as "rto < 5s"; may be repeated
+            --wait: wait for the program to exit after all faults are healed
+            --minute DURATION: FIS templates: length of one template minute, such as 2s
+            --region REGION: FIS templates: region to start in (default: from its ARNs)
+            --time FACTOR: speed up long timeouts, such as x1000; overrides the file
+            --consistency KIND: eventual (MREC), strong (MRSC), or both side by side
+            --repeat N: run N times and report the median and the worst
+            --simulate: run in virtual time; needs an experiment with a load
+            --seeds A..B: simulate these seeds and shrink the first that fails
+            --no-shrink: with --seeds: do not shrink
+            --both: compare a simulated run with a real one
+            --json: print the report as JSON
+            $ atoll run -- npm test # test against an outage of the busiest region
+            $ atoll run lose-a-region -- python3 shop.py # a built-in experiment
+            $ atoll run template.json --minute 2s # an AWS FIS template, sped up
+            $ atoll run nightly.yaml --repeat 5 # your own experiment, five times
+            $ atoll run lose-a-region --seeds 1..200 # 200 runs in virtual time
+            $ atoll run strong-or-fast --consistency both # compare MREC and MRSC tables
+            $ atoll run step-in-load # throttling until auto scaling catches up
+            = PASS: every expectation was met
+            = FAIL: an expectation was not met
+            = INCONCLUSIVE: not enough data for a verdict
 
-            report: a run's report again, or one of a cluster that was broken by hand
+            report: show a run's report, or measure faults that you injected manually
             [RUN]: such as lose-a-region, or lose-a-region-3 (default: the latest)
-            --since DURATION: of the running cluster: what happened within this time
-            --expect LIMIT: with --since: such as "lost = 0"; may be repeated
+            --since DURATION: measure the running cluster over this recent period
+            --expect LIMIT: with --since: such as "rpo < 1s"; may be repeated
             \(CommonOptions.cluster)
-            --json: print the report as JSON for programs
+            --json: print the report as JSON
             $ atoll report # the latest run
-            $ atoll report --since 10m --expect "lost = 0" # what did I just do to it?
-            = every expectation held
-            = one did not
-            = undecided
+            $ atoll report --since 10m --expect "lost = 0" # check the last ten minutes
+            = PASS: every expectation was met
+            = FAIL: an expectation was not met
+            = INCONCLUSIVE: not enough data for a verdict
             """
     )
 

@@ -138,7 +138,7 @@ public struct HistoryReader {
             throw LineError("\"host\" must be \"simulation\" or \"gateway\", not \"\(host)\"")
         }
         guard self.parser[.regions] == .names else {
-            throw LineError("\"regions\" is missing: the names in the order of their ranks")
+            throw LineError("\"regions\" is missing: list the region names in rank order")
         }
         let ranges = self.parser.list
         guard ranges.count <= 256 else { throw LineError("more than 256 regions") }
@@ -146,7 +146,7 @@ public struct HistoryReader {
         for range in ranges {
             let name = Array(self.parser.text[range])
             guard !self.regions.contains(name) else {
-                throw LineError("a region stands twice in \"regions\"")
+                throw LineError("a region appears twice in \"regions\"")
             }
             self.regions.append(name)
             regions.append(String(decoding: name, as: UTF8.self))
@@ -163,7 +163,9 @@ public struct HistoryReader {
                 throw LineError("\"regions\" differ from those of the first file")
             }
             guard self.header.belongs(with: expected) else {
-                throw LineError("of another recording than the first file; judge each by itself")
+                throw LineError(
+                    "this file and the first are from different recordings; check them separately"
+                )
             }
         } else {
             self.names = HistoryNames(regions: regions)
@@ -181,7 +183,7 @@ public struct HistoryReader {
             let word = String(decoding: text, as: UTF8.self)
             if word == "history" { throw LineError("a second header") }
             let known = LineType.allCases.map(\.rawValue).joined(separator: ", ")
-            throw LineError("unknown type \"\(word)\"; known are \(known)")
+            throw LineError("unknown type \"\(word)\"; types are \(known)")
         }
         switch type {
         case .invoke: return .invoke(try self.invocation())
@@ -354,7 +356,9 @@ public struct HistoryReader {
     private func stamp(_ field: HistoryField) throws(LineError) -> HistoryStamp? {
         guard case .stamp(let stamp) = self.parser[field] else { return nil }
         guard Int(stamp.region) < self.header.regions.count else {
-            throw LineError("\(field.label) is of region \(stamp.region), which has no name")
+            throw LineError(
+                "\(field.label) refers to region \(stamp.region), which is not in the header"
+            )
         }
         return stamp
     }

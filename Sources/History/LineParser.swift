@@ -115,17 +115,17 @@ struct LineParser {
         }
         self.blanks()
         guard self.at == self.line.count else {
-            throw LineError("nothing may follow the object, but \(self.found()) does")
+            throw LineError("unexpected \(self.found()) after the object")
         }
     }
 
     private mutating func member() throws(LineError) {
-        let name = try self.string("a field's name")
+        let name = try self.string("a field name")
         let field = self.field(named: name)
         self.text.removeLast(name.count)
         try self.expect(UInt8(ascii: ":"), "\":\"")
         guard let field else { return try self.skip(depth: 1) }
-        guard self[field] == .absent else { throw LineError("\(field.label) stands twice") }
+        guard self[field] == .absent else { throw LineError("\(field.label) appears twice") }
         self.values[Int(field.rawValue)] = try self.value(of: field)
         self.present |= 1 << field.rawValue
     }
@@ -149,8 +149,8 @@ struct LineParser {
         case .number: return .number(try self.number(field.label))
         case .flag: return .flag(try self.flag(field.label))
         case .stamp: return .stamp(try self.stamp(field.label))
-        case .name: return .name(try self.string("\(field.label) as a text"))
-        case .nameOrNull: return .name(try self.string("\(field.label) as a text or null"))
+        case .name: return .name(try self.string("\(field.label) as a string"))
+        case .nameOrNull: return .name(try self.string("\(field.label) as a string or null"))
         case .names:
             try self.list(field.label)
             return .names
@@ -173,10 +173,10 @@ struct LineParser {
     }
 
     private mutating func list(_ label: @autoclosure () -> String) throws(LineError) {
-        try self.expect(UInt8(ascii: "["), "\(label()) as a list of texts")
+        try self.expect(UInt8(ascii: "["), "\(label()) as a list of strings")
         if self.takes(UInt8(ascii: "]")) { return }
         repeat {
-            self.list.append(try self.string("a text in \(label())"))
+            self.list.append(try self.string("a string in \(label())"))
         } while try self.continues(UInt8(ascii: "]"))
     }
 
@@ -191,7 +191,7 @@ struct LineParser {
         try self.expect(UInt8(ascii: ":"), "\":\"")
         let value: HistoryValue =
             isPrevious
-            ? .previous(try self.string("the write that must be there"))
+            ? .previous(try self.string("the name of the previous write"))
             : .exists(try self.flag("\"exists\""))
         try self.expect(UInt8(ascii: "}"), "the end of \"condition\"")
         return value
@@ -288,7 +288,7 @@ struct LineParser {
         let start = self.text.count
         while true {
             guard let byte = self.peek() else {
-                throw LineError("a text does not end before the line does")
+                throw LineError("unterminated string")
             }
             switch byte {
             case UInt8(ascii: "\""):
@@ -296,7 +296,7 @@ struct LineParser {
                 return start..<self.text.count
             case UInt8(ascii: "\\"): try self.escape()
             case ..<0x20:
-                throw LineError("a text holds the control byte \(byte); write it as \\u00xx")
+                throw LineError("a string contains the control byte \(byte); write it as \\u00xx")
             case ..<0x80:
                 let start = self.at
                 repeat { self.at += 1 } while self.peek().map(HistoryWriter.isPlain) == true
@@ -305,7 +305,8 @@ struct LineParser {
                 let length = UTF8Sequence.length(in: self.line, at: self.at)
                 guard length > 0 else {
                     throw LineError(
-                        "byte \(self.at + 1) is no UTF-8; write other bytes as \\udc80…\\udcff"
+                        "byte \(self.at + 1) is not valid UTF-8; write raw bytes as "
+                            + "\\udc80…\\udcff"
                     )
                 }
                 self.text.append(contentsOf: self.line[self.at..<self.at + length])
@@ -316,7 +317,7 @@ struct LineParser {
 
     private mutating func escape() throws(LineError) {
         guard self.at + 1 < self.line.count else {
-            throw LineError("a text does not end before the line does")
+            throw LineError("unterminated string")
         }
         let letter = self.line[self.at + 1]
         self.at += 2
@@ -328,7 +329,7 @@ struct LineParser {
         case UInt8(ascii: "r"): self.text.append(0x0D)
         case UInt8(ascii: "t"): self.text.append(0x09)
         case UInt8(ascii: "u"): try self.unicode()
-        default: throw LineError("byte \(self.at): no escape of JSON")
+        default: throw LineError("byte \(self.at): invalid JSON escape")
         }
     }
 
@@ -340,14 +341,14 @@ struct LineParser {
         case 0xD800...0xDBFF:
             guard self.at + 1 < self.line.count, self.line[self.at] == UInt8(ascii: "\\"),
                 self.line[self.at + 1] == UInt8(ascii: "u")
-            else { throw LineError("byte \(self.at): half a surrogate pair") }
+            else { throw LineError("byte \(self.at): unpaired surrogate") }
             self.at += 2
             let low = try self.hexadecimal()
             guard 0xDC00...0xDFFF ~= low else {
-                throw LineError("byte \(self.at): half a surrogate pair")
+                throw LineError("byte \(self.at): unpaired surrogate")
             }
             self.scalar(0x10000 + (UInt32(unit) - 0xD800) << 10 + (UInt32(low) - 0xDC00))
-        case 0xDC00...0xDFFF: throw LineError("byte \(self.at): half a surrogate pair")
+        case 0xDC00...0xDFFF: throw LineError("byte \(self.at): unpaired surrogate")
         default: self.scalar(UInt32(unit))
         }
     }
@@ -380,7 +381,7 @@ struct LineParser {
         self.blanks()
         switch self.peek() {
         case UInt8(ascii: "{"), UInt8(ascii: "["): try self.skipNested(depth: depth)
-        case UInt8(ascii: "\""): self.text.removeLast(try self.string("a text").count)
+        case UInt8(ascii: "\""): self.text.removeLast(try self.string("a string").count)
         case UInt8(ascii: "t"): try self.word("true")
         case UInt8(ascii: "f"): try self.word("false")
         case UInt8(ascii: "n"): try self.word("null")
@@ -395,7 +396,7 @@ struct LineParser {
         if self.takes(end) { return }
         repeat {
             if isObject {
-                self.text.removeLast(try self.string("a field's name").count)
+                self.text.removeLast(try self.string("a field name").count)
                 try self.expect(UInt8(ascii: ":"), "\":\"")
             }
             try self.skip(depth: depth + 1)

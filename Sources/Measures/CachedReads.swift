@@ -96,7 +96,7 @@ struct CachedReads: Sendable {
     func reading(of figure: Figure, in regions: [RegionRank]) -> Reading {
         let reads = self.reads.filter { regions.contains($0.visit.region) }
         guard !reads.isEmpty else {
-            return .unknown("no read of Atoll's own load was answered through a cache")
+            return .unknown("the built-in load made no read through a cache")
         }
         switch figure {
         case .hits:
@@ -110,7 +110,7 @@ struct CachedReads: Sendable {
 
     private func asFarAsTold(_ value: UInt64) -> Reading {
         guard self.untold > 0 else { return .known(value) }
-        return .atLeast(value, "the record does not tell the versions of \(self.untold) requests")
+        return .atLeast(value, "the recording has no versions for \(self.untold) requests")
     }
 
     /// It is over when each item that was served old has been read anew, or written, since.
@@ -131,9 +131,9 @@ struct CachedReads: Sendable {
             }
             open += lastOld.count
         }
-        guard let longest else { return .unknown("nobody failed over to a cache") }
+        guard let longest else { return .unknown("no client failed over to a cache") }
         guard open == 0 else {
-            return .atLeast(longest, "\(open) old items were still served at the end")
+            return .atLeast(longest, "\(open) stale items were still being served at the end")
         }
         return self.asFarAsTold(longest)
     }

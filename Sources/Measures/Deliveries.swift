@@ -14,7 +14,7 @@ extension RunLog {
         for delivery in self.deliveries where delivery.time >= since {
             counts[Change(key: delivery.key, stamp: delivery.stamp), default: 0] += 1
         }
-        guard !counts.isEmpty else { return .unknown("no function took a change") }
+        guard !counts.isEmpty else { return .unknown("no trigger function received a change") }
         let repeated = UInt64(counts.values.count { $0 > 1 })
         return undelivered.map { .atLeast(repeated, $0) } ?? .known(repeated)
     }

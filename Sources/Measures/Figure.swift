@@ -22,6 +22,8 @@ public enum Figure: String, CaseIterable, Sendable {
     case failoverRecovery = "failover recovery"
     /// Of an alarm that an experiment's file defines.
     case alarm
+    /// The recovery point and the recovery time that the run achieved.
+    case rpo, rto
 
     public enum Unit: Sendable {
         /// Nanoseconds.
@@ -40,8 +42,8 @@ public enum Figure: String, CaseIterable, Sendable {
         case .unavailable, .detection, .lag, .converged, .latency, .fracture, .alarm: [.time]
         case .spread, .restore, .globalAgain, .staleness, .staleAfterFailover: [.time]
         case .failover, .failoverDetection, .failoverDecision: [.time]
-        case .failoverRedirection, .failoverRecovery: [.time]
-        case .late: [.time, .count]
+        case .failoverRedirection, .failoverRecovery, .rto: [.time]
+        case .late, .rpo: [.time, .count]
         case .lost, .overwritten, .conflicts, .deliveredTwice, .spoilt, .differ: [.count]
         case .staleReads, .anomalies, .oldReads, .refusedWrites: [.count]
         case .tookEffect: [.longTime]
@@ -55,6 +57,7 @@ public enum Figure: String, CaseIterable, Sendable {
     public var isOfRegions: Bool {
         switch self {
         case .availability, .unavailable, .detection, .latency, .hits, .staleReads, .staleness: true
+        case .rto: true
         default: false
         }
     }
@@ -84,7 +87,7 @@ public enum Figure: String, CaseIterable, Sendable {
         switch self {
         case .unavailable, .detection, .lost, .overwritten, .conflicts, .deliveredTwice: true
         case .restore, .globalAgain, .differ, .staleReads, .staleness, .staleAfterFailover: true
-        case .tookEffect: true
+        case .tookEffect, .rto: true
         case .anomalies, .oldReads, .refusedWrites: true
         // It counts anew after each healing.
         case .converged: false
@@ -92,6 +95,7 @@ public enum Figure: String, CaseIterable, Sendable {
         case .failover, .failoverDetection, .failoverDecision: false
         case .failoverRedirection, .failoverRecovery: false
         case .availability, .late, .lag, .latency, .fracture, .alarm, .spread, .spoilt, .hits: false
+        case .rpo: false
         }
     }
 
@@ -99,60 +103,65 @@ public enum Figure: String, CaseIterable, Sendable {
     public var definition: String {
         switch self {
         case .availability:
-            "requests that were served within 1 s, of all made while something was broken, and 2 s "
-                + "after"
+            "share of requests served within 1 s, during faults and for 2 s afterwards"
         case .unavailable:
-            "how long the clients of the worst region were not served: fewer than 99 % of requests "
-                + "good, counted from the start of each request that got no answer"
+            "total downtime of the worst region: time in which fewer than 99 % of "
+                + "requests succeeded, counted from the start of each failed request"
         case .detection:
-            "from the fault until an alarm: fewer than 99 % of what clients learned in a second "
-                + "was good"
+            "time from the fault until the clients' success rate over one second fell below 99 %"
         case .late:
-            "what a region had acknowledged and another one did not have when the fault took it: "
-                + "at stake if nothing more came"
+            "acknowledged writes that another region had not yet applied when their region failed"
         case .lost:
-            "acknowledged writes whose effect is gone at the end, those beneath a losing version "
-                + "included, and those in a table that clients have left"
-        case .overwritten: "the lost writes that another region's version took the place of"
-        case .lag: "from the acknowledgement of a write until another region has it"
+            "acknowledged writes whose effect is gone at the end, including those that "
+                + "a losing version built on and those left in a table that clients no longer "
+                + "use"
+        case .overwritten: "lost writes that were overwritten by another region's version"
+        case .lag:
+            "replication lag: time from a write's acknowledgement until another region applies it"
         case .converged:
-            "from the last healing until every region had all that was acknowledged before it"
-        case .conflicts: "pairs of writes to one item of which neither had seen the other"
-        case .latency: "from the start of a request until its answer"
-        case .fracture: "how long another region had a part of a transaction and not the rest"
+            "time from the last heal until every region had all writes acknowledged before it"
+        case .conflicts: "pairs of concurrent writes to the same item"
+        case .latency: "time from the start of a request until its response"
+        case .fracture: "longest time that a transaction was only partly visible in another region"
         case .deliveredTwice:
-            "changes that functions of triggers took more than once, in one region or in several"
-        case .spread: "the longest that a bad write took until every region had it"
-        case .restore: "from asking for a restore until the new table serves"
-        case .globalAgain: "from asking for a restore until the new table's replicas serve, too"
-        case .spoilt: "items that hold a bad write at the end, in the table that clients use"
-        case .differ: "items in which two tables differed, in the worst comparison"
-        case .hits: "reads that a cache answered by itself, of all that it answered"
+            "changes delivered to trigger functions more than once, in one region or several"
+        case .spread: "longest time that a corrupt write took to reach every region"
+        case .restore: "time from the restore request until the new table is active"
+        case .globalAgain: "time from the restore request until the new table's replicas are active"
+        case .spoilt: "items that are still corrupt at the end, in the table that clients use"
+        case .differ: "items that differed between two tables, in the worst comparison"
+        case .hits: "cache hit rate: share of reads served from the cache"
         case .staleReads:
-            "hits that were older than an acknowledged write which their region's table had"
-        case .staleness: "for how long the table had had something newer, of the stalest hit"
+            "cache hits older than an acknowledged write that had reached the region's table"
+        case .staleness: "longest time by which a cache hit was out of date"
         case .staleAfterFailover:
-            "from a failover until the last hit there that was older than what the table had at "
-                + "the failover"
+            "time from a failover until the last cache hit that was already stale at the failover"
         case .tookEffect:
-            "from the cause of the long rule that was watched until its effect, as on the service"
+            "time until the watched long timeout took effect, in unscaled (AWS) time"
         case .anomalies:
-            "items whose writes and strongly consistent reads, over all regions, fit no one order: "
-                + "they are not linearizable"
+            "items whose writes and strongly consistent reads are not linearizable across regions"
         case .oldReads:
-            "strongly consistent reads that missed a write which was acknowledged before they began"
+            "strongly consistent reads that missed a write acknowledged before they began"
         case .refusedWrites:
-            "writes that got ReplicatedWriteConflictException: nothing was written, and the client "
-                + "knows it"
-        case .failover: "from the fault until the global endpoint's clients were served elsewhere"
+            "writes rejected with ReplicatedWriteConflictException; they had no effect"
+        case .failover:
+            "time from the fault until another region served the global endpoint's clients"
         case .failoverDetection:
-            "from the fault until health checks called the region unhealthy; for a switch that "
-                + "came before that, until the clients' alarm"
-        case .failoverDecision: "from then until the name server named another region"
-        case .failoverRedirection: "from then until the first request went there"
-        case .failoverRecovery: "from then until no request failed or waited in vain any more"
+            "time from the fault until health checks marked the region unhealthy or, if "
+                + "a manual switch came first, until clients detected the fault"
+        case .failoverDecision: "time from detection until DNS pointed to another region"
+        case .failoverRedirection:
+            "time from the DNS change until the first request reached the new region"
+        case .failoverRecovery:
+            "time from the first redirected request until requests stopped failing"
+        case .rpo:
+            "recovery point: the acknowledged writes not yet replicated when their region failed, "
+                + "as the age of the oldest or as a count"
+        case .rto:
+            "recovery time: the longest interruption of service, until 99 % of requests "
+                + "succeeded again in whichever regions the clients used"
         case .alarm:
-            "how long one of the experiment's alarms was in ALARM while something was broken"
+            "time that one of the experiment's alarms spent in ALARM during faults"
         }
     }
 }

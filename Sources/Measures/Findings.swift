@@ -19,7 +19,7 @@ public struct Findings: Sendable {
 
     public var move: Move?
     /// When the long rule that was watched took effect.
-    public var watched = Reading.unknown("no rule was watched to its end")
+    public var watched = Reading.unknown("no watch step completed")
     private var worst: [Figure: UInt64] = [:]
 
     public init() {}

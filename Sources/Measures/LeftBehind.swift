@@ -18,7 +18,7 @@ struct LeftBehind: Sendable {
         self.move = move
         self.names = names
         guard let held = move.held else {
-            self.doubt = "\(move.table) has not been read at the end"
+            self.doubt = "\(move.table) was not read at the end"
             return
         }
         var items: [[UInt8]: [Operation]] = [:]
@@ -38,8 +38,8 @@ struct LeftBehind: Sendable {
         self.writes.sort { ($0.returnedAt, $0.id) < ($1.returnedAt, $1.id) }
         guard unnamed > 0 else { return }
         self.doubt =
-            "writes to \(unnamed) items cannot be looked for in \(move.table); name each write by "
-            + "the attribute w"
+            "cannot look up the writes to \(unnamed) items in \(move.table); give each "
+            + "write a unique ID in the attribute w"
     }
 
     private func table(of operation: Operation) -> String {

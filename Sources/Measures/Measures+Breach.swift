@@ -18,6 +18,9 @@ extension Measures {
         case .overwritten:
             return self.lossTime(number: room, self.lost.map(\.winner?.time))
         case .unavailable: return self.exhaustion(of: expectation.limit, subject)
+        case .rto:
+            return self.interruptions(subject).first { $0.length > room }
+                .map { $0.from + expectation.limit }
         case .converged: return self.healedAt.map { $0 + expectation.limit }
         default: return nil
         }

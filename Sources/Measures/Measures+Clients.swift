@@ -27,7 +27,7 @@ extension Measures {
     }
 
     private func unused(_ subject: Subject) -> String {
-        "no request was made \(subject.region.map { "in \($0) " } ?? "")while something was broken"
+        "no request was made \(subject.region.map { "in \($0) " } ?? "")during a fault"
     }
 
     /// Windows in which a region's clients were not served.
@@ -44,7 +44,7 @@ extension Measures {
         let isOver = self.attempts.contains { $0.isGood && $0.start >= lastFailure ?? 0 }
         // Who still waits has not been served, whoever else was.
         guard isOver, !self.attempts.contains(where: { $0.end == .max }) else {
-            return .atLeast(length, "somebody was not served again before the end")
+            return .atLeast(length, "some requests were still failing when the run ended")
         }
         return .known(length)
     }
@@ -65,7 +65,8 @@ extension Measures {
             }
         }
         guard let worst else { return .unknown(self.unused(subject)) }
-        return isOver ? .known(worst) : .atLeast(worst, "nobody was served again before the end")
+        return isOver
+            ? .known(worst) : .atLeast(worst, "service had not recovered when the run ended")
     }
 
     /// Somebody was served afterwards: there, or elsewhere once all was healed.
@@ -79,12 +80,12 @@ extension Measures {
     }
 
     func detection(_ subject: Subject) -> Reading {
-        guard !self.outages.isEmpty else { return .unknown("nothing was broken") }
+        guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
         let after = Span(self.trouble.from, self.span.until)
         let alarms = self.regions(subject).compactMap {
             Availability.alarm(self.attempts(in: $0), in: after)
         }
-        guard let first = alarms.min() else { return .unknown("clients noticed nothing") }
+        guard let first = alarms.min() else { return .unknown("clients saw no failures") }
         // Of several faults the latest was noticed.
         let cause = self.outages.map(\.from).filter { $0 <= first }.max() ?? self.trouble.from
         return .known(first - min(first, cause))
@@ -99,7 +100,7 @@ extension Measures {
         guard let (length, isOver) = Self.percentile(subject.percentile, of: spans) else {
             return .unknown("no such request was made")
         }
-        return isOver ? .known(length) : .atLeast(length, "requests got no answer")
+        return isOver ? .known(length) : .atLeast(length, "requests got no response")
     }
 
     typealias Wait = (length: HistoryTime, isOver: Bool)

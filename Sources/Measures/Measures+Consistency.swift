@@ -15,7 +15,7 @@ public struct OldRead: Equatable, Sendable {
 
 /// Figures of whether all regions behave as one.
 extension Measures {
-    private static let lackOfReads = "no strongly consistent read was answered"
+    private static let lackOfReads = "no strongly consistent read succeeded"
 
     private func isStrongRead(_ operation: Operation) -> Bool {
         operation.kind == .get && operation.isConsistent && operation.outcome == .ok
@@ -92,6 +92,6 @@ extension Measures {
             }
             .map { ($0.end - $0.start, true) }
         return Self.percentile(500, of: waits).map { .known($0.length) }
-            ?? .unknown("no such request was served while nothing was broken")
+            ?? .unknown("no such request was served outside a fault")
     }
 }

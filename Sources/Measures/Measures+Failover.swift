@@ -35,9 +35,9 @@ extension Measures {
 
     func failover(_ figure: Figure) -> Reading {
         guard let routes = self.routes else { return .unknown("there was no global endpoint") }
-        guard !self.outages.isEmpty else { return .unknown("nothing was broken") }
+        guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
         guard !routes.contains(where: { $0.kind == .forgotten && $0.time >= self.trouble.from })
-        else { return .unknown("the global endpoint has not told all that it did since the fault") }
+        else { return .unknown("the global endpoint's event log is incomplete since the fault") }
         let moments = self.moments(routes.filter { $0.time >= self.trouble.from })
         let (from, until) =
             Figure.failoverParts.firstIndex(of: figure).map { (moments[$0], moments[$0 + 1]) }
@@ -67,16 +67,17 @@ extension Measures {
         // Of faults that overlap the first began it; one that was over had no part in it.
         let moment = known ?? answered ?? self.trouble.from
         let faults = self.outages.filter { $0.from <= moment && moment <= $0.until ?? .max }
-        let stayed = Moment.unknown("the name never led elsewhere")
+        let stayed = Moment.unknown("DNS never pointed to another region")
         guard let began = faults.map(\.from).min() else {
-            let healed = Moment.unknown("the fault was over before it was noticed")
+            let healed = Moment.unknown("the fault ended before it was detected")
             return Array(repeating: healed, count: 5)
         }
         let trouble = Span(began, faults.map { $0.until ?? .max }.max() ?? .max)
-        let unmoved = answered == nil ? stayed : .unknown("no request followed the new answer")
+        let unmoved = answered == nil ? stayed : .unknown("no request followed the DNS change")
         return [
             .known(began),
-            known.map(Moment.known) ?? .unknown("neither checks nor clients noticed it in time"),
+            known.map(Moment.known)
+                ?? .unknown("neither health checks nor clients detected the fault in time"),
             answered.map(Moment.known) ?? stayed,
             redirected.map(Moment.known) ?? unmoved,
             redirected.map { self.recovery(after: $0, in: trouble) } ?? unmoved,
@@ -86,15 +87,15 @@ extension Measures {
     /// When clients were served again; that must be the failover's doing, and not the healing's.
     private func recovery(after redirected: HistoryTime, in trouble: Span) -> Moment {
         guard redirected < trouble.until else {
-            return .unknown("the fault was over before clients went elsewhere")
+            return .unknown("the fault ended before clients failed over")
         }
         let windows = self.windowsOverall
         guard let last = windows.last(where: { $0.from < trouble.until && $0.until > trouble.from })
-        else { return .unknown("clients noticed nothing") }
+        else { return .unknown("clients saw no failures") }
         let end = max(redirected, min(last.until, trouble.until))
         let isServed = self.attempts.contains {
             $0.isGood && $0.start >= end && $0.start < trouble.until
         }
-        return isServed ? .known(end) : .atLeast(end, "not all were served while the fault lasted")
+        return isServed ? .known(end) : .atLeast(end, "requests kept failing until the fault ended")
     }
 }

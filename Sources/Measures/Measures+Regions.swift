@@ -3,10 +3,10 @@ public import History
 
 /// Figures of how regions follow each other.
 extension Measures {
-    private static let isOpen = "writes had not arrived when the record ended"
+    private static let isOpen = "writes were still unreplicated when the recording ended"
     private static let isAlone =
-        "no table that was written is in several regions; UpdateTable gives one its replicas"
-    private static let isUnused = "no write went that way"
+        "no write went to a global table; add replicas with UpdateTable"
+    private static let isUnused = "no write was replicated between those regions"
 
     /// Those that the subject means, and that something took.
     private func routes(_ subject: Subject) -> [Route] {
@@ -45,7 +45,7 @@ extension Measures {
             return write.map { self.names.display($0).hasPrefix(Findings.badWrite) } ?? false
         }
         guard let longest = journeys.map({ min($0.arrived, self.span.until) - $0.left }).max()
-        else { return .unknown("no bad write was made in a table of several regions") }
+        else { return .unknown("no corrupt write was made to a global table") }
         return journeys.allSatisfy(\.isThere) ? .known(longest) : .atLeast(longest, Self.isOpen)
     }
 
@@ -65,13 +65,13 @@ extension Measures {
     }
 
     /// How far the worst route was behind when a fault took its region, by time or by number.
-    func late(_ subject: Subject) -> Reading {
+    func late(_ subject: Subject, counting counts: (Journey) -> Bool = { _ in true }) -> Reading {
         let routes = self.routes(subject)
         if let lack = self.lackOfRoutes(routes) { return lack }
-        guard !self.outages.isEmpty else { return .unknown("nothing was broken") }
+        guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
         var worst: UInt64 = 0
         for route in routes {
-            var follower = Follower(self.arrivals[route])
+            var follower = Follower(self.arrivals[route].filter(counts))
             for moment in self.departures(of: route.from) {
                 let (age, count) = follower.behind(at: moment)
                 worst = max(worst, subject.unit == .time ? age : UInt64(count))
@@ -92,8 +92,8 @@ extension Measures {
     }
 
     func converged() -> Reading {
-        guard !self.outages.isEmpty else { return .unknown("nothing was broken") }
-        guard let healedAt = self.healedAt else { return .unknown("something is broken still") }
+        guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
+        guard let healedAt = self.healedAt else { return .unknown("a fault is still active") }
         if let lack = self.lackOfRoutes(self.arrivals.routes) { return lack }
         var last = healedAt
         for route in self.arrivals.routes {

@@ -97,8 +97,8 @@ public struct Measures: Sendable {
     private func findSilence(arrived: [Attempt]) -> String? {
         guard !self.attempts.isEmpty else { return "no request was made" }
         guard self.attempts.contains(where: { $0.answer != .absent }) else {
-            return "every request was for a table that is not there; a run begins without tables, "
-                + "so the program has to make its own"
+            return "every request was for a table that does not exist; a run starts without "
+                + "tables, so the program must create its own"
         }
         for outage in self.outages {
             let met = (self.attempts + arrived).filter {
@@ -109,7 +109,7 @@ public struct Measures: Sendable {
             let named = self.regions(in: outage)
             let isConcerned = named.isEmpty || met.contains { named.contains($0.region) }
             guard isConcerned else {
-                return "\(outage.text) concerned nobody: no request went there"
+                return "\(outage.text) affected no client: no request went to that region"
             }
         }
         return nil
@@ -149,6 +149,8 @@ public struct Measures: Sendable {
         case .detection: return self.detection(subject)
         case .latency: return self.latency(subject)
         case .late: return self.late(subject)
+        case .rpo: return self.recoveryPoint(subject)
+        case .rto: return self.recoveryTime(subject)
         case .lag: return self.lag(subject)
         case .converged: return self.converged()
         case .fracture: return self.fracture()
@@ -167,7 +169,7 @@ public struct Measures: Sendable {
         case .globalAgain:
             return self.findings[.globalAgain] ?? .unknown("no restored table got replicas")
         case .spoilt:
-            return self.findings[.spoilt] ?? .unknown("no spoilt table was read at the end")
+            return self.findings[.spoilt] ?? .unknown("no corrupted table was read at the end")
         case .differ: return self.findings[.differ] ?? .unknown("no tables were compared")
         case .hits, .staleReads, .staleness, .staleAfterFailover:
             return self.cached.reading(of: subject.figure, in: self.regions(subject))
@@ -185,7 +187,9 @@ public struct Measures: Sendable {
             $0.kind.isWrite && $0.outcome == .ok && $0.returnedAt >= self.span.from
         }
         guard hasWritten else { return "no write was acknowledged" }
-        guard !self.file.evidence.applied.isEmpty else { return "no replica told what it did" }
+        guard !self.file.evidence.applied.isEmpty else {
+            return "the recording has no replica events"
+        }
         return nil
     }
 
@@ -200,8 +204,8 @@ public struct Measures: Sendable {
         guard case .known(let value) = reading, self.strays > 0 else { return reading }
         return .atLeast(
             value,
-            "\(self.strays) more versions lost that no recorded request made; an UPDATE statement "
-                + "is recorded when it sets the attribute w"
+            "\(self.strays) more lost versions match no recorded request; an UPDATE "
+                + "statement is recorded only if it sets the attribute w"
         )
     }
 
@@ -210,11 +214,11 @@ public struct Measures: Sendable {
         // What is still on its way may yet win, or lose.
         let open = self.arrivals.openCount
         guard open == 0 else {
-            return .atLeast(UInt64(value), "\(open) writes had not arrived everywhere")
+            return .atLeast(UInt64(value), "\(open) writes had not reached every region")
         }
         let untold = self.arrivals.untold.count { $0 >= self.span.from }
         guard untold == 0 else {
-            return .atLeast(UInt64(value), "what became of \(untold) writes is not told")
+            return .atLeast(UInt64(value), "the recording lacks the outcome of \(untold) writes")
         }
         return .known(UInt64(value))
     }

@@ -3,172 +3,177 @@ extension Bug {
     /// What is wrong, in one line.
     public var summary: String {
         switch self {
-        case .tieByArrival: "Of two versions with the same time the one that arrives last wins."
+        case .tieByArrival: "When two versions have the same timestamp, the last to arrive wins."
         case .tombstoneDropped: "A delete in a global table leaves no tombstone behind."
         case .tombstoneDroppedByAge:
-            "A tombstone is dropped after a day, while older writes of another region still wait."
+            "A tombstone is dropped after a day while older remote writes are still pending."
         case .stampFromWallClock:
-            "A write's stamp is the node's wall clock and not its hybrid clock."
+            "A write's timestamp comes from the wall clock instead of the hybrid logical clock."
         case .clockKeepsAhead:
-            "With wall stamps a clock that was ahead counts on from there once it is right again."
+            "Wall-clock timestamps stay ahead after a fast clock is corrected."
         case .backfillOverwrites:
-            "A backfilled item replaces what is stored, even if that is newer."
+            "A backfilled item overwrites a newer stored version."
         case .snapshotWithoutStamps:
-            "A snapshot carries items without the stamps of their versions."
-        case .replicatorSkips: "After a reconnect the first batch to a region is taken for sent."
-        case .gapIgnored: "A batch that does not follow what came before is taken in all the same."
+            "A snapshot omits the timestamps of its items."
+        case .replicatorSkips: "After a reconnect, the first batch to a region is skipped."
+        case .gapIgnored: "A replication batch is accepted despite a gap before it."
         case .cursorBeforeCommit:
             "A region acknowledges changes before they are committed and synced there."
         case .logDroppedBeforeCursor:
-            "The log is truncated without regard to regions that still need it."
+            "The log is truncated while other regions still need it."
         case .windowNotShared:
-            "Each partition sends to a region as if the stream there were its own."
+            "Each partition uses the whole send window of a shared connection."
         case .waitsOnlyGrow:
-            "A sender waits longer and longer for a region that says it has no leader."
+            "A sender's backoff grows without limit while a region has no leader."
         case .conditionOnStaleCopy:
             "A condition is checked against the applied item, not the latest one."
-        case .readWithoutLease: "A leader answers strong reads without the promise of a majority."
-        case .leaseFromArrival: "A lease counts from when its promise arrives, however old that is."
-        case .readAfterDemotion: "A replica that has led once goes on answering strong reads."
+        case .readWithoutLease: "A leader serves strongly consistent reads without a lease."
+        case .leaseFromArrival: "A lease starts when its acknowledgement arrives, however late."
+        case .readAfterDemotion: "A former leader keeps serving strongly consistent reads."
         case .readWhileFilled:
-            "A replica that replaces a lost disk answers reads from the part that it has so far."
-        case .retryAppliedTwice: "A write whose outcome is unknown is handed to a leader again."
+            "A replica serves reads while it is being rebuilt."
+        case .retryAppliedTwice: "A write with an unknown outcome is forwarded to a leader again."
         case .acknowledgedBeforeCommit:
             "A write is acknowledged as soon as the leader has proposed it."
         case .refusedBeforeCommit:
-            "A condition is called failed by a write that is not committed yet."
+            "A condition fails because of an uncommitted write."
         case .staleMapAccepted:
-            "A node trusts its copy of the catalog and refuses tables unknown to it."
-        case .voteNotPersisted: "A replica forgets in a restart what it voted for."
+            "A node rejects tables that are missing from its stale catalog."
+        case .voteNotPersisted: "A replica forgets its vote on restart."
         case .shorterLogElected:
             "A vote is given to a candidate that lacks entries of the voter's log."
-        case .logCutPastMatch: "A follower cuts its log behind every append, conflict or not."
+        case .logCutPastMatch:
+            "A follower truncates its log after every append, even without a conflict."
         case .logCutUnderSnapshot:
-            "What is written while a snapshot is on its way is not kept for its receiver."
+            "Entries written during a snapshot transfer are not kept for the receiver."
         case .copyCountedEarly:
-            "A copy that is still being refilled counts when the next disk may be lost."
-        case .batchHalfApplied: "A crash leaves half of a turn's batch on the disk."
+            "A replica that is still rebuilding counts as in sync."
+        case .batchHalfApplied: "A crash leaves half of a write batch on disk."
         case .acknowledgedBeforeSync:
             "Appends and votes are acknowledged before the disk has synced them."
-        case .segmentDroppedUnflushed: "The journal is cut short before its items are on disk."
+        case .segmentDroppedUnflushed: "The journal is truncated before its items are on disk."
         case .factsLeftBehind:
-            "A new segment of the journal begins without the votes of those before."
+            "A new journal segment omits the votes of earlier segments."
         case .movedEntriesLost:
-            "A segment of the journal is given up before its last entries are elsewhere."
-        case .newSegmentUnsynced: "Turns are synced once their segment of the journal is half full."
+            "A journal segment is deleted before its live entries are copied."
+        case .newSegmentUnsynced: "Writes are synced only once their journal segment is half full."
         case .votesBeforeLearning:
-            "A replica that moves to a node is made a voter before it holds anything."
+            "A new replica becomes a voter before it has any data."
         case .oldCopyDroppedEarly:
-            "A move counts as done, and the old copy is erased, while the new one still learns."
+            "Rebalancing erases the old replica while the new one is still a learner."
         case .demotedBeforePromoted:
-            "The replica that leaves gives up its vote before the one that arrives has one."
+            "The old replica is demoted before the new one is promoted."
         case .staleLeaderRegroups:
-            "A leader whose copy of the catalog is late takes back what its predecessor moved."
+            "A leader with a stale catalog undoes its predecessor's rebalancing."
         case .nameUsedAgain:
-            "A replica that returns to a node has the name of the one that was erased there."
-        case .indexEntryLeft: "An item that moves in an index leaves its former entry behind."
+            "A replica that returns to a node reuses the ID of the erased one."
+        case .indexEntryLeft: "Changing an item's index key leaves the old entry behind."
         case .indexBackfillSkips:
-            "What changes while an index is backfilled is taken for a part of the backfill."
+            "Changes made during an index backfill are treated as already backfilled."
         case .indexRecordedEarly:
-            "How far an index is goes on record as soon as a batch leaves for it."
-        case .localEntryLeft: "An item that moves in a local index leaves its former entry behind."
+            "Index progress is recorded when a batch is sent, before it is applied."
+        case .localEntryLeft: "Changing an item's local index key leaves the old entry behind."
         case .snapshotWithoutEntries: "A snapshot leaves out the entries of local indexes."
         case .expiryOfRenewed:
-            "An item that was found expired is deleted although it was renewed since."
+            "An expired item is deleted although its TTL has since been extended."
         case .namesakeConfirmed:
-            "What regions confirmed of a table counts for a later one of its name."
-        case .namesakeFed: "Changes that arrive late go to whatever table has the name by now."
-        case .replicaUnasked: "A region makes a replica for whoever tells it of one, however late."
+            "Acknowledgements for a deleted table count for a new table of the same name."
+        case .namesakeFed: "Delayed changes are applied to a new table of the same name."
+        case .replicaUnasked: "A region creates a replica in response to an outdated message."
         case .endUnheard:
-            "A leader whose copy of the catalog is late goes on writing to a deleted table."
+            "A leader with a stale catalog keeps writing to a deleted table."
         case .scanEndsWithTable:
-            "A scan whose table is deleted half way calls what it has read complete."
+            "A scan reports completion when its table is deleted midway."
         case .changeHalfMade:
-            "Of a change of a table that another one overtook, the settings are made."
+            "The settings of a superseded table update are still applied."
         case .unprocessedThoughSent:
-            "A part of a batch that was sent and not answered is called unprocessed."
+            "A batch item with an unknown outcome is reported as unprocessed."
         case .batchPartRepeated:
-            "A part of a batch of which nobody knows what became is sent to the next leader."
-        case .scanSkipsPartition: "A scan goes on without a partition whose leader has just moved."
+            "A batch item with an unknown outcome is resent to the next leader."
+        case .scanSkipsPartition: "A scan skips a partition whose leader has just changed."
         case .emptyPageEndsQuery:
-            "A page of which the filter leaves nothing is taken for the last one."
+            "A page emptied by its filter is treated as the last page."
         case .backwardPageLosesItem: "A backward page leaves out the item at which it ends."
         case .writeIgnoresMark:
-            "A single write goes ahead on an item that a transaction is about to decide on."
+            "A single write ignores a transaction's write intent."
         case .commitOfAnother:
-            "A late commit carries out what another transaction has marked by then."
+            "A delayed commit applies another transaction's write intent."
         case .decisionUnsaved:
-            "The home partition carries a transaction out and keeps no record of the decision."
-        case .decidedTwice: "A transaction that was cancelled on record is committed all the same."
+            "The home partition commits a transaction without recording the decision."
+        case .decidedTwice: "A transaction recorded as cancelled is committed anyway."
         case .recoveryDecides:
-            "Whoever finds an old mark lifts it without asking the transaction's home."
+            "Recovery drops an old write intent without consulting the home partition."
         case .successBeforeCommits:
-            "The client hears of success before every partition has applied its part."
-        case .absentKeyUnprotected: "A key that a transaction found absent is not marked."
-        case .snapshotWithoutMarks: "A snapshot leaves out what transactions have marked."
-        case .tokenForgotten: "The use of a client's token is kept in memory only."
-        case .readMixesMoments: "A transaction reads every partition once and does not look again."
+            "A transaction is acknowledged before every partition has applied it."
+        case .absentKeyUnprotected: "A transaction places no write intent on an absent key."
+        case .snapshotWithoutMarks: "A snapshot omits write intents."
+        case .tokenForgotten: "A client request token is kept only in memory."
+        case .readMixesMoments: "A read transaction reads each partition once, without validation."
         case .liftedTakenForDone:
-            "A partition that has lifted its marks says that it has committed them."
+            "A partition reports aborted write intents as committed."
         case .decidedYetRefused:
-            "A transaction that may have been decided is refused, since its table is gone."
-        case .insertReplaces: "An INSERT replaces the item that is there."
-        case .updateCreates: "An UPDATE makes the item that is not there."
-        case .streamMissesRemote: "Changes that come from other regions do not get into the stream."
+            "A transaction that may have committed is rejected because its table was deleted."
+        case .insertReplaces: "An INSERT replaces an existing item."
+        case .updateCreates: "An UPDATE creates a missing item."
+        case .streamMissesRemote: "Replicated changes are missing from the stream."
         case .streamForgottenByLeader:
-            "A new leader learns of the open shard only with the next one."
-        case .streamMissesExpiry: "What time to live deletes does not get into the stream."
+            "A new leader ignores the open shard until the next one starts."
+        case .streamMissesExpiry: "TTL deletions are missing from the stream."
         case .shardBeginsLate: "The first change of each shard is not read."
-        case .logDroppedBeforeShard: "The log is dropped although a shard that is kept needs it."
+        case .logDroppedBeforeShard: "The log is truncated although a retained shard needs it."
         case .placeBeforeFunction:
-            "A trigger's place goes on record before its function has taken what is before it."
-        case .poisonKept: "A batch that always fails is tried again long after its shard is gone."
-        case .callWithoutLease: "A leader calls functions although another may lead by now."
+            "A trigger checkpoints before its function has processed the batch."
+        case .poisonKept: "A failing batch is retried long after its shard has expired."
+        case .callWithoutLease: "A leader invokes functions without a lease."
         case .callAfterStall:
-            "The calls of a turn are made after its commit, however long that took."
-        case .openShardLost: "The shard that is open when its table is deleted goes with it."
-        case .splitForgetsMark: "A partition closes while a transaction has prepared marks in it."
+            "Functions are invoked after a stalled commit without rechecking the lease."
+        case .openShardLost: "Deleting a table discards its open shard."
+        case .splitForgetsMark: "A partition closes while it holds write intents."
         case .parentOwnsOn:
-            "A closed partition takes writes until its node hears that heirs have its keys."
+            "A closed partition accepts writes until its node learns of the child partitions."
         case .copyMissesChanges:
-            "What changes in a parent while it is copied never reaches its heirs."
+            "Writes during a split or merge never reach the child partitions."
         case .heirOvertakesIndex:
-            "Heirs feed a global index while their parent still has changes for it."
+            "Child partitions update a global index before their parent has drained."
         case .heirOvertakesTrigger:
-            "Heirs call a function while their parent still has changes for it."
+            "Child partitions invoke a function before their parent has drained."
         case .parentDropsBacklog:
-            "A retired partition is emptied although another region lacks changes of it."
-        case .tokensNotInherited: "Heirs are given the items, and not the tokens of transactions."
+            "A retired partition is erased before its changes are replicated."
+        case .tokensNotInherited: "Child partitions inherit items but not transaction tokens."
         case .throttledWriteHappens:
-            "A write that takes the last of a table's capacity is made, and called throttled."
+            "A write that exhausts a table's capacity is applied but reported as throttled."
         case .throttledChangesDropped:
-            "Changes of another region for which there is no capacity are acknowledged."
-        case .archiveCursorEarly: "A leader takes changes for archived before the vault has them."
+            "Throttled replicated changes are acknowledged but not applied."
+        case .archiveCursorEarly:
+            "A leader treats changes as archived before the backup store has them."
         case .heirsForgetArchive:
-            "Heirs begin to archive only when the catalog tells them, after their first writes."
+            "Child partitions start archiving only after their first writes."
         case .partsCountApart:
-            "Each part of a transaction counts from its own commit, not from the decision."
+            "Parts of a transaction are archived at their own commit times, not the decision time."
         case .watermarkPassesMarks:
-            "An archive is called complete up to now although a transaction is not over."
-        case .lateLoadOverwrites: "Items of a load are still taken when the table is in use."
+            "An archive's watermark advances past an unfinished transaction."
+        case .lateLoadOverwrites: "Delayed bulk-load items are accepted after the table is in use."
         case .cacheFillOverwritesWrite:
-            "A cache stores what a miss has read, although the item was written meanwhile."
+            "A cache fill overwrites a newer write."
         case .cacheLastAnswerWins:
-            "Of writes to an item that overlap, a cache keeps the one that is answered last."
+            "For concurrent writes to an item, a cache keeps the last one acknowledged."
         case .cacheStoresRefusedWrite: "A cache stores a put whose condition has failed."
-        case .cacheHitRenews: "Each hit lets an entry's time to live begin again."
-        case .cacheAnswersStrongReads: "A cache answers strongly consistent reads itself."
+        case .cacheHitRenews: "Each cache hit resets the entry's TTL."
+        case .cacheAnswersStrongReads: "A cache serves strongly consistent reads itself."
         case .cacheMissesGap: "A cache's replica keeps its entries although it has missed changes."
-        case .strongReadStaysLocal: "A strong read of a strong table asks no other region."
-        case .readJoinsSentFence: "A strong read waits for a fence that had left before it began."
-        case .voteLeavesUnrecorded: "A region's voter answers before the region has that on record."
+        case .strongReadStaysLocal:
+            "A strongly consistent read of an MRSC table contacts no other region."
+        case .readJoinsSentFence:
+            "A strongly consistent read reuses a fence sent before the read began."
+        case .voteLeavesUnrecorded: "A region's voter responds before its state is durable."
         case .sharedEntryAppliedTwice:
             "A region's next leader applies entries of the shared log again."
         case .resubmittedTooSoon:
-            "What a former leader of the shared log has not answered is submitted again at once."
-        case .stampFromLeadersClock: "The leader of a shared log stamps by its clock alone."
+            "Proposals pending at a former shared-log leader are resubmitted immediately."
+        case .stampFromLeadersClock:
+            "The shared-log leader takes timestamps from its own clock only."
         case .catalogDissolvesAlone:
-            "A region deletes the other two of a strong table without asking the shared log."
+            "A region deletes the other two MRSC replicas without using the shared log."
         }
     }
 
@@ -176,17 +181,17 @@ extension Bug {
     public var hint: String {
         switch self {
         case .tieByArrival:
-            "convergence, ties decided alike; coarse clocks, keys written in two regions"
+            "convergence, tie-breaking; coarse clocks, keys written in two regions"
         case .tombstoneDropped: "no resurrection, convergence; deletes, slow links between regions"
         case .tombstoneDroppedByAge: "convergence; reboots after days, replication that pauses"
         case .stampFromWallClock:
-            "stamps rise per item, linearizability; skewed clocks, a leader that changes"
+            "monotonic timestamps, linearizability; skewed clocks, leader changes"
         case .clockKeepsAhead:
-            "stamps show what the wall clock shows; wall stamps, clocks that are set back"
+            "timestamps match the wall clock; wall-clock timestamps, clocks set back"
         case .backfillOverwrites:
-            "stamps rise per item, convergence; a region that joins a table under load"
+            "monotonic timestamps, convergence; a region joining a table under load"
         case .snapshotWithoutStamps:
-            "digests, convergence; logs that are cut short, a replica that fell behind"
+            "digests, convergence; truncated logs, a lagging replica"
         case .replicatorSkips:
             "convergence, nothing lost in transit; streams between regions that break"
         case .gapIgnored:
@@ -194,23 +199,23 @@ extension Bug {
         case .cursorBeforeCommit:
             "convergence, liveness; leaders that lose their majority while changes arrive"
         case .logDroppedBeforeCursor:
-            "cursors within the log, liveness; a region cut off for longer than the log is"
+            "cursors within the log, liveness; a partition that outlasts log retention"
         case .windowNotShared:
-            "a node has one window to a region; many partitions, replication that pauses"
+            "one send window per region; many partitions, paused replication"
         case .waitsOnlyGrow: "liveness; a region without a majority for minutes"
         case .conditionOnStaleCopy:
-            "linearizability; conditional writes on keys that are contended for"
+            "linearizability; conditional writes on contended keys"
         case .readWithoutLease: "linearizability; leaders that are cut off or paused, strong reads"
         case .leaseFromArrival:
-            "one holder of a lease; leaders to whom nothing comes for a while, and then all of it"
+            "one lease holder; delayed bursts of messages to leaders"
         case .readAfterDemotion: "linearizability; leaders that change, strong reads"
         case .readWhileFilled: "cross-node invariant; lost disks, long logs"
         case .retryAppliedTwice: "linearizability, one version for each write; streams that break"
-        case .acknowledgedBeforeCommit: "linearizability; nothing or a leader that is lost"
+        case .acknowledgedBeforeCommit: "linearizability; no fault, or leader loss"
         case .refusedBeforeCommit:
-            "linearizability; keys that are contended for, leaders that are lost"
+            "linearizability; contended keys, leader loss"
         case .staleMapAccepted:
-            "an active table is never refused; lost disks, nodes behind in the catalog"
+            "active tables accept requests; lost disks, stale catalogs"
         case .voteNotPersisted:
             "votes are on disk, one leader per term; restarts while leaders are elected"
         case .shorterLogElected:
@@ -223,49 +228,49 @@ extension Bug {
         case .batchHalfApplied: "digests, convergence; crashes while writes go on"
         case .acknowledgedBeforeSync:
             "acknowledged entries are in the log, leader completeness; power that fails"
-        case .segmentDroppedUnflushed: "a log is whole after a crash; crashes while writes go on"
-        case .factsLeftBehind: "votes are on disk, a log is whole after a crash; restarts"
-        case .movedEntriesLost: "what is in a log can be read; logs that are kept for long"
+        case .segmentDroppedUnflushed: "logs survive crashes; crashes during writes"
+        case .factsLeftBehind: "votes are durable, logs survive crashes; restarts"
+        case .movedEntriesLost: "log entries are readable; long log retention"
         case .newSegmentUnsynced: "acknowledged entries are in the log; power that fails"
-        case .votesBeforeLearning: "never fewer whole copies; nodes that come and go"
-        case .oldCopyDroppedEarly: "never fewer whole copies; nodes that come and go"
-        case .demotedBeforePromoted: "never fewer whole copies; nodes that come and go"
+        case .votesBeforeLearning: "in-sync replica count; membership changes"
+        case .oldCopyDroppedEarly: "in-sync replica count; membership changes"
+        case .demotedBeforePromoted: "in-sync replica count; membership changes"
         case .staleLeaderRegroups:
-            "members follow ever later catalogs; nodes that come and go, single links that are cut"
-        case .nameUsedAgain: "an erased replica never returns; nodes that come and go again"
+            "membership follows the newest catalog; membership changes, cut links"
+        case .nameUsedAgain: "erased replicas never return; repeated membership changes"
         case .indexEntryLeft:
-            "indexes hold what follows from the items; writes that change an index's key"
+            "indexes match the table; writes that change an index key"
         case .indexBackfillSkips:
-            "indexes hold what follows from the items; an index made under load"
+            "indexes match the table; an index created under load"
         case .indexRecordedEarly:
-            "indexes hold what follows from the items; leaders that are lost, indexes without one"
-        case .localEntryLeft: "local indexes follow from the items beside them; nothing more"
+            "indexes match the table; leader loss, leaderless indexes"
+        case .localEntryLeft: "local indexes match the table; no fault needed"
         case .snapshotWithoutEntries:
-            "local indexes follow from the items beside them; a replica that fell behind"
+            "local indexes match the table; a lagging replica"
         case .expiryOfRenewed: "only what has expired is removed; items written while they expire"
         case .namesakeConfirmed:
-            "no table hangs in a state that passes; global tables made again under their name"
+            "no table is stuck in a transitional state; recreated global tables"
         case .namesakeFed:
-            "no item of a former life; global tables made again under their name, slow links"
+            "no items from a deleted table; recreated global tables, slow links"
         case .replicaUnasked:
-            "no table that was gone is back; global tables that are deleted, slow links"
-        case .endUnheard: "tables; one that is made again in haste, single links that are cut"
-        case .scanEndsWithTable: "tables; one that is deleted again and again, links that stall"
+            "deleted tables stay deleted; deleted global tables, slow links"
+        case .endUnheard: "table lifecycle; a rapidly recreated table, cut links"
+        case .scanEndsWithTable: "table lifecycle; a repeatedly deleted table, stalled links"
         case .changeHalfMade:
-            "the same changes make the same table; settings changed in two regions at once"
+            "table settings converge; concurrent updates in two regions"
         case .unprocessedThoughSent:
-            "linearizability: what failed is never seen; silent nodes, leaders that change"
+            "linearizability: failed writes are invisible; silent nodes, leader changes"
         case .batchPartRepeated:
             "linearizability, one version for each write; nodes that fall silent"
         case .scanSkipsPartition:
-            "pages miss nothing that was there; strong scans while leaders change"
-        case .emptyPageEndsQuery: "pages miss nothing that was there; filters, small limits"
+            "pages are complete; strongly consistent scans during leader changes"
+        case .emptyPageEndsQuery: "pages are complete; filters, small limits"
         case .backwardPageLosesItem:
-            "pages miss nothing that was there; backward queries with a limit"
+            "pages are complete; backward queries with a limit"
         case .writeIgnoresMark: "serializability; single writes and transactions on the same items"
         case .commitOfAnother:
             "serializability, money; leaders that change while transactions are decided"
-        case .decisionUnsaved: "money; messages that are lost, so that others ask what was decided"
+        case .decisionUnsaved: "money; lost messages that trigger transaction recovery"
         case .decidedTwice: "serializability, money; coordinators that are paused for seconds"
         case .recoveryDecides:
             "serializability, money; coordinators that die, partitions out of reach"
@@ -276,59 +281,60 @@ extension Bug {
         case .snapshotWithoutMarks:
             "equal replicas, money; logs that are cut short, replicas that fell behind"
         case .tokenForgotten:
-            "effects that come twice; answers that are lost, requests that are repeated"
+            "idempotency; lost responses, retried requests"
         case .readMixesMoments:
             "serializability: a read skew; transactions that move money meanwhile"
         case .liftedTakenForDone: "receipts; tables that are deleted while transactions are decided"
         case .decidedYetRefused: "receipts; tables that are deleted while transactions are decided"
-        case .insertReplaces: "linearizability; statements on items that are there"
+        case .insertReplaces: "linearizability; statements on existing items"
         case .updateCreates: "linearizability; statements on items that were deleted"
-        case .streamMissesRemote: "a stream ends with what the items are; two regions"
-        case .streamForgottenByLeader: "a stream ends with what the items are; leaders that change"
-        case .streamMissesExpiry: "a stream ends with what the items are; items that expire"
-        case .shardBeginsLate: "a stream tells each version; shards that give way"
+        case .streamMissesRemote: "streams match the table; two regions"
+        case .streamForgottenByLeader: "streams match the table; leader changes"
+        case .streamMissesExpiry: "streams match the table; expiring items"
+        case .shardBeginsLate: "streams contain every version; shard rollover"
         case .logDroppedBeforeShard: "a stream can be read; short logs"
         case .placeBeforeFunction:
             "functions get every change; leaders that change while functions are called"
-        case .poisonKept: "triggers come to rest; changes that a function never takes"
+        case .poisonKept: "triggers become idle; changes that a function always rejects"
         case .callWithoutLease:
-            "functions are called by leaders in their order; a leader that freezes"
+            "functions are invoked in term order; a frozen leader"
         case .callAfterStall:
-            "functions are called by leaders in their order; a leader whose disk is full"
-        case .openShardLost: "streams tell of each write; a table that comes and goes"
-        case .splitForgetsMark: "transactions are whole; splits beside transactions"
+            "functions are invoked in term order; a leader with a full disk"
+        case .openShardLost: "streams contain every write; a repeatedly deleted table"
+        case .splitForgetsMark: "transactions are atomic; splits during transactions"
         case .parentOwnsOn: "no write is lost; splits under load"
         case .copyMissesChanges: "no write is lost; splits under load"
         case .heirOvertakesIndex: "indexes follow their table; a split while an index is behind"
         case .heirOvertakesTrigger:
-            "functions get an item's changes in order; splits beside triggers"
+            "functions receive an item's changes in order; splits with triggers"
         case .parentDropsBacklog: "regions converge; a split while replication is held up"
-        case .tokensNotInherited: "a transaction happens once; a repetition after a split"
-        case .throttledWriteHappens: "a refused write has no effect; little capacity"
+        case .tokensNotInherited: "transactions apply once; a retry after a split"
+        case .throttledWriteHappens: "rejected writes have no effect; low capacity"
         case .throttledChangesDropped: "regions converge; little capacity"
-        case .archiveCursorEarly: "the vault reaches now; appends that fail or are torn"
-        case .heirsForgetArchive: "a restore has what was acknowledged; splits beside archives"
+        case .archiveCursorEarly: "archives are up to date; failed or torn appends"
+        case .heirsForgetArchive: "restores contain acknowledged writes; splits with PITR"
         case .partsCountApart:
-            "a restore has all of a transaction or nothing; transfers beside archives"
-        case .watermarkPassesMarks: "a moment is always the same table; transfers while links stall"
+            "restores keep transactions atomic; transfers with PITR"
+        case .watermarkPassesMarks: "restores are repeatable; transfers over stalled links"
         case .lateLoadOverwrites:
-            "a write to a restored table stays; requests of a load that come late"
-        case .cacheFillOverwritesWrite: "a cache shows what was written through it; busy keys"
+            "writes to a restored table persist; delayed bulk-load requests"
+        case .cacheFillOverwritesWrite: "write-through consistency; hot keys"
         case .cacheLastAnswerWins:
-            "a cache shows what was written through it; busy keys, slow links"
-        case .cacheStoresRefusedWrite: "no read returns what was refused; conditions"
+            "write-through consistency; hot keys, slow links"
+        case .cacheStoresRefusedWrite: "rejected writes are never read; conditions"
         case .cacheHitRenews: "staleness within the time to live; writes around the cache"
         case .cacheAnswersStrongReads: "linearizability; writes around the cache"
         case .cacheMissesGap: "replicas agree with the primary; streams that break"
         case .strongReadStaysLocal: "linearizability across regions; busy keys"
         case .readJoinsSentFence: "linearizability across regions; busy keys"
-        case .voteLeavesUnrecorded: "regions apply the same; leaders die within regions"
-        case .sharedEntryAppliedTwice: "regions apply the same; leaders die within regions"
+        case .voteLeavesUnrecorded: "regions apply the same entries; leader crashes within regions"
+        case .sharedEntryAppliedTwice:
+            "regions apply the same entries; leader crashes within regions"
         case .resubmittedTooSoon: "no write is applied twice; regions are lost"
         case .stampFromLeadersClock:
             "no acknowledged write is lost; skewed clocks, regions are lost"
         case .catalogDissolvesAlone:
-            "only one region is told that it keeps the table; two ask at once"
+            "only one region keeps the table; concurrent requests from two regions"
         }
     }
 }

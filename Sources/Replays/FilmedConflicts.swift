@@ -36,7 +36,7 @@ enum FilmedConflicts {
             at: FilmTime.microseconds(conflict.metAt),
             .conflict,
             "\(table)/\(key): \(lost) of \(loser) lost to \(won) of \(winner)"
-                + (conflict.isSkew ? ", which it had seen: skew" : "")
+                + (conflict.isSkew ? ", an earlier write (clock skew)" : "")
         )
         event.conflict = [
             "id": .string(id), "table": .string(table), "key": .string(key),

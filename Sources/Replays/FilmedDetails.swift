@@ -23,7 +23,7 @@ struct FilmedDetails {
         let messages = footage.messages
         let begin = footage.forgotten > 0 ? messages.first?.sentAt : nil
         var range = (begin ?? Footage.start).nanoseconds...footage.end.nanoseconds
-        var note = "Greetings, empty appends and answers that say nothing new are left out."
+        var note = "Heartbeats, empty appends and redundant responses are omitted."
         if messages.count > messagesMax {
             // A third of the room for what came before, the rest for what followed.
             let place = messages.firstIndex { $0.sentAt.nanoseconds >= focus } ?? messages.count
@@ -35,7 +35,7 @@ struct FilmedDetails {
             || range.upperBound < footage.end.nanoseconds
         {
             let times = [range.lowerBound, range.upperBound].map(FilmTime.seconds)
-            note += " There are too many messages: shown are those from \(times[0]) to \(times[1])."
+            note += " There are too many messages; showing those from \(times[0]) to \(times[1])."
         }
         self.shown = range
         self.note = note

@@ -19,7 +19,9 @@ struct FilmedEvents {
         var events = FilmedConflicts.events(self.history) + self.events(of: faults)
         events += self.incidents
         events += self.leaders.prefix(Self.leadersMax)
-        events.append(self.event(self.report.clientsBegan, .program, "clients begin to ask"))
+        events.append(
+            self.event(self.report.clientsBegan, .program, "clients start sending requests")
+        )
         if let verdict {
             let time = Instant(nanoseconds: verdict.at)
             events.append(self.event(time, .check, verdict.steps.last?.text ?? ""))

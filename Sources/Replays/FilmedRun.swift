@@ -57,9 +57,9 @@ struct FilmedRun {
             film.experiment = FilmedExperiment.json(report, faultAt: faultAt)
         }
         let failure = outcome.failures.first.map { failure in
-            "\(failure.source.rawValue): "
+            "FAIL: \(failure.source.rawValue): "
                 + (failure.text.split { $0 == "\n" || $0 == ";" }.first ?? "")
         }
-        return (film.bytes(), failure ?? "good")
+        return (film.bytes(), failure ?? (outcome.isGood ? "PASS" : "INCONCLUSIVE"))
     }
 }

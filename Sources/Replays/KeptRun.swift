@@ -20,11 +20,11 @@ struct KeptRun {
         }
         guard let directory = latest ?? RunDirectory.latest(word), let report = directory.report
         else {
-            let whatElse = "A seed plays without one: atoll replay --seed 17"
+            let whatElse = "To replay a simulation seed: atoll replay --seed 17"
             throw ClusterError(
-                word.map { "no run is called \($0)" } ?? "there are no runs here",
+                word.map { "unknown run \($0)" } ?? "there are no runs here",
                 hint: runs.isEmpty
-                    ? whatElse : "There are \(runs.joined(separator: ", ")). \(whatElse)"
+                    ? whatElse : "Available runs: \(runs.joined(separator: ", ")). \(whatElse)"
             )
         }
         return KeptRun(directory: directory, report: report)
@@ -59,10 +59,11 @@ struct KeptRun {
 
     var lackOfFilm: ClusterError {
         ClusterError(
-            "\(self.directory.folder) was not filmed",
+            "\(self.directory.folder) has no recorded timeline",
             hint: self.report["kinds"] == nil
-                ? "Its report: \(self.directory.page). Filmed is what atoll run does."
-                : "Each kind of table has a film: atoll replay \(self.directory.name)-strong"
+                ? "Only atoll run records timelines. See the report: \(self.directory.page)"
+                : "Each consistency mode has its own timeline: atoll replay "
+                    + "\(self.directory.name)-strong"
         )
     }
 }

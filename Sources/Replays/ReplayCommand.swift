@@ -11,20 +11,20 @@ import Views
 public struct ReplayCommand {
     public static let all = CommandSpec.all(
         in: """
-            replay: watch a run that is over: one that was kept, or one of a seed
+            replay: play back a finished run or a simulation seed in the dashboard
             [RUN]: such as lose-a-region, or lose-a-region-3 (default: the latest); with --seed: a \
             topology
-            --seed N: run this seed, as "atoll sim" does, with every message
+            --seed N: simulate this seed, as "atoll sim" does, and show every message
             \(SimOptions.scenarioHelp)
-            --check WHAT: all (default), history: go on when an invariant is broken
-            --bug NAME: with one of the zoo's bugs in the core
-            --output FILE: write the page with the film, as one HTML file
+            --check WHAT: all (default), or history to continue past a violated invariant
+            --bug NAME: inject this bug into the database core
+            --output FILE: save the dashboard and its timeline as one HTML file
             ~ --save
-            (--worker): print the film for a parent process
+            (--worker): print the timeline for a parent process
             $ atoll replay lose-a-region # the latest run of an experiment
             $ atoll replay --seed 17 # a simulated cluster: every message, every replica
             $ atoll replay --seed 4 --for 10s --bug acknowledged-before-commit # see a bug happen
-            $ atoll replay --seed 17 --output seed-17.html # a file to send to somebody
+            $ atoll replay --seed 17 --output seed-17.html # save a file to share
             """
     )
 

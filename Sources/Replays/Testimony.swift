@@ -53,7 +53,7 @@ struct Testimony {
     /// Stamps are long numbers, and the path shows where the version went.
     private static func withoutStamp(_ text: Substring) -> String {
         var parts = text.split(separator: ", ", omittingEmptySubsequences: false)
-        parts.removeAll { $0.hasPrefix("stamp ") }
+        parts.removeAll { $0.hasPrefix("timestamp ") }
         return parts.joined(separator: ", ")
     }
 

@@ -17,7 +17,7 @@ extension VerdictPath {
             var text = "fault: \(span.text)"
             let to = span.to ?? Instant(nanoseconds: .max)
             if to.nanoseconds > self.at {
-                text += ", still in force"
+                text += ", still active"
             } else if to > span.from {
                 text += ", for \(Figures.duration(to.since(span.from)))"
             }
@@ -71,7 +71,10 @@ extension VerdictPath {
         let regions = self.history.names.regions
         for way in sight.ways where way.behind ?? 0 > 0 {
             let count = Figures.count(Int(way.behind ?? 0), "change")
-            self.add(self.at, "\(regions[way.to]) still lacks \(count) of \(regions[way.from])")
+            self.add(
+                self.at,
+                "\(regions[way.to]) is still missing \(count) from \(regions[way.from])"
+            )
         }
     }
 
@@ -86,7 +89,7 @@ extension Footage.Incident.What {
     func text(of node: String) -> String {
         switch self {
         case .starts: "\(node) starts"
-        case .dies: "\(node) dies"
+        case .dies: "\(node) crashes"
         case .leads(0, let term): "\(node) leads the catalog, term \(term)"
         case .leads(let group, let term): "\(node) leads partition \(group), term \(term)"
         case .note(let text): text

@@ -55,7 +55,7 @@ struct VerdictPath {
         self.addLacks()
         self.addFaults(since: since)
         self.steps.sort { $0.at < $1.at }
-        self.add(self.at, "here it breaks: \(self.testimony.summary)")
+        self.add(self.at, "violation: \(self.testimony.summary)")
     }
 
     var json: JSONValue {
@@ -168,7 +168,7 @@ struct VerdictPath {
                 guard let write = asked[done.id], let stamp = done.stamp, !held.contains(stamp)
                 else { continue }
                 let name = self.history.names.display(write)
-                self.add(done.time, "\(name) is acknowledged, and no replica holds it yet")
+                self.add(done.time, "\(name) is acknowledged before any replica has it")
             default: continue
             }
         }

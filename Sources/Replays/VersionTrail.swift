@@ -31,7 +31,7 @@ struct VersionTrail {
         switch record.decision {
         case .applied where record.isDelete: text = "deletes \(key): \(version)"
         case .applied: text = "holds \(version) at \(key)"
-        case .older: text = "refuses \(version) at \(key): it has a newer version"
+        case .older: text = "discards \(version) at \(key): it has a newer version"
         case .same: text = "has \(version) at \(key) already"
         }
         let node = self.node(of: record)
@@ -49,7 +49,7 @@ struct VersionTrail {
     private func name(of record: Application) -> String {
         if let write = record.write.name { return self.history.names.display(write) }
         let region = self.history.names.display(region: record.stamp.region)
-        return record.isDelete ? "a deletion by \(region)" : "a version of \(region)"
+        return record.isDelete ? "a deletion by \(region)" : "a version from \(region)"
     }
 
     // MARK: Messages
@@ -122,7 +122,7 @@ struct VersionTrail {
         let fate: String
         if let arrived = message.arrivedAt {
             let span = arrived.since(message.sentAt)
-            fate = ", on its way for \(Double(span / 10_000) / 100) ms"
+            fate = ", in flight for \(Double(span / 10_000) / 100) ms"
         } else {
             fate = ": it never arrives"
         }

@@ -36,7 +36,7 @@ extension Run {
     private func openBank() {
         guard let bank = self.bank, let region = self.scenario.bank?.region else { return }
         for operation in bank.setup { self.insist(operation, region) }
-        let isMade = self.demand(within: .seconds(30), or: "the bank's tables are not made") {
+        let isMade = self.demand(within: .seconds(30), or: "the bank's tables were not created") {
             Bank.tables.allSatisfy {
                 self.world.isActive($0, region) && self.world.serves($0, region)
             }
@@ -56,6 +56,6 @@ extension Run {
             if case .failure(let error)? = outcome, error.kind == .resourceInUse { return }
             self.advance(by: .milliseconds(50))
         }
-        self.fail(.liveness, "the setup is refused again and again")
+        self.fail(.liveness, "setup requests keep failing")
     }
 }

@@ -23,7 +23,7 @@ extension Run {
         request.globals = self.table.globals(at: 0).map { IndexRecord(definition: $0.definition) }
         request.stream = self.table.stream.map { $0.showsFormer ? .newAndOldImages : .newImage }
         self.insist(.table(.create(request)), 0)
-        let isMade = self.demand(within: .seconds(30), or: "the table is not made") {
+        let isMade = self.demand(within: .seconds(30), or: "the table was not created") {
             self.world.isActive(RequestForms.table, 0)
         }
         guard isMade, self.table.timeToLive != nil else { return }
@@ -139,7 +139,7 @@ extension Run {
         guard !self.table.isPlain else { return nil }
         for region in regions {
             if self.world.hasIndexes(self.table, at: self.elapsed, region) { continue }
-            return "\(self.world.plan.regions[region].name) has not the indexes that were asked for"
+            return "\(self.world.plan.regions[region].name) does not have the requested indexes"
         }
         return self.indexFault(in: regions)
             ?? self.world.overdueItem(self.table, self.clients.forms)

@@ -288,7 +288,8 @@ final class Run: WorldObserver {
         }
         guard serves else { return }
         // While clients go on: whoever waits for a quiet moment to catch up never gets one.
-        complaint = "\(names): copies are not filled within \(patience.seconds) while clients write"
+        complaint =
+            "\(names): replicas are not rebuilt within \(patience.seconds) while clients write"
         let isFilled = self.demand(within: patience, every: step, or: complaint) {
             core.allSatisfy(self.world.isFilled)
         }
@@ -332,7 +333,7 @@ final class Run: WorldObserver {
         for machine in self.world.machines { self.checkStored(machine) }
         if let text = self.churn?.receipts?.fault(self.world) { return self.fail(.tables, text) }
         if let bank = self.bank, !self.wait(self.scenario.patience, until: bank.isSettled) {
-            return self.fail(.liveness, "the accounts cannot be read all at once")
+            return self.fail(.liveness, "the accounts cannot be read in one transaction")
         }
         self.closeArchives()
         self.readAtRest()
@@ -377,12 +378,12 @@ final class Run: WorldObserver {
         var parts: [String] = []
         for region in self.world.plan.regions.indices {
             let name = self.world.plan.regions[region].name
-            if !self.world.isWhole(region) { parts.append("\(name) lacks copies") }
+            if !self.world.isWhole(region) { parts.append("\(name) lacks replicas") }
             guard regions.contains(region) else { continue }
-            if !self.world.serves(table, region) { parts.append("\(name) does not serve") }
+            if !self.world.serves(table, region) { parts.append("\(name) is unavailable") }
             if self.isChanging[region] {
                 parts.append(
-                    "\(name) \(self.leaves[region] == 0 ? "joins" : "leaves") the table still"
+                    "\(name) still \(self.leaves[region] == 0 ? "joins" : "leaves") the table"
                 )
             }
             if self.world.digests(of: table, region) == nil {
@@ -394,12 +395,12 @@ final class Run: WorldObserver {
         if let fault = self.tableFault(in: regions) ?? self.churn?.fault { parts.append(fault) }
         if let fault = self.ringFault ?? self.strong?.fault { parts.append(fault) }
         if !self.world.agreesOnTransactions(in: regions) {
-            parts.append("replicas know of different transactions")
+            parts.append("replicas disagree about transactions")
         }
         if let text = self.world.unfinishedSuccession(in: regions) { parts.append(text) }
         if parts.isEmpty { parts.append("regions hold different items") }
         parts += self.world.differences(in: regions, max: 3)
-        return "no agreement within \(self.scenario.patience.seconds) after everything was "
+        return "no convergence within \(self.scenario.patience.seconds) after all faults were "
             + "healed: " + parts.joined(separator: "; ")
     }
 
@@ -483,7 +484,7 @@ final class Run: WorldObserver {
         guard let failure = machine.failure else { return }
         if self.options.checksInvariants, !machine.disk.isRotten {
             let name = self.world.name(machine.index)
-            self.fail(.invariant, "\(name): a disk that nobody harmed: \(failure.message)")
+            self.fail(.invariant, "\(name): an undamaged disk failed: \(failure.message)")
         }
         self.injector.storeFailed(machine)
     }

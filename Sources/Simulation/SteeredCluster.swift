@@ -255,7 +255,7 @@ public final class SteeredCluster: WorldObserver {
     }
 
     func answered(_ id: RequestID, by machine: Machine, _ answer: Answer) {
-        if self.requests[id.number] == nil { self.outrages.append("\(id) is answered twice") }
+        if self.requests[id.number] == nil { self.outrages.append("\(id) got two responses") }
         self.finish(id.number, .answered(answer))
     }
 

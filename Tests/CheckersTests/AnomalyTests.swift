@@ -76,7 +76,7 @@ import Testing
         story.failed(story.begin(.put, "a"))
         story.get("a", client: 2)
         let found = try #require(story.verdict(.linearizability)?.counterexample)
-        #expect(found.summary == "t/k in us-east-1: a was observed, and had failed")
+        #expect(found.summary == "t/k in us-east-1: a was observed although the write failed")
     }
 
     @Test("a write whose outcome is unknown may happen at any later time, once")
@@ -177,7 +177,7 @@ import Testing
             Issue.record("decided within a thousand steps")
             return
         }
-        #expect(why == "t/k in us-east-1: no order after 1000 steps")
+        #expect(why == "t/k in us-east-1: the search reached its limit of 1000 steps")
         plan.stepsMax = .max
         plan.configurationsMax = 100
         #expect(story.judged(plan).verdict.isUnknown)

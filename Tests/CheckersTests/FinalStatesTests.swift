@@ -24,8 +24,8 @@ import Testing
             }
             #expect(
                 report.conclusion.hasSuffix(
-                    "not judged: convergence, right-winner, nothing-lost, because the history ends "
-                        + reason
+                    "not checked: convergence, right-winner, nothing-lost, because the history "
+                        + "ends \(reason)"
                 )
             )
         }

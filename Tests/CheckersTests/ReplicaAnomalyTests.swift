@@ -157,7 +157,7 @@ import Testing
         #expect(result.figure("true conflicts") == 1 && result.figure("skew inversions") == 0)
         #expect(
             result.listed == [
-                "t/k: a (10 us-east-1) lost to b (20 eu-west-1), neither had seen the other"
+                "t/k: a (10 us-east-1) lost to b (20 eu-west-1), a concurrent write"
             ]
         )
     }
@@ -183,7 +183,7 @@ import Testing
         story.apply("b", on: "n", of: 0, sequence: 2, at: self.late, .older, against: ahead)
         let result = try #require(story.judged()[.conflicts])
         #expect(result.figure("skew inversions") == 1 && result.figure("true conflicts") == 0)
-        #expect(result.listed.first?.hasSuffix("which it had seen: skew") == true)
+        #expect(result.listed.first?.hasSuffix("an earlier write (clock skew)") == true)
     }
 
     @Test("a version whose apply line was lost with its process is no contradiction")
@@ -272,6 +272,6 @@ import Testing
         let id = broken.begin(.put, "a")
         broken.wrote(id)
         broken.wrote(id)
-        #expect(broken.judged().verdict == .unknown("operation 1 ends and is not open"))
+        #expect(broken.judged().verdict == .unknown("operation 1 completes but is not in flight"))
     }
 }

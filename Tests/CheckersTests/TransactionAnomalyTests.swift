@@ -26,13 +26,12 @@ import Testing
         let found = try self.found(story)
         #expect(
             found.text == """
-                us-east-1: fractured read: one found a part of the other done, and another \
-                part not
+                us-east-1: fractured read: one transaction saw only part of another
                   T1 [+0.000000 s … +0.004000 s] client 0: t/x put a → ok, replaced no item, \
-                stamp 1 us-east-1; t/y put b → ok, replaced no item, stamp 1 us-east-1
+                timestamp 1 us-east-1; t/y put b → ok, replaced no item, timestamp 1 us-east-1
                   T2 [+0.002000 s … +0.006000 s] client 1: t/x strong get → a; t/y strong get \
                 → no item
-                  T1 comes before T2: T2 saw a in t/x, as T1 had left it
+                  T1 comes before T2: T2 saw a in t/x, as written by T1
                   T2 comes before T1: T2 saw no item in t/y, before T1 changed it
                 """
         )
@@ -74,10 +73,10 @@ import Testing
         let found = try self.found(story)
         #expect(
             found.text == """
-                us-east-1: lost update: one wrote over the other without having seen it
-                  T1 [+0.002000 s … +0.004000 s] client 2: t/x put b → ok, replaced a, stamp 2 \
+                us-east-1: lost update: one transaction overwrote another without seeing it
+                  T1 [+0.002000 s … +0.004000 s] client 2: t/x put b → ok, replaced a, timestamp 2 \
                 us-east-1
-                  T2 [+0.003000 s … +0.005000 s] client 3: t/x put c → ok, replaced a, stamp 3 \
+                  T2 [+0.003000 s … +0.005000 s] client 3: t/x put c → ok, replaced a, timestamp 3 \
                 us-east-1
                   T1 comes before T2: c is a newer version of t/x than b
                   T2 comes before T1: T2 saw a in t/x, before T1 changed it
@@ -95,7 +94,7 @@ import Testing
         let text = try self.found(read).text
         #expect(
             text == """
-                dirty read: a was seen, and its transaction was cancelled
+                dirty read: a was seen although its transaction was cancelled
                   t/x: [+0.000000 s … +0.002000 s] us-east-1 client 1: put a → failed
                   t/x: [+0.004000 s … +0.005000 s] us-east-1 client 2: get → a
                 """
@@ -113,7 +112,7 @@ import Testing
         let found = try self.found(story)
         #expect(
             found.summary
-                == "half a transaction: one part of it succeeded, and another was refused"
+                == "partial transaction: one part succeeded and another was rejected"
         )
         #expect(found.lines.count == 2)
     }
@@ -127,12 +126,12 @@ import Testing
         let text = try self.found(story).text
         #expect(
             text == """
-                us-east-1: write cycle (G0): their versions came in one order here, in another \
-                there
-                  T1 [+0.000000 s … +0.004000 s] client 0: t/x put a → ok, stamp 1 us-east-1; \
-                t/y put b → ok, stamp 4 us-east-1
-                  T2 [+0.002000 s … +0.006000 s] client 1: t/x put c → ok, stamp 2 us-east-1; \
-                t/y put d → ok, stamp 3 us-east-1
+                us-east-1: write cycle (G0): transactions wrote different items in opposite \
+                orders
+                  T1 [+0.000000 s … +0.004000 s] client 0: t/x put a → ok, timestamp 1 us-east-1; \
+                t/y put b → ok, timestamp 4 us-east-1
+                  T2 [+0.002000 s … +0.006000 s] client 1: t/x put c → ok, timestamp 2 us-east-1; \
+                t/y put d → ok, timestamp 3 us-east-1
                   T1 comes before T2: c is a newer version of t/x than a
                   T2 comes before T1: b is a newer version of t/y than d
                 """
@@ -148,13 +147,14 @@ import Testing
         let text = try self.found(story).text
         #expect(
             text == """
-                us-east-1: circular flow (G1c): each builds on what was built on it
+                us-east-1: circular information flow (G1c): transactions depend on each other's \
+                writes
                   T1 [+0.000000 s … +0.004000 s] client 0: t/x put a → ok, replaced no item; \
                 t/y strong get → b
                   T2 [+0.002000 s … +0.006000 s] client 1: t/x strong get → a; t/y put b → ok, \
                 replaced no item
-                  T1 comes before T2: T2 saw a in t/x, as T1 had left it
-                  T2 comes before T1: T1 saw b in t/y, as T2 had left it
+                  T1 comes before T2: T2 saw a in t/x, as written by T1
+                  T2 comes before T1: T1 saw b in t/y, as written by T2
                 """
         )
     }
@@ -169,14 +169,15 @@ import Testing
         let text = try self.found(story).text
         #expect(
             text == """
-                us-east-1: read skew (G-single): what one saw was never there together
+                us-east-1: read skew (G-single): a transaction read values that never existed \
+                together
                   T1 [+0.000000 s … +0.005000 s] client 0: t/x put a → ok, replaced no item
                   T2 [+0.001000 s … +0.006000 s] client 1: t/x strong get → a; t/y put b → ok, \
                 replaced no item
                   T3 [+0.003000 s … +0.008000 s] client 2: t/x strong get → no item; t/y \
                 strong get → b
-                  T1 comes before T2: T2 saw a in t/x, as T1 had left it
-                  T2 comes before T3: T3 saw b in t/y, as T2 had left it
+                  T1 comes before T2: T2 saw a in t/x, as written by T1
+                  T2 comes before T3: T3 saw b in t/y, as written by T2
                   T3 comes before T1: T3 saw no item in t/x, before T1 changed it
                 """
         )
@@ -191,7 +192,8 @@ import Testing
         let text = try self.found(story).text
         #expect(
             text == """
-                us-east-1: write skew (G2): each saw what another was about to replace
+                us-east-1: write skew (G2): each transaction read a value that another then \
+                replaced
                   T1 [+0.000000 s … +0.004000 s] client 0: t/x strong get → no item; t/y put a \
                 → ok, replaced no item
                   T2 [+0.002000 s … +0.006000 s] client 1: t/x put b → ok, replaced no item; \
@@ -213,15 +215,14 @@ import Testing
         let text = try self.found(story).text
         #expect(
             text == """
-                us-east-1: not strict: every order has one before another that was over when \
-                it began
+                us-east-1: not strictly serializable: every serial order contradicts real time
                   T1 [+0.000000 s … +0.006000 s] client 3: t/x strong get → no item; t/y \
                 strong get → b
                   T2 [+0.002000 s … +0.003000 s] client 1: t/x put a → ok, replaced no item
                   T3 [+0.004000 s … +0.005000 s] client 2: t/y put b → ok, replaced no item
                   T1 comes before T2: T1 saw no item in t/x, before T2 changed it
-                  T2 comes before T3: T2 was over when T3 began
-                  T3 comes before T1: T1 saw b in t/y, as T3 had left it
+                  T2 comes before T3: T2 finished before T3 began
+                  T3 comes before T1: T1 saw b in t/y, as written by T3
                 """
         )
     }
@@ -256,12 +257,11 @@ import Testing
         let text = try self.found(story).text
         #expect(
             text == """
-                us-east-1: fractured read: one found a part of the other done, and another \
-                part not
+                us-east-1: fractured read: one transaction saw only part of another
                   T1 [+0.002000 s … open] client 1: t/y put c → unknown; t/x put b → unknown
                   T2 [+0.008000 s … +0.010000 s] client 2: t/y strong get → a; t/x strong get \
                 → b
-                  T1 comes before T2: T2 saw b in t/x, as T1 had left it
+                  T1 comes before T2: T2 saw b in t/x, as written by T1
                   T2 comes before T1: T2 saw a in t/y, before T1 changed it
                 """
         )

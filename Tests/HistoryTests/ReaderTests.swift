@@ -151,11 +151,11 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
         ),
         (
             #"{"type":"history","format":1,"host":"gateway","regions":["a","a"]}"#,
-            #"line 1: a region stands twice in "regions""#
+            #"line 1: a region appears twice in "regions""#
         ),
         (
             #"{"type":"history","format":1,"host":"gateway"}"#,
-            #"line 1: "regions" is missing: the names in the order of their ranks"#
+            #"line 1: "regions" is missing: list the region names in rank order"#
         ),
         (header + header, "line 2: a second header"),
         (header + "\nnull", "line 3: expected a JSON object at byte 1, found \"n\""),
@@ -163,7 +163,7 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
             header + #"{"type":"ok","id":1"#,
             #"line 2: expected "," or "}" at byte 20, found the end of the line"#
         ),
-        (header + #"{"type":"ok"} x"#, "line 2: nothing may follow the object, but \"x\" does"),
+        (header + #"{"type":"ok"} x"#, "line 2: unexpected \"x\" after the object"),
         (
             header + #"{"type":"ok","id":-1}"#,
             #"line 2: expected "id" as a whole number at byte 19, found "-""#
@@ -180,10 +180,10 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
         ),
         (header + #"{"type":"ok","id":1}"#, #"line 2: "virtual" or "monotonic" is missing"#),
         (header + #"{"type":"ok","virtual":1}"#, #"line 2: "id" is missing"#),
-        (header + #"{"type":"ok","id":1,"id":1}"#, #"line 2: "id" stands twice"#),
+        (header + #"{"type":"ok","id":1,"id":1}"#, #"line 2: "id" appears twice"#),
         (
             header + #"{"type":"ok","id":1,"virtual":1,"stamp":[1,2]}"#,
-            #"line 2: "stamp" is of region 2, which has no name"#
+            #"line 2: "stamp" refers to region 2, which is not in the header"#
         ),
         (
             header + #"{"type":"ok","id":1,"virtual":1,"stamp":[1,300]}"#,
@@ -195,7 +195,7 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
         ),
         (
             header + #"{"type":"maybe"}"#,
-            "line 2: unknown type \"maybe\"; known are invoke, ok, fail, info, unheard, left, "
+            "line 2: unknown type \"maybe\"; types are invoke, ok, fail, info, unheard, left, "
                 + "ask, row, page, table, apply, delivery, final, settled, fault, heal, note"
         ),
         (
@@ -215,12 +215,12 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
             header + #"{"type":"ok","condition":{"since":1}}"#,
             #"line 2: "condition" must be {"previous": WRITE} or {"exists": true or false}"#
         ),
-        (header + #"{"type":"\ud800"}"#, "line 2: byte 15: half a surrogate pair"),
-        (header + #"{"type":"\udc00"}"#, "line 2: byte 15: half a surrogate pair"),
-        (header + #"{"type":"\x"}"#, "line 2: byte 11: no escape of JSON"),
+        (header + #"{"type":"\ud800"}"#, "line 2: byte 15: unpaired surrogate"),
+        (header + #"{"type":"\udc00"}"#, "line 2: byte 15: unpaired surrogate"),
+        (header + #"{"type":"\x"}"#, "line 2: byte 11: invalid JSON escape"),
         (
             header + "{\"type\":\"a\u{1}\"}",
-            #"line 2: a text holds the control byte 1; write it as \u00xx"#
+            #"line 2: a string contains the control byte 1; write it as \u00xx"#
         ),
         (
             header + #"{"other":"# + String(repeating: "[", count: 20),

@@ -75,11 +75,11 @@ import Views
         let path = try #require(film["verdict"]?["path"]?.array)
         let texts = path.compactMap { $0["text"]?.string }
         for line in failure.text.split(separator: "\n").dropFirst() {
-            let operation = line.split(separator: "] ")[1].split(separator: ", stamp ")[0]
+            let operation = line.split(separator: "] ")[1].split(separator: ", timestamp ")[0]
             #expect(texts.contains(String(operation)), "\(operation)")
         }
         #expect(texts.contains { $0.contains(" holds w") })
-        #expect(texts.contains { $0.hasSuffix("is acknowledged, and no replica holds it yet") })
+        #expect(texts.contains { $0.hasSuffix("is acknowledged before any replica has it") })
         let times = path.compactMap { $0["at"]?.int }
         #expect(times == times.sorted())
         #expect(film["verdict"]?["at"]?.int == times.last)

@@ -30,7 +30,7 @@ import Testing
         let text = JUnit.text(self.report("broken", lines))
         #expect(text.contains("tests=\"2\" failures=\"1\" errors=\"0\""))
         #expect(text.contains("name=\"&lt;Lose&gt; &amp; &quot;win&quot;\""))
-        let message = "lost &lt; 4: measured 10, limit passed at 44.7 s"
+        let message = "lost &lt; 4: measured 10, first breach at 44.7 s"
         #expect(text.contains("<failure message=\"\(message)\"/>"))
     }
 
@@ -61,7 +61,7 @@ import Testing
         }
         let json = ReportSeries(reports: runs).json
         #expect(json["verdict"] == "broken" && json["seed"] == "2")
-        #expect(json["reason"] == "2 of 3 runs held; seed 2: why")
+        #expect(json["reason"] == "2 of 3 runs passed; seed 2: why")
         let line = json.list("expectations")[0]
         #expect(line["measured"] == "4" && line["worst"] == "9" && line["result"] == "broken")
         #expect(json.list("runs").count == 3)

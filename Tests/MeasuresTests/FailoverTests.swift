@@ -77,8 +77,10 @@ import Testing
     @Test("a healing is no failover") func healed() {
         let begun: [(RouteChange.Kind, UInt64)] = [(.noticed, 4_000), (.answered, 4_000)]
         let late = self.readings(begun + [(.redirected, 21_000)], failing: 1_000..<20_000)
-        #expect(late[0] == .unknown("the fault was over before clients went elsewhere"))
+        #expect(late[0] == .unknown("the fault ended before clients failed over"))
         let vain = self.readings(begun + [(.redirected, 5_000)], failing: 1_000..<20_000)
-        #expect(vain[0] == .atLeast(19_000 * Self.ms, "not all were served while the fault lasted"))
+        #expect(
+            vain[0] == .atLeast(19_000 * Self.ms, "requests kept failing until the fault ended")
+        )
     }
 }

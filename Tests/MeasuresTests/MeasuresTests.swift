@@ -96,7 +96,7 @@ import Testing
         let absent = "ResourceNotFoundException"
         var record = Record()
         record.ask(at: 0, error: absent)
-        #expect(try record.measures().silence?.contains("a table that is not there") == true)
+        #expect(try record.measures().silence?.contains("a table that does not exist") == true)
         record.ask(at: 10)
         record.ask(in: 1, at: 20, error: absent)
         // It was deleted.
@@ -111,7 +111,7 @@ import Testing
         var record = Record()
         record.ask(at: 0, after: 1_000, error: "Timeout")
         let latency = try record.measures().reading(of: Subject(.latency))
-        #expect(latency == .atLeast(Record.ms(1_000), "requests got no answer"))
+        #expect(latency == .atLeast(Record.ms(1_000), "requests got no response"))
     }
 
     @Test("what was good before a fault counts against its alarm")
@@ -207,7 +207,13 @@ import Testing
         record.ask(at: 5_150)
         let measures = try record.measures()
         let lag = measures.reading(of: Subject(.lag))
-        #expect(lag == .atLeast(Record.ms(5_000), "writes had not arrived when the record ended"))
+        #expect(
+            lag
+                == .atLeast(
+                    Record.ms(5_000),
+                    "writes were still unreplicated when the recording ended"
+                )
+        )
         let expected = Expectation("", Subject(.lag), .below, self.seconds(10))
         guard case .undecided = expected.result(of: lag) else {
             Issue.record("a lag that is not over holds nothing")
@@ -356,7 +362,7 @@ import Testing
         record.ask(at: 0)
         record.fault("region-down us-east-1 silent", from: 1_000, until: 5_000)
         for start in [500, 1_500, 2_500, 6_000] as [UInt64] { record.ask(in: 1, at: start) }
-        #expect(try record.measures().silence?.contains("concerned nobody") == true)
+        #expect(try record.measures().silence?.contains("affected no client") == true)
     }
 
     @Test("calm between two outages does not make them better")
@@ -442,7 +448,10 @@ import Testing
         record.visit(.hit, "a", in: 1, at: 3_500)
         #expect(try record.measures().reading(of: subject).value == nil)
         record.caches.failovers = [(Record.ms(2_000), 1)]
-        let open = Reading.atLeast(Record.ms(1_500), "1 old items were still served at the end")
+        let open = Reading.atLeast(
+            Record.ms(1_500),
+            "1 stale items were still being served at the end"
+        )
         #expect(try record.measures().reading(of: subject) == open)
         record.visit(.miss, "b", in: 1, at: 4_000)
         #expect(try record.measures().reading(of: subject) == .known(Record.ms(1_500)))

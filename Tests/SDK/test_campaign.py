@@ -260,7 +260,7 @@ def test_the_scratch_of_a_killed_worker_goes():
 def test_a_folder_without_tasks_is_not_taken_over(tmp_path, names):
     for name in names:
         (tmp_path / name).touch()
-    with pytest.raises(CampaignError, match="neither empty nor a campaign's"):
+    with pytest.raises(CampaignError, match="neither empty nor a campaign folder"):
         Folder.made(tmp_path, types.SimpleNamespace(name="kit"), [], (1, 1))
 
 
@@ -282,7 +282,7 @@ def test_a_ray_that_does_not_answer_is_told_of(tmp_path, monkeypatch):
     assert "--address HOST:PORT" in on_ray.running("auto")[1]
     (tmp_path / "ray").mkdir()
     (tmp_path / "ray" / on_ray.NOTE).write_text("127.0.0.1:1")
-    assert on_ray.running("auto") == (None, " (the one at 127.0.0.1:1 does not answer)")
+    assert on_ray.running("auto") == (None, " (the one at 127.0.0.1:1 does not respond)")
 
 
 def test_topologies_replace_all_regions_and_have_their_variables(tmp_path):
@@ -299,7 +299,7 @@ def test_failures_are_grouped_shrunk_and_repeated_by_their_commands(place):
     words = ["--binary", BINARY, "--output", "out", "--seeds", "1..8", "--workers", "2", "--shrink", "1",
              "--set", "bug=vote-not-persisted,read-without-lease", "--", *SMALL, "--bug", "${bug}"]
     told, said = place.run(*words, status=1)
-    assert "on a Ray of its own" in said
+    assert "on a private Ray cluster" in said
     place.becomes_empty()
     assert place.rows("SELECT cell, seed FROM results ORDER BY 1, 2") == [
         (cell, seed) for cell in (0, 1) for seed in range(1, 9)]
@@ -313,7 +313,7 @@ def test_failures_are_grouped_shrunk_and_repeated_by_their_commands(place):
     small, = [cause for cause in told["causes"] if cause["replay"]]
     replayed = subprocess.run(shlex.split(small["replay"]), capture_output=True, text=True)
     assert replayed.returncode == 1
-    assert causes.of_failure(re.search(r"WRONG\n.*?: (.*)", replayed.stdout)[1]) == small["cause"]
+    assert causes.of_failure(re.search(r"FAIL\n.*?: (.*)", replayed.stdout)[1]) == small["cause"]
 
     # What is done needs no Ray to be told again; and its folder takes no other campaign.
     once_more, said = place.run(*words, status=1)
@@ -392,7 +392,7 @@ def test_a_matrix_runs_on_a_ray_that_was_there_with_the_kit_sent_to_it(place):
             "--binary", BINARY, "--output", "out", "--address", "auto", status=1)
     finally:
         short.unlink()
-    assert "on the Ray at" in said
+    assert "on the Ray cluster at" in said
     sent, = (place.path / "ray").glob("session_2*/runtime_resources/working_dir_files/*/SHA256SUMS")
     assert sent.read_text() == (place.path / "out" / "kit" / "SHA256SUMS").read_text()
     assert place.rows("SELECT topology, variables ->> 'limit', verdict, count(figures ->> 'converged') "
@@ -422,5 +422,5 @@ def test_what_no_seed_is_to_blame_for_stops_the_campaign(place):
     assert 'unknown bug "none-such"' in said and told["left"] == 1_000_000
     with open(place.path / "out" / "kit" / "atoll", "ab") as binary:
         binary.write(b"\0")
-    assert "atoll is not the file that the campaign began with" in place.run(
+    assert "atoll has changed since the campaign started" in place.run(
         *slurm, "--resume", "out", status=2)[1]

@@ -78,7 +78,7 @@ def test_those_that_come_with_atoll_hold_in_virtual_time(place, path):
         # As in scripts/test: simulations allocate a lot.
         env=dict(environment(place), LD_PRELOAD="libmimalloc.so.2"), capture_output=True, text=True, timeout=200)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert "all expectations held in 10 runs" in done.stdout
+    assert "all expectations met in 10 runs" in done.stdout
     text = path.read_text()
     assert "# Source:" in text and "Learn:" in text
 
@@ -92,6 +92,25 @@ expect: [anomalies = 0, old reads = 0]
 """
 
 
+def test_a_missed_objective_is_reported_with_its_value_and_limit(place):
+    status, report = run(place, """
+regions: [us-east-1, eu-west-1]
+load: {us-east-1: 50/s}
+steps:
+  - {at: 1s, fault: pause-replication us-east-1 eu-west-1 --for 3s}
+  - {at: 3s, fault: region-down us-east-1 --shape errors --for 3s}
+expect: [rto < 2s, rpo < 3s, rpo > 10, late < 3s]
+""", "--simulate")
+    rto, rpo, _, late = report["expectations"]
+    assert (status, report["verdict"], late["figure"]) == (1, "broken", "late")
+    assert rto["value"] == figure(report, "rto") == pytest.approx(3, abs=0.25)
+    assert rpo["value"] == late["value"] == pytest.approx(2, abs=0.25)
+    failure = f"rto was {rto['measured']} (limit 2 s)"
+    shown = subprocess.run([BINARY, "report"], env=environment(place), capture_output=True, text=True)
+    assert shown.stdout.startswith(f"FAIL: 1 of 4 expectations. {failure}\n")
+    assert f'<failure message="{failure}' in next(place.glob("atoll/runs/*/*.xml")).read_text()
+
+
 def test_what_holds_on_a_strong_table_breaks_on_an_eventual_one(place):
     status, report = run(place, WITNESSED, "--simulate", "--consistency", "both")
     eventual, strong = report["kinds"]
@@ -101,7 +120,7 @@ def test_what_holds_on_a_strong_table_breaks_on_an_eventual_one(place):
     status, report = run(place, WITNESSED.replace(", reading: strong", ""), "--simulate")
     assert (status, report["verdict"]) == (2, "undecided")
     status, text = run(place, WITNESSED.replace("witness: us-east-2", "witness: eu-west-1"))
-    assert status == 2 and "a witness serves nobody" in text
+    assert status == 2 and "a witness serves no requests" in text
 
 
 def test_an_alarm_is_raised_by_what_arrives_late_and_undecided_without_data(place):
@@ -111,7 +130,7 @@ def test_an_alarm_is_raised_by_what_arrives_late_and_undecided_without_data(plac
     assert 30 <= figure(report, "alarm", "ordinary") == figure(report, "alarm", "watchful") < 60
     status, report = run(place, text.replace("{us-east-1: 20/s", "{eu-west-1: 20/s"), "--seeds", "1",
                          "--expect", "alarm ordinary = 0")
-    assert status == 2 and "its metric never had data" in report["reason"]
+    assert status == 2 and "the alarm's metric had no data" in report["reason"]
     wide = text.replace("EvaluationPeriods: 1", "EvaluationPeriods: 5\n    DatapointsToAlarm: 2")
     status, report = run(place, wide, "--seeds", "1", "--expect", "alarm watchful > 20s")
     assert status == 2 and "the time before the run" in report["reason"]
@@ -149,7 +168,7 @@ def test_a_program_of_ones_own(place):
     # The same again from what was kept.
     again = subprocess.run(
         [BINARY, "report"], cwd=place, env=environment(place), capture_output=True, text=True)
-    assert again.returncode == 0 and "held: all 3 expectations held" in again.stdout
+    assert again.returncode == 0 and "PASS: all 3 expectations met" in again.stdout
 
 
 ADMITTED = """
@@ -259,7 +278,7 @@ def test_an_interruption_heals_and_reports(place):
     nodes = [node["pid"] for node in json.loads(state.read_text())["nodes"]]
     os.killpg(process.pid, signal.SIGINT)
     output, _ = process.communicate(timeout=60)
-    assert process.returncode == 2 and "undecided: it was interrupted" in output
+    assert process.returncode == 2 and "INCONCLUSIVE: the run was interrupted" in output
     wait_until(lambda: not any(map(is_running, nodes)), what="the end of every node")
 
 
@@ -288,7 +307,7 @@ def test_both_hosts_agree(place):
     done = subprocess.run(
         [BINARY, "run", "experiment.yaml", "--both"], cwd=place, env=environment(place),
         capture_output=True, text=True, timeout=100)
-    assert done.returncode == 0 and "both agree" in done.stdout, done.stdout + done.stderr
+    assert done.returncode == 0 and "runs agree" in done.stdout, done.stdout + done.stderr
 
 
 def test_clients_fail_over_into_a_cache_that_nobody_told(place):
@@ -300,7 +319,7 @@ def test_clients_fail_over_into_a_cache_that_nobody_told(place):
         steps: [{at: 2s, do: fail-over us-east-1 to eu-west-1}]
         expect: [stale reads in eu-west-1 > 0, stale reads in us-east-1 = 0, stale after failover < 1h]
         """)
-    assert status == 2 and "old items were still served at the end" in report["reason"]
+    assert status == 2 and "stale items were still being served at the end" in report["reason"]
     assert [line["result"] for line in report["expectations"]] == ["held", "held", "undecided"]
     assert 0 < figure(report, "hits") < 1 and figure(report, "staleness") > 0
     assert sum(report["timeline"]["caches"][-1]["stale"]) == figure(report, "stale reads")

@@ -154,7 +154,7 @@ def test_the_latest_run_stays_the_latest(tmp_path):
     assert json.loads((place / "film.json").read_text())["title"] == "x, seed 2"
     for name in ("x-1", "x-2"):
         (place / "runs" / name / "report.json").unlink()
-    assert "by-hand-1 was not filmed" in atoll(place, "replay").stderr
+    assert "by-hand-1 has no recorded timeline" in atoll(place, "replay").stderr
 
 
 @pytest.mark.parametrize("line", [

@@ -79,7 +79,7 @@ def test_a_bad_write_spreads_and_the_restore_costs_what_came_since(cluster):
     assert report["verdict"] == "held", report["reason"]
     old, restored = cluster.items("atoll-load", EU), cluster.items("restored", EU)
     spoilt = [key for key, item in old.items() if item["w"].startswith("spoilt#")]
-    assert report["steps"][1]["outcome"] == f"{len(spoilt)} items spoilt"
+    assert report["steps"][1]["outcome"] == f"{len(spoilt)} items corrupted"
     assert restored.keys() & set(spoilt)
     assert not any(item["w"].startswith("spoilt#") for item in restored.values())
     missing = old.keys() - restored.keys()
@@ -103,7 +103,7 @@ def test_a_program_is_told_its_tables_and_a_failure_ends_what_follows(cluster):
         """, "spoilt = 0")
     assert report["verdict"] == "broken" and figures["spoilt"] > 0 and "restore" not in figures
     assert "PointInTimeRecoveryUnavailableException" in report["steps"][3]["problem"]
-    assert report["steps"][4]["from"] is None and "not taken" in report["steps"][4]["problem"]
+    assert report["steps"][4]["from"] is None and "skipped" in report["steps"][4]["problem"]
 
 
 def test_virtual_time_has_restores_and_refuses_the_rest(tmp_path):

@@ -68,9 +68,9 @@ def test_a_process_that_dies_fails_only_its_seed():
         output = parent.communicate(timeout=300)[0]
     lines = [line for line in output.splitlines() if line.startswith("seed ")]
     assert [int(line.split()[1]) for line in lines] == [1, 2, 3, 4, 5, 6]
-    assert "its process ended by signal 9 WRONG" in lines[0]
-    assert all(line.endswith(" good") for line in lines[1:]), output
-    assert output.endswith("6 seeds: 5 good, 1 wrong\n")
+    assert "its process was killed by signal 9 FAIL" in lines[0]
+    assert all(line.endswith(" PASS") for line in lines[1:]), output
+    assert output.endswith("6 seeds: 5 passed, 1 failed\n")
     assert parent.returncode == 1
 
 
@@ -106,7 +106,7 @@ def test_a_failure_is_told_shrunk_and_replayed(tmp_path):
            "--faults", "crash,freeze,partition", "--tables", "plain", "--requests", "single"]
     found = sim(*bug, "--seeds", "1..40")
     assert found.returncode == 1
-    seed = re.search(r"^seed (\d+) .*WRONG$", found.stdout, re.MULTILINE)[1]
+    seed = re.search(r"^seed (\d+) .*FAIL$", found.stdout, re.MULTILINE)[1]
     assert f"--seed {seed}" in found.stdout
     bug += ["--seed", seed]
     shrunk = sim(*bug, "--shrink", "--output", "small", cwd=tmp_path)
@@ -118,6 +118,22 @@ def test_a_failure_is_told_shrunk_and_replayed(tmp_path):
     assert scenario["failure"].split(":")[0] in replayed.stdout
 
 
+def test_a_passing_history_reports_the_writes_lost_to_conflicts(tmp_path):
+    folder = tmp_path / "recording"
+    assert sim("--seed", 1, "--for", "3s", "--shape", "2x1", "--rate", 300, "--reads", 0, "--faults", "none",
+               "--tables", "plain", "--requests", "single", "--record", folder).returncode == 0
+
+    def check(*options):
+        return subprocess.check_output([BINARY, "history", "check", folder, *options], text=True)
+
+    (conflicts,) = (one for one in json.loads(check("--json"))["checks"] if one["check"] == "conflicts")
+    lost = conflicts["figures"]["acknowledged writes overwritten"]
+    assert lost > 1 and conflicts["verdict"] == "good"
+    assert (f"PASS: all checks passed\n{lost} acknowledged writes were lost to conflicts.\n"
+            "DynamoDB allows") in check()
+    assert "lost to conflicts were not counted" in check("--linearizable")
+
+
 def test_a_history_can_be_judged_again(tmp_path):
     folder = tmp_path / "recording"
     assert sim("--seed", 3, "--for", "5s", "--record", folder).returncode == 0
@@ -127,10 +143,10 @@ def test_a_history_can_be_judged_again(tmp_path):
 
 
 @pytest.mark.parametrize("words, text", [
-    (["--seeds", "5"], "no range of seeds"),
-    (["--seed", "x"], "no seed"),
+    (["--seeds", "5"], "not a range of seeds"),
+    (["--seed", "x"], "not a valid seed"),
     (["--faults", "gremlins"], "unknown fault"),
-    (["--for", "1"], "no duration"),
+    (["--for", "1"], "not a duration"),
     (["--bug", "none"], "unknown bug"),
     (["--situation", "backlog", "--shape", "1x3"], "needs a second region"),
     (["--situation", "leaderless", "--shape", "2x1"], "needs several nodes"),

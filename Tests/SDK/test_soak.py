@@ -154,7 +154,7 @@ def test_adders_know_how_far_they_can_have_counted(first, second, violations):
 def test_processes_that_end_by_themselves_are_noticed(tmp_path):
     log = tmp_path / "up.log"
     log.write_text(
-        "fault f1: kill us-east-1-a\nthe gateway ended: killed by signal 9; it is started again\n"
+        "fault f1: kill us-east-1-a\nthe gateway exited: killed by signal 9; restarting\n"
         "us-east-1-b ended: killed by signal 4\n  Fatal error\n  it stays down\nhealed f1\n")
     ended = run.SoakCluster.crashes(types.SimpleNamespace(log_path=log))
     assert ended == ["us-east-1-b ended: killed by signal 4\n  Fatal error\n  it stays down"]
@@ -273,7 +273,7 @@ def test_a_long_run_judges_every_process():
     unknown = FakeRun(720, {"gateway": steady})
     unknown.judge_trends()
     (what,) = unknown.found_names
-    assert what.startswith("the trend of us-east-1-a cannot be judged")
+    assert what.startswith("the trend of us-east-1-a cannot be checked")
     short = FakeRun(120, {})
     short.judge_trends()
     assert short.findings == []
@@ -284,7 +284,7 @@ def test_what_load_and_sampler_met_after_the_last_comparison_is_found():
     assert not late.is_well
     late.gather_findings()
     assert late.found_names == [
-        "a Scan gave 3 items", "what processes use was not looked at to the end"]
+        "a Scan gave 3 items", "resource sampling stopped early"]
 
 
 def test_a_history_that_ends_its_judge_is_a_finding(tmp_path):
@@ -296,7 +296,7 @@ def test_a_history_that_ends_its_judge_is_a_finding(tmp_path):
     cluster.judged_history = lambda: run.SoakCluster.judged_history(cluster)
     judged = FakeRun(60, {})
     judged.judge_history(cluster)
-    assert judged.found_names == ["the history cannot be judged"]
+    assert judged.found_names == ["the history cannot be checked"]
 
 
 def test_the_sampler_bears_nodes_without_a_store_and_tells_why_it_ends(monkeypatch):

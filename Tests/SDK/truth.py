@@ -262,6 +262,15 @@ class Run:
         return worst(Figure(sum(end - start for start, end in self.windows(region)))
                      for region in self.history.regions if self.troubled(region))
 
+    def rto(self):
+        if not self.faults:
+            return None
+        longest = max((end - start for start, end in self.windows(None)
+                       if end > self.faults[0].start), default=0)
+        failed = max((r.start for r in self.requests if not r.is_good), default=0)
+        has_recovered = any(r.is_good and r.start >= failed for r in self.requests)
+        return Figure(longest, has_recovered and all(r.end != NEVER for r in self.requests))
+
     def detection(self):
         alarms = []
         for region in self.history.regions if self.faults else []:
@@ -344,6 +353,8 @@ class Run:
             ("converged", None): self.converged(), ("conflicts", None): self.conflicts(),
             ("fracture window", None): worst(
                 Figure(span) for way in list(self.journeys) for span in self.fractures(way)),
+            ("rpo", "by time"): self.late(True), ("rpo", "writes"): self.late(False),
+            ("rto", None): self.rto(),
             ("delivered twice", None): self.delivered_twice(),
         }
         for region, kind in {(request.region, request.kind) for request in self.requests}:

@@ -31,9 +31,9 @@ import Testing
     @Test(
         "mistakes are found, each by the check that is meant for it",
         arguments: [
-            (.cacheFillOverwritesWrite, "less than was written"),
-            (.cacheLastAnswerWins, "less than was written"),
-            (.cacheStoresRefusedWrite, "what the database has not told"),
+            (.cacheFillOverwritesWrite, "older than a write through"),
+            (.cacheLastAnswerWins, "older than a write through"),
+            (.cacheStoresRefusedWrite, "a value that the database never returned"),
             (.cacheHitRenews, "checker: staleness"),
             (.cacheAnswersStrongReads, "checker: linearizability"),
             (.cacheMissesGap, "differs from its primary"),

@@ -26,7 +26,7 @@ import Testing
         scenario.workload.timeout = .microseconds(100)
         let failure = Simulator.run(scenario, SimulationOptions()).failures.first
         #expect(failure?.source == .availability)
-        #expect(failure?.text.contains("although nothing is broken") == true, "\(failure as Any)")
+        #expect(failure?.text.contains("with no active fault") == true, "\(failure as Any)")
     }
 
     @Test("whether there are any is drawn last: all else of a seed stays")

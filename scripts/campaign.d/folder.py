@@ -38,7 +38,7 @@ class Folder:
         names = set(os.listdir(folder.path))
         # Results without their tasks would count for a binary that never ran.
         if names and not ("lock" in names and ("tasks.json" in names or names <= HALF_MADE)):
-            raise CampaignError(f"{folder.path} is neither empty nor a campaign's")
+            raise CampaignError(f"{folder.path} is neither empty nor a campaign folder")
         folder._lock()
         if not folder.task_file.exists():
             kit.write(folder.kit)
@@ -51,7 +51,7 @@ class Folder:
             raise CampaignError(
                 f"{folder.path} has a campaign that differs in its "
                 f"{what.get(differing[0], differing[0])}\n"
-                f"  Name another --output, or go on with that one: --resume {folder.path}")
+                f"  Name another --output, or resume that campaign: --resume {folder.path}")
         return folder
 
     @classmethod
@@ -69,7 +69,7 @@ class Folder:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            raise CampaignError(f"another driver is at work in {self.path}") from None
+            raise CampaignError(f"another driver is running in {self.path}") from None
 
     def _read(self):
         try:
@@ -77,7 +77,7 @@ class Folder:
         except ValueError as error:
             raise CampaignError(f"{self.task_file} cannot be read: {error}") from None
         if self.tasks.get("format") != FORMAT:
-            raise CampaignError(f"{self.task_file} is of another version of this script")
+            raise CampaignError(f"{self.task_file} is from another version of this script")
 
     def keep(self, cell, seed, texts):
         """Writes what shows a failure, by suffix; the name of the first file."""

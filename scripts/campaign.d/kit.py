@@ -89,7 +89,7 @@ def verify(folder, name):
         raise CampaignError(f"{folder} is the kit of another campaign")
     for wanted, file in contents(folder):
         if digest(folder / file) != wanted:
-            raise CampaignError(f"{folder / file} is not the file that the campaign began with")
+            raise CampaignError(f"{folder / file} has changed since the campaign started")
 
 
 def environment(folder):

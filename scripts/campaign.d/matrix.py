@@ -19,7 +19,7 @@ def found(word, folder):
                  pathlib.Path(folder, f"{word}.yaml")):
         if path.is_file():
             return pathlib.Path(os.path.abspath(path))
-    raise CampaignError(f"{word} is no file, and no name under {folder}/")
+    raise CampaignError(f"{word} is neither a file nor a name under {folder}/")
 
 
 def filled(text, values):

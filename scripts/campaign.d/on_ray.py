@@ -54,13 +54,13 @@ def running(address):
         temporary = os.environ.get("RAY_TMPDIR") or os.environ.get("TMPDIR") or "/tmp"
         note = pathlib.Path(temporary, "ray", NOTE)
         if not note.exists():
-            return None, f" (there is no {note}; for another one say --address HOST:PORT)"
+            return None, f" (there is no {note}; to select a cluster use --address HOST:PORT)"
         noted = note.read_text().strip()
-        return (noted, "") if answers(noted) else (None, f" (the one at {noted} does not answer)")
+        return (noted, "") if answers(noted) else (None, f" (the one at {noted} does not respond)")
     if address == "local":
         return None, ""
     if not answers(address):
-        raise CampaignError(f"no Ray answers at {address}; that is HOST:PORT of its head")
+        raise CampaignError(f"Ray does not respond at {address}; give the HOST:PORT of its head")
     return address, ""
 
 
@@ -106,15 +106,15 @@ def of_its_own(cpus):
 def engine(folder, address, workers, cpus):
     address, why = running(address)
     if address and workers:
-        raise CampaignError(f"--workers is for a Ray of the campaign's own, and one runs at {address}\n"
-                            "  Leave it out to use all of that one, or say --address local")
+        raise CampaignError(f"--workers applies to a private Ray cluster, but Ray runs at {address}\n"
+                            "  Omit it to use that whole cluster, or add --address local")
     os.environ["RAY_USAGE_STATS_ENABLED"] = "0"
     with contextlib.ExitStack() as stack:
         if address:
             # Ray takes it to each node once, and removes it when room is needed.
-            kit, shipped, where = ".", {"working_dir": str(folder.kit)}, f"the Ray at {address}"
+            kit, shipped, where = ".", {"working_dir": str(folder.kit)}, f"the Ray cluster at {address}"
         else:
-            kit, shipped, where = str(folder.kit), None, f"a Ray of its own{why}"
+            kit, shipped, where = str(folder.kit), None, f"a private Ray cluster{why}"
             workers = workers or max(1, len(os.sched_getaffinity(0)) // cpus)
             address = stack.enter_context(of_its_own(workers * cpus))
         # Not before: it reads the environment.
@@ -179,7 +179,7 @@ class Engine:
         try:
             return self.ray.get(reference)
         except (errors.RayTaskError, errors.RuntimeEnvSetupError) as error:
-            raise CampaignError(f"a worker cannot work: {error}") from None
+            raise CampaignError(f"a worker failed: {error}") from None
         except errors.LocalRayletDiedError:
             raise CampaignError("Ray's node on this machine is gone") from None
         except errors.RayError:

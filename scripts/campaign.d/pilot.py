@@ -25,7 +25,7 @@ def patiently(action, *arguments):
         except OSError as error:
             if isinstance(error, FileNotFoundError) or time.monotonic() > deadline:
                 raise
-            say(f"tries again: {error}")
+            say(f"retrying: {error}")
             time.sleep(PULSE_SECONDS)
 
 
@@ -41,10 +41,10 @@ def keep_alive(spool, pulse, is_ended):
     try:
         while not is_ended.wait(PULSE_SECONDS) and DRIVER in patiently(pulses.alive):
             patiently(pulse.beat)
-        say("ends: it is told to" if is_ended.is_set() else "ends: the driver is silent")
+        say("exiting: stop requested" if is_ended.is_set() else "exiting: the driver is silent")
         pulse.beat("gone")
     except OSError as error:
-        say(f"ends: {error}")
+        say(f"exiting: {error}")
     os._exit(0)
 
 
@@ -81,6 +81,6 @@ if __name__ == "__main__":
     try:
         main(pathlib.Path(sys.argv[1]))
     except OSError as error:
-        say(f"ends: {error}")
+        say(f"exiting: {error}")
         # The spool goes when its driver does.
         sys.exit(0 if isinstance(error, FileNotFoundError) else 1)

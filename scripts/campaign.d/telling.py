@@ -13,6 +13,11 @@ CAUSES_TOLD_MAX = 20
 CAUSES_LISTED_MAX = 1000
 
 
+def label(verdict):
+    """The printed form of a verdict; the database and JSON keep their own values."""
+    return {"good": "PASS", "wrong": "FAIL", "undecided": "INCONCLUSIVE"}.get(verdict, verdict)
+
+
 def span(seconds):
     for unit, length in (("days", 86400), ("h", 3600), ("min", 60)):
         if seconds >= 2 * length:
@@ -25,7 +30,7 @@ def counted(number, noun):
 
 
 def tally(counts):
-    return ", ".join(f"{counts[name]:,} {name}" for name in VERDICTS if counts[name]) or "none yet"
+    return ", ".join(f"{counts[name]:,} {label(name)}" for name in VERDICTS if counts[name]) or "none yet"
 
 
 class Progress:
@@ -49,7 +54,7 @@ class Progress:
     def found(self, verdict, cause, command):
         self.causes += 1
         if self.causes <= CAUSES_TOLD_MAX:
-            self.say(f"{verdict}: {cause}\n  {command}")
+            self.say(f"{label(verdict)}: {cause}\n  {command}")
 
     def show(self, counts, total, width):
         now, done = time.monotonic(), counts.total()
@@ -99,16 +104,16 @@ def rendered(told):
         lines += [f"  {cell['name']:<{width}}  {tally(cell['counts'])}" for cell in told["cells"]]
         lines.append("")
     for cause in told["causes"][:CAUSES_TOLD_MAX]:
-        lines += [f"{cause['runs']:,} {cause['verdict']}: {cause['cause']}",
-                  f"  again   {cause['repeat']}"]
+        lines += [f"{cause['runs']:,} {label(cause['verdict'])}: {cause['cause']}",
+                  f"  repeat  {cause['repeat']}"]
         if cause["file"]:
             lines.append(
-                f"  small   {cause['replay']}" if cause["replay"] else f"  report  {cause['file']}")
+                f"  shrunk  {cause['replay']}" if cause["replay"] else f"  report  {cause['file']}")
         lines.append("")
     if told["causeCount"] > CAUSES_TOLD_MAX:
         lines += [f"… and {counted(told['causeCount'] - CAUSES_TOLD_MAX, 'rarer cause')}", ""]
     sitting = told["sitting"]
-    lines.append(f"{told['verdict']}: {told['runs'] - told['left']:,} of "
+    lines.append(f"{label(told['verdict'])}: {told['runs'] - told['left']:,} of "
                  f"{counted(told['runs'], 'run')}: {tally(told['counts'])}")
     if sitting["runs"]:
         lost = f"; {counted(sitting['tasksLost'], 'task')} lost" if sitting["tasksLost"] else ""
@@ -116,5 +121,5 @@ def rendered(told):
                      f"{sitting['runs'] / sitting['seconds'] * 3600:,.0f} an hour{lost}")
     lines.append(f"  results  {told['results']}")
     if told["left"]:
-        lines.append(f"  go on    scripts/campaign --resume {shlex.quote(told['folder'])}")
+        lines.append(f"  resume   scripts/campaign --resume {shlex.quote(told['folder'])}")
     return "\n".join(lines)

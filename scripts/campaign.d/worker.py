@@ -154,7 +154,7 @@ class Work:
     @staticmethod
     def judged(seed, run):
         if run.pop("seed") != seed:
-            raise CampaignError(f"atoll sim did not tell of seed {seed} in its turn")
+            raise CampaignError(f"atoll sim did not report seed {seed} in order")
         verdict, failures = VERDICTS.get(run.pop("verdict"), "undecided"), run.pop("failures")
         cause = "a check could not decide" if verdict == "undecided" else None
         return outcome(
@@ -194,7 +194,7 @@ class Work:
             return self.reported(json.loads(child.unread), scratch / "runs")
         if child.status == NOT_UNDERSTOOD:
             last = child.complaints.rpartition("atoll: ")[2]
-            if "the cluster itself went wrong" in last:
+            if "failed an internal check" in last:
                 return outcome("wrong", causes.of_failure(last), child.complaints)
             # It was understood, and its cluster did not start or did not last.
             if self.cell["kind"] == "real" and (scratch / "runs").exists():

@@ -1,11 +1,11 @@
-# A bad deployment writes nonsense over every order in one region. Five seconds later somebody notices.
+# A bad deployment corrupts every order in one region. Recovery starts five seconds later.
 #
-# Source: AWS on global tables and point-in-time recovery: a bad write is replicated like any other, a
-# restore makes a new table in one region, and replicas are not restored.
-# Learn: no other region is a way back; a backup is. It costs every good order from the bad write until
-# clients are switched. Add {after: 2s, do: copy atoll-load to restored} to fetch them from the old table;
-# with them comes whatever was spoilt of them.
-title: A bad deployment, and the way back
+# Source: AWS on global tables and point-in-time recovery (PITR): a bad write replicates like any
+# other, a restore creates a new table in one region, and replicas are not restored.
+# Learn: a replica is not a backup. A restore loses every valid order between the bad write and the
+# switch to the new table. Add {after: 2s, do: copy atoll-load to restored} to copy those orders
+# from the old table, including any that are corrupt.
+title: Recovering from a bad deployment with PITR
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 100/s, eu-west-1: 100/s, items: new}
 steps:

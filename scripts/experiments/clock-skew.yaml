@@ -1,9 +1,9 @@
-# The clocks of one region are two seconds ahead, and then they are set right.
+# The clocks of one region run two seconds ahead and are then corrected.
 #
-# Source: CockroachDB, Cassandra and everybody else who orders writes by clocks.
-# Learn: Atoll's stamps remember what they have seen, so that a clock that goes back loses nothing.
-# raw-clocks is the same without that memory.
-title: The clocks of us-east-1 are 2 s ahead, then right
+# Source: CockroachDB, Cassandra and other databases that order writes by timestamp.
+# Learn: Atoll uses hybrid logical clocks, so setting a clock back loses no writes. raw-clocks runs
+# the same fault with wall-clock timestamps.
+title: The clocks of us-east-1 run 2 s ahead, then are corrected
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 200/s, eu-west-1: 50/s}
 steps:

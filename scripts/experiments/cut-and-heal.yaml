@@ -1,8 +1,8 @@
-# A region loses all others and serves its clients on. Both sides write the same items.
+# A region is partitioned from the others but keeps serving. Both sides write the same items.
 #
-# Source: AWS's page on global tables: the last writer wins, and the region is still available.
-# Learn: nobody sees an error, and acknowledged writes are gone. This is what availability costs.
-title: us-east-1 is cut off and goes on serving
+# Source: AWS on global tables: the last writer wins, and an isolated region stays available.
+# Learn: no client sees an error, yet acknowledged writes are lost to conflicts.
+title: us-east-1 is partitioned and keeps serving
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 100/s, eu-west-1: 100/s, items: shared}
 steps:

@@ -1,10 +1,10 @@
-# A region falls silent. Health checks notice, the name leads elsewhere, and clients follow when the
-# answer that they hold has expired.
+# A region goes silent. Health checks detect it, DNS points to another region, and clients follow
+# when their cached record expires.
 #
-# Source: Route 53, "How Amazon Route 53 determines whether a health check is healthy". Learn: a
-# failover takes interval × threshold, a time to live and a client's time-out, and none of that is the
-# database's. Here it is seconds; with checks 30 s apart and a time to live of 60 s it is minutes.
-title: Health checks take clients away from a silent us-east-1
+# Source: "How Amazon Route 53 determines whether a health check is healthy".
+# Learn: failover takes interval × threshold, plus the DNS TTL, plus the client's timeout. None of
+# these depends on the database. With checks 30 s apart and a TTL of 60 s, it takes minutes.
+title: Health checks fail clients over from a silent us-east-1
 regions: [us-east-1, eu-west-1]
 global-endpoint: {policy: failover, interval: 1s, timeout: 500ms, threshold: 3, ttl: 2s}
 load: {us-east-1: 100/s}
@@ -18,3 +18,5 @@ expect:
   - failover < 7500ms
   - late < 1s
   - converged < 5s after heal
+  - rpo < 1s
+  - rto < 8s

@@ -1,10 +1,11 @@
-# A region answers too late for its clients, and in time for its health checks. Nothing happens until
-# somebody switches its routing control off.
+# A region responds too slowly for its clients but fast enough for its health checks. Traffic moves
+# only when an operator switches its routing control off.
 #
 # Source: AWS, "Advanced Multi-AZ Resilience Patterns" on gray failures, and the routing controls of
-# Application Recovery Controller. Learn: checks that are more patient than your clients see nothing,
-# and then most of the outage is the time that people take to decide.
-title: us-east-1 is slow, its checks pass, and somebody switches
+# Application Recovery Controller.
+# Learn: health checks with a longer timeout than your clients miss the outage. The operator's
+# decision then takes most of the recovery time.
+title: us-east-1 is slow but passes health checks, so an operator fails over
 regions: [us-east-1, eu-west-1]
 global-endpoint: {policy: failover, interval: 2s, timeout: 2s, threshold: 3, ttl: 1s}
 load: {us-east-1: 100/s}
@@ -17,3 +18,4 @@ expect:
   - failover redirection < 1500ms
   - failover < 7s
   - converged < 5s after heal
+  - rto < 8s

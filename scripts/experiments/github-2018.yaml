@@ -1,8 +1,8 @@
-# Two coasts lose each other for 43 seconds, and both take writes.
+# Two regions are partitioned for 43 seconds, and both accept writes.
 #
-# Source: GitHub's report on 21 October 2018: 43 seconds without a link, then 24 hours to bring the
-# two sides together again. Learn: how much both sides write in that time is yours to answer for.
-title: The 43 seconds of GitHub, October 2018
+# Source: GitHub's report on 21 October 2018: a 43-second partition took 24 hours to reconcile.
+# Learn: your application must cope with the conflicting writes that both sides accept.
+title: GitHub's 43-second partition of October 2018
 regions: [us-east-1, us-west-2]
 load: {us-east-1: 100/s, us-west-2: 50/s, items: shared}
 steps:

@@ -1,8 +1,8 @@
-# The link between two regions loses a twentieth of its packets and takes 200 ms longer.
+# The link between two regions loses 5 % of its packets and adds 200 ms of latency.
 #
-# Source: as for region-slow; most links that fail do not fail wholly.
-# Learn: every region is well by itself, and reads elsewhere are old.
-title: A link that is not broken enough
+# Source: the same as region-slow. Most link failures are partial.
+# Learn: each region looks healthy, but replication lag grows and reads are stale.
+title: A slow, lossy link between two regions
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 100/s, eu-west-1: 50/s}
 steps:

@@ -1,9 +1,10 @@
-# A consumer of a stream holds its place for more than a day.
+# A stream consumer stops reading for more than a day.
 #
-# Source: "Change data capture for DynamoDB Streams" of the Developer Guide. Learn: records are kept
-# for 24 hours, whoever has read them or not. Who comes later gets TrimmedDataAccessException, and a
-# trigger goes on behind the gap. Atoll forgets whole shards, so it can be some hours more.
-title: A consumer that comes after 24 hours has lost its records
+# Source: "Change data capture for DynamoDB Streams" in the Developer Guide.
+# Learn: records are kept for 24 hours, read or not. A later consumer gets
+# TrimmedDataAccessException, and a trigger resumes after the gap. Atoll trims whole shards, so
+# records can last a few hours longer.
+title: A stream consumer loses records after 24 hours
 regions: [us-east-1]
 time: ×20000
 load: {us-east-1: 10/s}

@@ -1,8 +1,8 @@
-# Nodes of one region are killed ten times, each as soon as the one before is back.
+# Nodes of one region are killed ten times, each after the previous one has restarted.
 #
-# Source: CockroachDB's failover tests, which kill a leader nine times and look at the distribution.
-# Learn: how long one takeover lasts, and that it stays so.
-title: Ten times a node dies
+# Source: CockroachDB's failover tests, which kill a leader nine times and examine the distribution.
+# Learn: rto shows the longest leader failover, and unavailable shows the total downtime.
+title: Ten node crashes in a row
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 200/s, eu-west-1: 50/s}
 steps:
@@ -21,3 +21,4 @@ expect:
   - unavailable in eu-west-1 = 0
   - lost = 0
   - converged < 5s after heal
+  - rto in us-east-1 < 20s

@@ -1,9 +1,11 @@
-# A region stops answering, without an error. Clients wait, and learn nothing until their own
-# patience ends. The other region serves on, and what was under way arrives when it is back.
+# A region accepts connections but never responds, so clients wait until they time out. The other
+# region keeps serving, and pending writes replicate after recovery.
 #
-# Source: AWS's template "DynamoDB: region impairment by traffic black hole" for the Fault Injection
-# Service. Learn: set your SDK's time-out, and measure how long your program needs to go elsewhere.
-title: us-east-1 falls silent for 30 s
+# Source: the AWS Fault Injection Service template "DynamoDB: region impairment by traffic black
+# hole".
+# Learn: set your SDK's timeout, and measure how long your program takes to fail over (rto). The
+# built-in load does not fail over, so its rto is the length of the outage.
+title: us-east-1 goes silent for 30 s
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 200/s, eu-west-1: 50/s}
 steps:
@@ -14,3 +16,5 @@ expect:
   - late < 1s
   - lost = 0
   - converged < 5s after heal
+  - rpo < 1s
+  - rto < 35s

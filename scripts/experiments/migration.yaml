@@ -1,9 +1,11 @@
-# Clients move to another table while they work, and back again.
+# Clients move to another table under load, then move back.
 #
-# Source: Stripe, "Online migrations at scale": write to both, fill in, compare, and only then read the new.
-# Learn: a restore is old when it serves. Leave out the copy, and the comparison finds what was written
-# until dual writes began. Write "use next" without "and atoll-load", and the way back loses orders.
-title: A migration with dual writes, and its way back
+# Source: Stripe, "Online migrations at scale": write to both tables, backfill, compare, then switch
+# reads.
+# Learn: a restored table is already out of date. Without the copy step, the comparison finds the
+# writes made before dual writes began. With "use next" instead of "use next and atoll-load", the
+# rollback loses orders.
+title: A migration with dual writes, and its rollback
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 100/s, eu-west-1: 100/s, items: new}
 steps:

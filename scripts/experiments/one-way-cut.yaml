@@ -1,9 +1,9 @@
-# What us-east-1 sends to eu-west-1 vanishes; the other direction works.
+# Traffic from us-east-1 to eu-west-1 is dropped. The other direction works.
 #
-# Source: "An Analysis of Network-Partitioning Failures in Cloud Systems" (Alquraan and others,
-# OSDI 2018): a fourth of the failures that it studies are of this kind.
-# Learn: one region looks up to date from the other, and is not.
-title: Nothing gets from us-east-1 to eu-west-1 for 20 s
+# Source: "An Analysis of Network-Partitioning Failures in Cloud Systems" (Alquraan and others, OSDI
+# 2018), on partitions that are not complete.
+# Learn: a region can look up to date from the other side while it falls behind.
+title: A one-way partition from us-east-1 to eu-west-1 for 20 s
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 100/s, eu-west-1: 100/s}
 steps:

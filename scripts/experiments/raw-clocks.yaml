@@ -1,9 +1,9 @@
-# As clock-skew, in a cluster that orders writes by raw clocks.
+# The clock-skew experiment on a cluster that orders writes by wall clock.
 #
-# Source: Kingsbury, "Call me maybe: Cassandra" (2013): acknowledged writes vanish without a fault
-# that anybody would notice. Learn: for two seconds after the clock was set right, what clients
-# write loses to what was there before.
-title: Raw clocks, 2 s ahead and then right
+# Source: Kingsbury, "Call me maybe: Cassandra" (2013): acknowledged writes vanish without a visible
+# fault.
+# Learn: for two seconds after the clock is corrected, new writes lose to older ones.
+title: Wall-clock timestamps run 2 s ahead, then are corrected
 topology: clusters/raw-clocks.yaml
 load: {us-east-1: 200/s, eu-west-1: 50/s}
 steps:

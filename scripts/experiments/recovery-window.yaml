@@ -1,9 +1,10 @@
-# Replication is paused, and then the region is gone: everything since the pause is at stake.
+# Replication is paused, then the region fails. Every write since the pause is at risk.
 #
-# Source: the action aws:dynamodb:global-table-pause-replication of AWS's Fault Injection Service,
-# and the template that is built on it. Learn: how far behind the other region may be is your
-# recovery point; "usually under a second" is no promise.
-title: Replication pauses, then us-east-1 falls silent
+# Source: the AWS Fault Injection Service action aws:dynamodb:global-table-pause-replication, and
+# the template built on it.
+# Learn: your recovery point (rpo) is the replication lag at the time of the failure. "Usually under
+# a second" is not a guarantee.
+title: Replication pauses, then us-east-1 goes silent
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 100/s, eu-west-1: 20/s}
 steps:
@@ -14,3 +15,4 @@ expect:
   - unavailable in eu-west-1 = 0
   - lost = 0
   - converged < 10s after heal
+  - rpo > 14s

@@ -1,8 +1,8 @@
-# All machines of a region lose power at once, and come back with their disks.
+# All machines of a region lose power at once, then restart with their disks intact.
 #
-# Source: AWS us-east-1, 7 December 2021, and every data centre that burnt or flooded.
-# Learn: what was acknowledged and had not left the region is late, not lost, if the disks return.
-title: Every machine of us-east-1 dies for 20 s
+# Source: AWS us-east-1, 7 December 2021, and data centre fires and floods.
+# Learn: unreplicated writes count towards the RPO, but they are not lost if the disks survive.
+title: Every machine in us-east-1 is down for 20 s
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 200/s, eu-west-1: 50/s}
 steps:
@@ -13,3 +13,5 @@ expect:
   - late < 1s
   - lost = 0
   - converged < 10s after heal
+  - rpo < 1s
+  - rto < 30s

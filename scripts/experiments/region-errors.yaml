@@ -1,8 +1,9 @@
-# A region answers every request with an error, and replicates on as if nothing were wrong.
+# A region returns an error for every request but keeps replicating.
 #
-# Source: DynamoDB in us-east-1, 19 and 20 October 2025: the endpoint's name could not be resolved,
-# the data behind it were well. Learn: health by replication lag shows nothing of this.
-title: us-east-1 answers with errors for 20 s
+# Source: DynamoDB in us-east-1, 19 and 20 October 2025: the endpoint did not resolve, but the data
+# was intact.
+# Learn: monitoring replication lag does not detect this outage.
+title: us-east-1 returns errors for 20 s
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 200/s, eu-west-1: 50/s}
 steps:

@@ -1,7 +1,7 @@
-# Connections to a region are refused: the kindest failure, because clients learn of it at once.
+# A region refuses connections, so clients see the failure immediately.
 #
-# Source: a load balancer without a healthy target. Learn: compare the alarm's time with that of
-# lose-a-region; failing fast is worth a second to every request.
+# Source: a load balancer without a healthy target.
+# Learn: compare the detection time with lose-a-region. Failing fast saves each request a second.
 title: us-east-1 refuses connections for 20 s
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 200/s, eu-west-1: 50/s}

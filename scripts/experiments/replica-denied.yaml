@@ -1,9 +1,9 @@
-# A replica loses its permission, and nobody notices for a day: no client sees an error.
+# A replica loses its replication permission for almost a day. No client sees an error.
 #
-# Source: "Global tables security" of the DynamoDB Developer Guide. Learn: after 20 hours
-# REPLICATION_NOT_AUTHORIZED is for good. eu-west-1 then has a table of its own, with writes that no
-# other region will ever get. With --for 19h all catches up.
-title: eu-west-1 may not replicate for 23 hours
+# Source: "Global tables security" in the DynamoDB Developer Guide.
+# Learn: after 20 hours REPLICATION_NOT_AUTHORIZED is permanent. eu-west-1 is left with a standalone
+# table whose writes never reach another region. With --for 19h, replication catches up.
+title: eu-west-1 loses its replication permission for 23 hours
 regions: [us-east-1, eu-west-1]
 time: ×10000
 load: {us-east-1: 20/s, eu-west-1: 20/s}

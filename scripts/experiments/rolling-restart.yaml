@@ -1,8 +1,8 @@
-# Every node of a region is restarted, one after another, as an update does it.
+# Every node of a region is restarted in turn, as in an upgrade.
 #
-# Source: a Tuesday. Learn: a restart of a node that leads costs a moment; your retries have to
-# bridge it.
-title: us-east-1 is updated, node by node
+# Source: routine maintenance.
+# Learn: restarting a leader interrupts service briefly. Your retries must cover the gap.
+title: A rolling restart of us-east-1
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 200/s, eu-west-1: 50/s}
 steps:
@@ -14,3 +14,4 @@ expect:
   - unavailable < 8s
   - unavailable in eu-west-1 = 0
   - lost = 0
+  - rto in us-east-1 < 8s

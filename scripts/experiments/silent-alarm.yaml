@@ -1,10 +1,11 @@
-# Replication stands for a minute, and the alarm on ReplicationLatency stays OK.
+# Replication stops for a minute, and the alarm on ReplicationLatency stays OK.
 #
-# Source: DynamoDB's developer guide on its metrics: the latency is that of writes which have arrived;
-# and CloudWatch's user guide on missing data. Learn: while nothing arrives the metric has no data, not
-# high values. The ordinary alarm goes off only after the healing, when the backlog comes in. Say
-# TreatMissingData: breaching, and write a heartbeat so that a quiet table is not taken for a broken one.
-title: Replication stands, and its alarm is silent
+# Source: the DynamoDB Developer Guide on metrics (latency covers only writes that have arrived),
+# and the CloudWatch User Guide on missing data.
+# Learn: while replication is stopped, the metric has no data. An ordinary alarm fires only after
+# the heal, when the backlog arrives. Set TreatMissingData: breaching, and write a heartbeat item so
+# that an idle table does not raise the alarm.
+title: Replication stops, but its alarm does not fire
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 20/s, reads: 0%}
 alarms:

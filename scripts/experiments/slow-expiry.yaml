@@ -1,9 +1,9 @@
-# An item has expired, and is read for days.
+# An expired item stays readable for days.
 #
-# Source: "Using time to live (TTL) in DynamoDB" of the Developer Guide: expired items are deleted
-# "within a few days". Learn: time to live frees storage and ends no session; whoever reads has to
-# look at the attribute.
-title: An expired item goes within days, and not at once
+# Source: "Using time to live (TTL) in DynamoDB" in the Developer Guide: expired items are deleted
+# "within a few days".
+# Learn: TTL frees storage but does not end a session. Readers must check the TTL attribute.
+title: TTL deletes an expired item within days, not immediately
 regions: [us-east-1]
 time: ×30000
 load: {us-east-1: 10/s}

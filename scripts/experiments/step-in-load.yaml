@@ -1,9 +1,9 @@
-# A shop opens at nine, and its writes are ten times as many at once. Auto scaling sees only what was
-# served, so it climbs in steps, and each step waits for two minutes of an alarm. In the evening the
-# load ebbs, and the capacity follows until the day's four decreases are used up.
+# A shop opens at nine, and its write rate jumps tenfold. Auto scaling sees only consumed capacity,
+# so it scales up in steps, each after a two-minute alarm. In the evening capacity follows the load
+# down until the day's four decreases are used up.
 #
 # Source: "Managing throughput capacity automatically with DynamoDB auto scaling", Developer Guide.
-# Learn: target tracking follows a ramp, not a step. For a step that is known, take the # from `schedule`.
+# Learn: target tracking follows a ramp, not a step. For a predictable step, uncomment `schedule`.
 title: Ten times the writes at nine o'clock
 scaling: {min: 150, max: 4000, target: 70%}
 # schedule:

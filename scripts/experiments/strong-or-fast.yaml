@@ -1,9 +1,11 @@
-# The same load on both kinds of global table, while a region is cut off for a while.
+# The same load runs in both consistency modes while one region is partitioned.
 #
-# Source: AWS's page on global tables: multi-Region eventual and strong consistency.
-# Learn: the eventual table always answers at once, with old items, and loses writes. The strong one is never
-# wrong: every request waits for another region, and the region that is cut off serves nobody.
-title: Three regions share items, and eu-west-1 is cut off for 4 s
+# Source: AWS on multi-Region eventual consistency (MREC) and multi-Region strong consistency
+# (MRSC).
+# Learn: the MREC table stays available and fast, but returns stale items and loses writes. The MRSC
+# table does neither, but its requests wait for a second region and the isolated region is
+# unavailable.
+title: Three regions share items, and eu-west-1 is partitioned for 4 s
 regions: [us-east-1, us-east-2, eu-west-1]
 consistency: both
 load: {us-east-1: 40/s, us-east-2: 40/s, eu-west-1: 40/s, items: shared, keys: 30, reading: strong}
@@ -19,3 +21,4 @@ expect:
     - lost = 0
     - unavailable in us-east-1 = 0
     - unavailable in eu-west-1 > 3s
+    - rpo = 0

@@ -1,9 +1,10 @@
-# A replica of a strong table loses its permission for more than a week.
+# A replica of a strongly consistent (MRSC) table loses its replication permission for over a week.
 #
-# Source: "Global tables security" of the DynamoDB Developer Guide. Learn: here clients notice at
-# once, by AccessDeniedException, and the other two regions go on. After seven days no permission
-# helps any more: the replica can only be deleted, and the table has no region to spare.
-title: us-west-2 may not replicate a strong table for nine days
+# Source: "Global tables security" in the DynamoDB Developer Guide.
+# Learn: its clients get AccessDeniedException immediately, and the other two regions keep serving.
+# After seven days the replica can only be deleted, and the table cannot tolerate another region
+# failure.
+title: An MRSC replica in us-west-2 loses its permission for nine days
 regions: [us-east-1, us-east-2, us-west-2]
 consistency: strong
 time: ×100000

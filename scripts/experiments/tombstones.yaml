@@ -1,9 +1,10 @@
-# An item of a global table is deleted, and a trace of it stays for a day.
+# Deleting an item from a global table leaves a tombstone for a day.
 #
-# Source: Atoll's own rule (docs/internals/decisions.md); how long the service keeps such traces is not
-# published. Learn: the tombstone is what keeps a late write of another region from bringing the
-# item back. It goes when it is 24 hours old and no such write can be on its way any more.
-title: A tombstone goes after 24 hours
+# Source: Atoll's own rule (docs/internals/decisions.md). AWS does not publish how long DynamoDB
+# keeps tombstones.
+# Learn: the tombstone stops a delayed write from another region from resurrecting the item. It is
+# removed once it is 24 hours old and no such write can still be in flight.
+title: A tombstone is removed after 24 hours
 regions: [us-east-1, eu-west-1]
 time: ×20000
 load: {us-east-1: 10/s}

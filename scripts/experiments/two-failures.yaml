@@ -1,8 +1,9 @@
-# A node dies while its region is cut off from all others.
+# A node crashes while its region is partitioned from all others.
 #
 # Source: "Simple Testing Can Prevent Most Critical Failures" (Yuan and others, OSDI 2014): most
-# need no more than three events. Learn: two of three nodes are enough, also alone.
-title: A node dies in a region that is cut off
+# failures need no more than three events.
+# Learn: two of three nodes form a quorum, even in an isolated region.
+title: A node crashes in a partitioned region
 regions: [us-east-1, eu-west-1]
 load: {us-east-1: 100/s, eu-west-1: 50/s}
 steps:
@@ -13,3 +14,4 @@ expect:
   - unavailable in eu-west-1 = 0
   - lost = 0
   - converged < 10s after heal
+  - rto in us-east-1 < 5s

@@ -89,7 +89,7 @@ class Client(threading.Thread):
     @property
     def state(self):
         """How it goes, for people."""
-        return f"its latest answer is {self.latest}"
+        return f"its latest response is {self.latest}"
 
     def run(self):
         while not self.traffic.ended.wait(self.chance.uniform(0, 2 * self.pause)):
@@ -217,7 +217,7 @@ class Reader(Client):
             kind = "strong" if is_consistent else "eventual"
             count = len(found) if what != "a Scan" else sum(map(len, found))
             self.traffic.violations.append(
-                f"{what} in {self.region} ({kind}) gave {count} items, not those that stand there")
+                f"{what} in {self.region} ({kind}) gave {count} items, which differ from the stored ones")
 
     def pages(self, operation, is_consistent, **body):
         """The keys of all pages in the order of the answers."""

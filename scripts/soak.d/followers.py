@@ -82,5 +82,5 @@ class Watcher(threading.Thread):
                             return
             except OSError as error:
                 if not self.traffic.ended.is_set():
-                    self.traffic.violations.append(f"the live film broke off: {error}")
+                    self.traffic.violations.append(f"the dashboard's event stream failed: {error}")
                 return

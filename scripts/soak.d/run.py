@@ -71,8 +71,8 @@ class SoakCluster(Cluster):
     def crashes(self):
         """What ended although nobody killed it, with the supervisor's words."""
         told = self.log_path.read_text(errors="replace")
-        found = re.findall(r"^.*?(\S+ ended: .*(?:\n  .*)*)", told, re.MULTILINE)
-        return [text for text in found if not text.startswith("gateway ended: killed by signal 9")]
+        found = re.findall(r"^.*?(\S+ (?:ended|exited): .*(?:\n  .*)*)", told, re.MULTILINE)
+        return [text for text in found if not text.startswith("gateway exited: killed by signal 9")]
 
     def judged_history(self):
         """What `atoll history check` says of all that was recorded, once the cluster has stopped."""
@@ -98,11 +98,11 @@ class Run:
 
     def end_early(self):
         self.is_ended = True
-        self.diary.tell("ending early, to judge what there is; Ctrl-C again gives up")
+        self.diary.tell("stopping early to run the checks; press Ctrl-C again to abort")
 
     def found(self, what, details=""):
         self.findings.append({"at": self.diary.time(), "what": what, "details": details})
-        self.diary.tell(f"WRONG: {what}" + (f"\n{details.rstrip()}" if details else ""))
+        self.diary.tell(f"FAIL: {what}" + (f"\n{details.rstrip()}" if details else ""))
 
     def go(self):
         with SoakCluster(self.settings) as cluster:
@@ -171,7 +171,7 @@ class Run:
 
     def goes_on(self, count):
         """Shows how it goes with so many faults in force; false when no more are wanted."""
-        self.diary.show(f"{self.state()}, {count} faults in force")
+        self.diary.show(f"{self.state()}, {count} active faults")
         return self.is_well
 
     def gather_findings(self):
@@ -179,7 +179,7 @@ class Run:
         for violation in self.load.violations:
             self.found(violation)
         if self.sampler.failure:
-            self.found("what processes use was not looked at to the end", self.sampler.failure)
+            self.found("resource sampling stopped early", self.sampler.failure)
 
     def state(self):
         return (
@@ -190,18 +190,18 @@ class Run:
     def heal_and_compare(self, cluster, nemesis):
         """Heals everything: then every region serves, and all hold the same."""
         for crash in cluster.crashes():
-            self.found("a process ended by itself", crash)
+            self.found("a process exited unexpectedly", crash)
         problem = nemesis.heal_all(PATIENCE_SECONDS)
         if problem:
-            return self.found("not everything can be healed", problem)
+            return self.found("some faults cannot be healed", problem)
         unserved = self.load.unserved(PATIENCE_SECONDS)
         if unserved:
             return self.found(
-                f"{len(unserved)} clients get nothing done although all is healed",
+                f"{len(unserved)} clients make no progress after all faults were healed",
                 "\n".join(f"{client.name}: {client.state}" for client in unserved))
         uninformed = self.load.uninformed(PATIENCE_SECONDS)
         if uninformed:
-            return self.found("changes do not reach those who follow them", "\n".join(uninformed))
+            return self.found("changes do not reach their consumers", "\n".join(uninformed))
         with self.load.quiet():
             start = time.monotonic()
             try:
@@ -233,13 +233,13 @@ class Run:
             history = self.results["history"] = cluster.judged_history()
         except (BenchError, ValueError) as error:
             # The history that ends its judge is kept.
-            return self.found("the history cannot be judged", str(error))
+            return self.found("the history cannot be checked", str(error))
         for check in history["checks"]:
             if check["verdict"] != "good":
                 lines = [check.get("summary") or check["reason"], *check.get("counterexample", [])]
                 self.found(f"{check['check']} is {check['verdict']}", "\n".join(lines))
         if not history["finals"] and not self.findings:
-            self.found("losses cannot be judged: the history lacks its end", cluster.tail())
+            self.found("losses cannot be checked: the history lacks its end", cluster.tail())
 
     def judge_trends(self):
         """Finds what grows for ever, and prints what each process used.
@@ -252,10 +252,10 @@ class Run:
             growth[name], excess = (
                 trends.judged(name, lives.get(name, [])) if is_long else ({}, []))
             if is_long and not growth[name] and not self.is_ended:
-                self.found(f"the trend of {name} cannot be judged: it never lived for long enough")
+                self.found(f"the trend of {name} cannot be checked: it never lived for long enough")
             for measure in excess:
                 more = an_hour(growth[name], measure)
-                self.found(f"{name} uses more and more: {measure} grows by {more} an hour")
+                self.found(f"{name} may be leaking: {measure} grows by {more} an hour")
         self.results["growth"], self.results["samples"] = growth, lives
         print(process_table(lives, growth))
         thirds = trends.thirds(self.results["latencies"])
@@ -263,7 +263,7 @@ class Run:
             told = ", ".join(f"{seconds * 1000:.1f} ms" for seconds in thirds)
             print(f"a write and a read at rest, in each third of the run: {told}")
         if is_long and trends.slows_down(thirds):
-            self.found(f"requests take longer and longer: {told}")
+            self.found(f"latency keeps growing: {told}")
 
 
 def is_deadly(elapsed, seconds):

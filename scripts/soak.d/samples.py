@@ -37,7 +37,7 @@ def anonymous_bytes(pid):
         for line in file:
             if line.startswith("Anonymous:"):
                 return int(line.split()[1]) * 1024
-    raise OSError(f"the kernel tells nothing of the memory of process {pid}")
+    raise OSError(f"the kernel reports no memory usage for process {pid}")
 
 
 def node_bytes(port):

@@ -143,7 +143,7 @@ struct ConflictCheck {
         let text =
             "\(self.file.text(loser.write)) (\(self.file.text(loser.stamp))) lost to "
             + "\(self.file.text(winner.write)) (\(self.file.text(winner.stamp)))"
-        let why = isConflict ? "neither had seen the other" : "which it had seen: skew"
+        let why = isConflict ? "a concurrent write" : "an earlier write (clock skew)"
         self.result.list("\(name): \(text), \(why)")
     }
 }

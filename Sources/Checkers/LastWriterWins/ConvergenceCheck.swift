@@ -119,7 +119,7 @@ struct ConvergenceCheck {
             lines = [self.file.text(first), "no replica of \(name) has it"]
         }
         guard !lines.isEmpty else { return true }
-        self.convergence.violate("\(self.file.text(key)): replicas end apart", lines)
+        self.convergence.violate("\(self.file.text(key)): replicas diverged", lines)
         return false
     }
 
@@ -158,7 +158,10 @@ struct ConvergenceCheck {
         guard !isRight else { return }
         let lines = [self.text(greatest), self.file.text(state)]
         let name = self.file.text(key)
-        self.winner.violate("\(name): all agree, on another than the greatest version", lines)
+        self.winner.violate(
+            "\(name): replicas converged on a version that is not the newest",
+            lines
+        )
         if greatest.isDelete, state.isLive {
             self.resurrection.violate("\(name): an older version outlived a delete", lines)
         }
@@ -213,7 +216,7 @@ struct ConvergenceCheck {
     private mutating func lose(_ key: Int, _ version: Version, _ state: String) {
         let name = self.file.text(key)
         self.lost.violate(
-            "\(name): an acknowledged write is neither there nor superseded",
+            "\(name): an acknowledged write is missing and was not superseded",
             [self.text(version), state]
         )
     }
@@ -221,10 +224,10 @@ struct ConvergenceCheck {
     private func text(_ version: Version) -> String {
         if let row = version.row {
             return self.file.text(self.file.operation(row))
-                + (version.isAcknowledged ? "" : ", stamp \(self.file.text(version.stamp))")
+                + (version.isAcknowledged ? "" : ", timestamp \(self.file.text(version.stamp))")
         }
         let what = version.write.map { self.file.names.display($0) } ?? "a version"
-        return "\(what), stamp \(self.file.text(version.stamp)), was applied"
+        return "\(what), timestamp \(self.file.text(version.stamp)), was applied"
     }
 
     // MARK: Conditions

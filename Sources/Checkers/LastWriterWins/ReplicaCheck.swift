@@ -101,7 +101,7 @@ struct ReplicaCheck {
         guard let place else { return nil }
         // The same place may hold several changes of one batch, but only while it is the last.
         if let last = past.rows.last, self.file.decision(last).sequence > record.sequence {
-            let what = "a replica repeated its log and it differs"
+            let what = "a replica replayed its log with a different result"
             self.violate(\.agreement, what, [place], record)
         }
         return false
@@ -118,11 +118,11 @@ struct ReplicaCheck {
         if record.stamp.time == against.time, record.stamp.region != against.region {
             self.ties.judged += 1
             if !isRight {
-                self.violate(\.ties, "equal times, and the lower rank was preferred", [row])
+                self.violate(\.ties, "the lower-ranked region won a timestamp tie", [row])
             }
         }
         guard !isRight else { return }
-        self.violate(\.decisions, "the stamps say \"\(right.rawValue)\"", [row])
+        self.violate(\.decisions, "the timestamps require \"\(right.rawValue)\"", [row])
     }
 
     // MARK: Replicas among themselves
@@ -153,13 +153,13 @@ struct ReplicaCheck {
             // A place with several changes of one batch: each must be known to be compared.
             let twin = zip(rows, all).first { $0.1.stamp == record.stamp }
             if let twin, twin.1.write != record.write || twin.1.isDelete != record.isDelete {
-                let what = "one place of the log, one stamp, two versions"
+                let what = "two versions share a log position and timestamp"
                 return self.violate(\.agreement, what, [twin.0, row])
             }
         }
         let mine = all.filter { $0.node == all[0].node }.map(\.stamp)
         if let (row, _) = zip(rows, all).first(where: { !mine.contains($1.stamp) }) {
-            let what = "replicas applied different versions at one place"
+            let what = "replicas applied different versions at the same log position"
             self.violate(\.agreement, what, [first, row])
         }
     }

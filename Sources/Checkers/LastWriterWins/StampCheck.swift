@@ -45,7 +45,7 @@ struct StampCheck {
         guard let known = self.file.stamp(of: write), known != stamp else { return }
         let name = self.file.names.display(write)
         let summary =
-            "\(name) has two stamps: \(self.file.text(known)) and \(self.file.text(stamp))"
+            "\(name) has two timestamps: \(self.file.text(known)) and \(self.file.text(stamp))"
         let writer = self.file.writer(of: write).map { [self.file.text(self.file.operation($0))] }
         self.result.violate(summary, (writer ?? []) + [text(self.file)])
     }

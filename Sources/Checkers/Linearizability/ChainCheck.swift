@@ -103,7 +103,7 @@ struct ChainCheck {
             circle.append(next)
             next = self.successors[Int(next)]
         }
-        return self.story("writes replaced one another in a circle", circle)
+        return self.story("writes replaced one another in a cycle", circle)
     }
 
     private mutating func makeBlock(from head: Int) -> Counterexample? {
@@ -169,7 +169,7 @@ struct ChainCheck {
             summary = "stale read: it began after \(self.name(of: late)) had replaced what it saw"
             lines += self.chain(from: maker, to: self.version(of: late))
         } else if after.effect == .keep {
-            summary = "a read saw \(self.name(of: early)) before that began"
+            summary = "a read saw \(self.name(of: early)) before that write began"
         } else {
             summary = "\(self.name(of: late)) replaced a write that began after it had ended"
             lines += self.chain(from: maker, to: self.version(of: late))
@@ -201,8 +201,8 @@ struct ChainCheck {
         let steps = [left.first, right.last, right.first, left.last]
         let (one, other) = (self.name(of: left.first), self.name(of: right.first))
         return self.story(
-            "\(one) came before \(other), and \(other) before \(one): what each read or replaced "
-                + "leaves no room between",
+            "\(one) came before \(other), and \(other) before \(one): the values they "
+                + "read or replaced allow neither order",
             steps + steps.map { self.version(of: $0) }
                 + self.chain(from: self.version(of: left.first), to: self.version(of: left.last))
                 + self.chain(from: self.version(of: right.first), to: self.version(of: right.last))
@@ -259,7 +259,7 @@ struct ChainCheck {
         switch self.steps[Int(maker)].effect {
         case .set(let write): return self.file.names.display(write)
         case .clear: return "the delete"
-        case .keep: return "the state without an item"
+        case .keep: return "the absent item"
         }
     }
 

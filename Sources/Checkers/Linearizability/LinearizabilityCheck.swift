@@ -137,7 +137,7 @@ struct LinearizabilityCheck {
             shrinking.run()
             var lines = shrinking.steps.map { self.file.text($0) }
             if shrinking.isCut { lines.insert("(earlier operations do not matter)", at: 0) }
-            let summary = "these operations fit no order that real time allows"
+            let summary = "these operations are not linearizable"
             self.violate(key, region, Counterexample(summary, lines))
         }
     }

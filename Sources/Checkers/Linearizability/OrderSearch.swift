@@ -119,7 +119,9 @@ struct OrderSearch {
         var alternative = 0
         while self.required > 0 {
             tried += 1
-            guard tried <= stepsMax else { return .unknown("no order after \(stepsMax) steps") }
+            guard tried <= stepsMax else {
+                return .unknown("the search reached its limit of \(stepsMax) steps")
+            }
             var choice: Choice?
             if node & 1 == 1 {
                 if self.mayBegin(node) { choice = Choice(step: node >> 1, state: state) }
@@ -130,7 +132,9 @@ struct OrderSearch {
                 let with = hash.toggled(Int(choice.step))
                 if seen.insert(with, after) {
                     guard seen.count <= configurationsMax else {
-                        return .unknown("no order among \(configurationsMax) configurations")
+                        return .unknown(
+                            "the search reached its limit of \(configurationsMax) configurations"
+                        )
                     }
                     stack.append(choice)
                     state = after

@@ -113,7 +113,10 @@ struct RegisterBuilder {
             blind = exists != isRefused ? .exists : .nothing
         }
         if let holds, holds == isRefused {
-            let what = isRefused ? "failed on what fulfils it" : "held on what does not fulfil it"
+            let what =
+                isRefused
+                ? "failed on an item that satisfies it"
+                : "passed on an item that does not satisfy it"
             throw .contradiction(Counterexample("a condition \(what)", [self.file.text(operation)]))
         }
         return seen ?? blind
@@ -251,12 +254,12 @@ struct RegisterBuilder {
         let name = self.file.names.display(write)
         guard let row = self.file.writer(of: write) else {
             guard self.file.evidence.allowsEarlierItems else {
-                let summary = "\(name) was observed and never written"
+                let summary = "\(name) was observed but never written"
                 throw .contradiction(Counterexample(summary, [self.file.text(step)]))
             }
             let isFirst = !self.register.steps.contains { $0.source.isEarlier }
             guard isFirst else {
-                throw .unknown("several items were written by nobody in this history")
+                throw .unknown("several observed values have no write in this history")
             }
             self.append(
                 Step(
@@ -276,7 +279,9 @@ struct RegisterBuilder {
             throw .contradiction(Counterexample("\(name) was written to another key", lines))
         }
         if maker.isRefused {
-            throw .contradiction(Counterexample("\(name) was observed, and had failed", lines))
+            throw .contradiction(
+                Counterexample("\(name) was observed although the write failed", lines)
+            )
         }
         if maker.kind == .delete {
             throw .contradiction(Counterexample("a delete was observed as an item", lines))
@@ -328,9 +333,9 @@ extension CaseFile {
     func text(_ step: Step) -> String {
         switch step.source {
         case .operation(let row): return self.text(self.operation(row))
-        case .landing(let row): return "lands: " + self.text(self.decision(row))
+        case .landing(let row): return "replicated: " + self.text(self.decision(row))
         case .earlier(let write):
-            return "\(self.names.display(write)) was there before the history began"
+            return "\(self.names.display(write)) existed before the history began"
         }
     }
 }

@@ -30,7 +30,7 @@ struct SameOrderCheck {
         var byStamp: [HistoryStamp: Applied] = [:]
         var byReplaced: [HistoryStamp: Applied] = [:]
         for record in self.file.applied[key].lazy.map(self.file.decision) {
-            if record.decision == .older { return ("a region passed over a version", [record]) }
+            if record.decision == .older { return ("a region skipped a version", [record]) }
             // Nothing is replaced where a tombstone was forgotten, which regions do by themselves.
             guard record.decision == .applied, let replaced = record.against else { continue }
             if let other = byStamp.updateValue(record, forKey: record.stamp),

@@ -102,7 +102,7 @@ extension CaseFile {
         if let filter = request.filter {
             text += ", only writes with \(self.names.display(filter))"
         }
-        if let limit = request.limit { text += ", \(limit) at most" }
+        if let limit = request.limit { text += ", limit \(limit)" }
         if let after = request.after { text += ", after \(self.names.display(after))" }
         return text + " → " + self.rows(of: page)
     }

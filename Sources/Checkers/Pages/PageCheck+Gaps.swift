@@ -18,7 +18,7 @@ extension PageCheck {
                 let write = self.writeThroughout(walk, key, region, request.filter)
             else { continue }
             return self.violate(
-                "\(self.file.names.display(key)) is missing, and was there throughout",
+                "\(self.file.names.display(key)) is missing although it existed throughout",
                 walk.pages,
                 [self.file.text(self.file.operation(write))]
             )

@@ -71,7 +71,7 @@ struct PageCheck {
             let key = self.key(of: row)
             guard let isInside = bounds.contains(key) else { continue }
             guard isInside else {
-                return self.violate("\(self.name(row)) was not asked for", [number])
+                return self.violate("\(self.name(row)) does not match the request", [number])
             }
             guard page.request.prefix != nil else { continue }
             if let former {
@@ -109,7 +109,7 @@ struct PageCheck {
                 let place = Place(key: row.key, place: row.place)
                 if let before = seen.updateValue(number, forKey: place) {
                     let pages = before == number ? [number] : [before, number]
-                    return self.violate("\(self.name(row)) is shown twice", pages)
+                    return self.violate("\(self.name(row)) was returned twice", pages)
                 }
             }
         }
@@ -150,11 +150,11 @@ struct PageCheck {
         let places = Set(one.keys).union(other.keys).sorted { $0.key < $1.key }
         for place in places {
             guard let left = one[place], let right = other[place] else {
-                return (place.key, "shown by one query and not by the other")
+                return (place.key, "returned by only one of two queries")
             }
             // Entries need not name the write that made them.
             if left != right, left != .unknown, right != .unknown {
-                return (place.key, "another version in the other query")
+                return (place.key, "a different version in the other query")
             }
         }
         return nil

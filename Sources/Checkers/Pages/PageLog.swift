@@ -31,12 +31,12 @@ struct PageLog {
 
     mutating func add(_ row: PageRow) throws(EvidenceError) {
         guard let page = self.open[row.id] else {
-            throw EvidenceError(message: "a row of page \(row.id), which nobody waits for")
+            throw EvidenceError(message: "a row belongs to page \(row.id), which is not in flight")
         }
         let next = self.rows.count
         if self.pages[page].rows.isEmpty { self.pages[page].rows = next..<next }
         guard self.pages[page].rows.upperBound == next else {
-            throw EvidenceError(message: "the rows of page \(row.id) do not stand together")
+            throw EvidenceError(message: "the rows of page \(row.id) are not contiguous")
         }
         self.rows.append(row)
         self.pages[page].rows = self.pages[page].rows.lowerBound..<next + 1
@@ -44,7 +44,7 @@ struct PageLog {
 
     mutating func end(_ end: PageEnd, at rank: UInt32) throws(EvidenceError) {
         guard let page = self.open.removeValue(forKey: end.id) else {
-            throw EvidenceError(message: "operation \(end.id) ends and is not open")
+            throw EvidenceError(message: "operation \(end.id) completes but is not in flight")
         }
         self.pages[page].answered = rank
         self.pages[page].answeredAt = end.time

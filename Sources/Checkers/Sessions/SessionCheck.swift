@@ -26,10 +26,10 @@ struct SessionCheck {
 
         var complaint: String {
             switch self {
-            case .readYourWrites: "a read shows less than the client's own write"
-            case .monotonicReads: "a read shows less than the client's earlier read"
+            case .readYourWrites: "a read is older than the client's own write"
+            case .monotonicReads: "a read is older than the client's earlier read"
             case .monotonicWrites: "a later write loses to the client's own earlier one"
-            case .writesFollowReads: "a write loses to what the client had read before"
+            case .writesFollowReads: "a write loses to a version that the client had read"
             }
         }
     }
@@ -218,8 +218,8 @@ struct SessionCheck {
         self.results[guarantee.rawValue].violate(
             "\(file.names.display(operation.key)): \(guarantee.complaint)",
             [
-                "\(former) — stamp \(file.text(bound.stamp))",
-                "\(file.text(operation)) — stamp \(file.text(seen))",
+                "\(former) — timestamp \(file.text(bound.stamp))",
+                "\(file.text(operation)) — timestamp \(file.text(seen))",
             ]
         )
     }

@@ -24,16 +24,18 @@ enum Anomaly {
 
     var text: String {
         switch self {
-        case .lostUpdate: "lost update: one wrote over the other without having seen it"
+        case .lostUpdate: "lost update: one transaction overwrote another without seeing it"
         case .fracturedRead:
-            "fractured read: one found a part of the other done, and another part not"
+            "fractured read: one transaction saw only part of another"
         case .writeCycle:
-            "write cycle (G0): their versions came in one order here, in another there"
-        case .circularFlow: "circular flow (G1c): each builds on what was built on it"
-        case .readSkew: "read skew (G-single): what one saw was never there together"
-        case .writeSkew: "write skew (G2): each saw what another was about to replace"
+            "write cycle (G0): transactions wrote different items in opposite orders"
+        case .circularFlow:
+            "circular information flow (G1c): transactions depend on each other's writes"
+        case .readSkew:
+            "read skew (G-single): a transaction read values that never existed together"
+        case .writeSkew: "write skew (G2): each transaction read a value that another then replaced"
         case .notStrict:
-            "not strict: every order has one before another that was over when it began"
+            "not strictly serializable: every serial order contradicts real time"
         }
     }
 }

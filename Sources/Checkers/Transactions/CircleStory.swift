@@ -28,7 +28,7 @@ struct CircleStory {
     private func introduction(of index: Int) -> String {
         let act = self.acts.all[self.circle[index]]
         guard act.row != CaseFile.none else {
-            return "\(self.name(index)): a write that only replicas tell of"
+            return "\(self.name(index)): a write recorded only by replicas"
         }
         let before = self.ties[(index + self.ties.count - 1) % self.ties.count]
         let keys = [before, self.ties[index]].filter { $0.tie != .over }.map(\.key)
@@ -62,16 +62,16 @@ struct CircleStory {
             let isOwn = yours?.seen.name.map { $0 == mine?.write } ?? (mine?.kind == .delete)
             why =
                 "\(other) saw \(self.sight(of: yours)) in \(item), "
-                + (isOwn ? "as \(one) had left it" : "which came after \(self.version(mine))")
+                + (isOwn ? "as written by \(one)" : "which came after \(self.version(mine))")
         case .replaced:
             why = "\(one) saw \(self.sight(of: mine)) in \(item), before \(other) changed it"
-        case .over: why = "\(one) was over when \(other) began"
+        case .over: why = "\(one) finished before \(other) began"
         }
         return "\(one) comes before \(other): \(why)"
     }
 
     private func version(_ part: Operation?) -> String {
-        guard let part, let write = part.write else { return "what replicas tell of" }
+        guard let part, let write = part.write else { return "a write recorded only by replicas" }
         return part.kind == .delete ? "the delete" : self.file.names.display(write)
     }
 

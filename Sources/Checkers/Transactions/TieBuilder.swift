@@ -114,7 +114,7 @@ struct TieBuilder {
 
     private mutating func doubtPlace(of write: WriteName?) {
         let name = write.map { self.file.names.display($0) } ?? "a version"
-        self.doubt(self.key, "nothing tells where \(name) stands among its versions")
+        self.doubt(self.key, "the position of \(name) in the version order is unknown")
     }
 
     private func actOf(_ version: Int) -> Int { self.order.versions[version].act }

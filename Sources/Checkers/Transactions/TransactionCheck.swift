@@ -57,7 +57,7 @@ struct TransactionCheck {
             parts[Int(operation.transaction)]?.append(self.file.line(operation))
         }
         for number in fates.torn {
-            let text = "half a transaction: one part of it succeeded, and another was refused"
+            let text = "partial transaction: one part succeeded and another was rejected"
             self.result.violate(text, parts[number] ?? [])
         }
     }
@@ -86,7 +86,7 @@ struct TransactionCheck {
     private mutating func violateDirty(_ seen: Observed, _ maker: Operation, _ witness: String) {
         let what = maker.isPart ? "its transaction was cancelled" : "it had failed"
         self.result.violate(
-            "dirty read: \(self.file.text(seen)) was seen, and \(what)",
+            "dirty read: \(self.file.text(seen)) was seen although \(what)",
             [self.file.line(maker), witness]
         )
     }
@@ -121,7 +121,8 @@ struct TransactionCheck {
         if let item = rehearsal.run() {
             let key = self.file.text(builder.openItems[item])
             let place = "\(key) in \(self.file.names.display(region: region))"
-            self.doubt = self.doubt ?? "\(place): what is told of it leaves too many orders open"
+            self.doubt =
+                self.doubt ?? "\(place): the history allows too many version orders to check"
         }
         self.steps += rehearsal.steps
     }

@@ -11,7 +11,8 @@ struct DayChart {
     private static let labelEvery = 12
 
     static func legend(_ style: TextStyle) -> String {
-        "█ served   \(style.red("x")) refused   \(style.yellow("─")) provisioned   (units a second)"
+        "█ served   \(style.red("x")) throttled   \(style.yellow("─")) provisioned   "
+            + "(units per second)"
     }
 
     var text: String {

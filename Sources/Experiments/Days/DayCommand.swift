@@ -40,8 +40,8 @@ enum DayCommand {
             ? others.first(where: { command.has($0) }) : "a program"
         {
             throw UsageError(
-                "\(plan.name) is worked out in virtual time, the same each time: \(other) has no "
-                    + "part in it",
+                "\(plan.name) is a deterministic model in virtual time and does not "
+                    + "accept \(other)",
                 hint: "Run it alone: atoll run \(command.positional(0) ?? "")"
             )
         }

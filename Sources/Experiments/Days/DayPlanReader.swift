@@ -33,9 +33,11 @@ struct DayPlanReader: FileReader {
         guard let fields = self.fields(root, of: "the file", at: "", known: Self.keys) else {
             return plan
         }
-        plan.title = self.text(fields["title"], of: "title", allowed: "a text") ?? name
+        plan.title = self.text(fields["title"], of: "title", allowed: "a string") ?? name
         plan.seconds = self.seconds(fields["duration"], of: "duration") ?? plan.seconds
-        if plan.seconds < 60 { self.report(fields["duration"]?.line, "duration is 1m at least") }
+        if plan.seconds < 60 {
+            self.report(fields["duration"]?.line, "duration must be at least 1m")
+        }
         plan.updateSeconds =
             self.seconds(fields["update-takes"], of: "update-takes") ?? plan.updateSeconds
         plan.alarmLag =
@@ -50,7 +52,7 @@ struct DayPlanReader: FileReader {
             if let level = self.level(node, after: plan.load.last) { plan.load.append(level) }
         }
         if fields["load"] == nil {
-            self.report(root.line, "there is no load; write load: [{at: 0h, units: 100}]")
+            self.report(root.line, "load is missing; write load: [{at: 0h, units: 100}]")
         }
         for node in self.list(fields["expect"], of: "expect") {
             guard let text = self.text(node, of: "expect", allowed: "a limit such as refused < 1%")
@@ -67,7 +69,7 @@ struct DayPlanReader: FileReader {
     private mutating func list(_ node: YAMLNode?, of name: String) -> [YAMLNode] {
         guard let node else { return [] }
         guard case .sequence(let items) = node.content, items.count <= 2_000 else {
-            self.report(node.line, "\(name) is a list of up to 2000 lines")
+            self.report(node.line, "\(name) must be a list of up to 2000 entries")
             return []
         }
         return items
@@ -146,14 +148,14 @@ struct DayPlanReader: FileReader {
             return nil
         }
         guard fields["at"] != nil, fields["units"] != nil else {
-            self.report(node.line, "a load has at and units: {at: 9h, units: 500}")
+            self.report(node.line, "a load needs at and units: {at: 9h, units: 500}")
             return nil
         }
         guard let at = self.seconds(fields["at"], of: "at"),
             let units = self.integer(fields["units"], of: "units", in: 0...Self.unitsMax)
         else { return nil }
         guard at > last?.at ?? -1 else {
-            self.report(node.line, "this load does not begin later than the one before it")
+            self.report(node.line, "this load must start later than the previous one")
             return nil
         }
         return DayPlan.Level(
@@ -167,12 +169,14 @@ struct DayPlanReader: FileReader {
     static func expectation(_ text: String) throws(LineError) -> DayExpectation {
         let words = text.split(separator: " ").map(String.init)
         guard words.count == 3, let relation = Expectation.Relation(rawValue: words[1]) else {
-            throw LineError(message: "\(Self.quoted(text)) is no limit; write refused < 1%")
+            throw LineError(
+                message: "\(Self.quoted(text)) is not an expectation; write refused < 1%"
+            )
         }
         guard let figure = DayFigure(rawValue: words[0]) else {
             let names = DayFigure.allCases.map(\.rawValue).joined(separator: ", ")
             throw LineError(
-                message: "no figure is called \(Self.quoted(words[0])); figures are \(names)"
+                message: "unknown metric \(Self.quoted(words[0])); metrics are \(names)"
             )
         }
         let (limit, form): (UInt64?, String) =
@@ -184,13 +188,17 @@ struct DayPlanReader: FileReader {
                     "a duration such as 5m"
                 )
             } else if figure == .refused {
-                ((try? Quantity.partsPerMillion(words[2])).map { UInt64($0) }, "a share such as 1%")
+                (
+                    (try? Quantity.partsPerMillion(words[2])).map { UInt64($0) },
+                    "a percentage such as 1%"
+                )
             } else {
                 (UInt64(words[2]), "a number")
             }
         guard let limit else {
             throw LineError(
-                message: "\(figure.rawValue) is not \(Self.quoted(words[2])); write \(form)"
+                message:
+                    "invalid limit \(Self.quoted(words[2])) for \(figure.rawValue); write \(form)"
             )
         }
         return DayExpectation(text: text, figure: figure, relation: relation, limit: limit)

@@ -27,12 +27,19 @@ struct DayReport {
     private func measured(_ figure: DayFigure) -> String { figure.text(self.figures[figure] ?? 0) }
 
     var json: JSONValue {
-        let broken = self.plan.expectations.filter { !self.holds($0) }
+        let broken = self.plan.expectations.filter { !self.holds($0) }.map {
+            FailureText.sentence(
+                $0.text,
+                $0.relation,
+                measured: self.measured($0.figure),
+                limit: $0.figure.text($0.limit)
+            )
+        }
         let count = self.plan.expectations.count
         let reason =
             count == 0
-            ? "nothing was expected"
-            : broken.isEmpty ? "all expectations held" : broken.map(\.text).joined(separator: ", ")
+            ? "no expectations were set"
+            : broken.isEmpty ? "all expectations met" : FailureText.summary(broken, of: count)
         let expectations = self.plan.expectations.map { expectation -> JSONValue in
             [
                 "text": .string(expectation.text),
@@ -102,10 +109,9 @@ struct DayReport {
     func text(_ style: TextStyle) -> String {
         var text = style.bold(self.plan.title) + "\n"
         text += style.dim(
-            "\(DayText.span(self.plan.seconds)) of virtual time. Real code: token bucket, "
-                + "alarms, auto scaling, limits on decreases.\n"
-                + "Modelled: even load without retries; "
-                + "an update takes \(DayText.span(self.plan.updateSeconds)), "
+            "\(DayText.span(self.plan.seconds)) of virtual time. Real code: token "
+                + "bucket, alarms, auto scaling, limits on decreases.\nModelled: steady load "
+                + "without retries; an update takes \(DayText.span(self.plan.updateSeconds)), "
                 + "alarms lag \(DayText.span(self.plan.alarmLag))."
         )
         text += "\n\n  \(DayChart.legend(style))\n"
@@ -115,7 +121,7 @@ struct DayReport {
             let start = max(worst.seconds.lowerBound / 60 - 2, 0) * 60
             let seconds = start..<min(start + minutes * 60, self.plan.seconds)
             text +=
-                "\n  The worst of it:\n"
+                "\n  Worst period:\n"
                 + DayChart(outcome: self.outcome, seconds: seconds, style: style).text
         }
         return text + self.shortageTable(style) + self.activityTable(style) + "\n" + self.bill
@@ -128,8 +134,8 @@ struct DayReport {
         var table = ReportTable(
             indent: 2,
             headings: [
-                "load above capacity", "refused after", "raised after", "over after",
-                "units refused",
+                "load above capacity", "throttled after", "raised after", "ended after",
+                "units throttled",
             ]
         )
         for shortage in self.shortages.prefix(Self.linesMax) {
@@ -155,7 +161,8 @@ struct DayReport {
             let units = { (units: Int?) in TableCell.number(units.map(Figures.grouped) ?? "") }
             let isLimit = activity.message?.contains("decreases are limited") == true
             let failure =
-                isLimit ? "refused: four decreases a day, then one an hour" : activity.message ?? ""
+                isLimit
+                ? "rejected: four decreases a day, then one an hour" : activity.message ?? ""
             table.row([
                 .plain(DayText.clock(DayOutcome.second(activity.startedAt))),
                 units(activity.change?.from),
@@ -167,16 +174,16 @@ struct DayReport {
     }
 
     private static func more(_ count: Int) -> String {
-        count > Self.linesMax ? "  and \(count - Self.linesMax) more; --json has all\n" : ""
+        count > Self.linesMax ? "  and \(count - Self.linesMax) more; --json lists all\n" : ""
     }
 
     private var bill: String {
         let peak = self.outcome.seconds.map(\.demand).max() ?? 0
         let hours = { (units: Int) in Figures.grouped(units / 3_600) }
-        return "  refused  \(Figures.grouped(self.outcome.sum { $0.demand - $0.served })) units, "
-            + "\(self.measured(.refused)) of all, during \(self.measured(.throttled))\n"
-            + "  paid     \(self.measured(.unitHours)) unit-hours; "
-            + "\(hours(self.outcome.sum(\.served))) were used, "
-            + "and the peak all the time is \(hours(peak * self.plan.seconds))\n"
+        return "  throttled  \(Figures.grouped(self.outcome.sum { $0.demand - $0.served })) "
+            + "units (\(self.measured(.refused)) of the load) for "
+            + "\(self.measured(.throttled))\n  billed     \(self.measured(.unitHours)) "
+            + "unit-hours; \(hours(self.outcome.sum(\.served))) used; provisioning for the "
+            + "peak would take \(hours(peak * self.plan.seconds))\n"
     }
 }

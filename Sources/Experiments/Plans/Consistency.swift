@@ -36,17 +36,18 @@ extension ExperimentPlan {
     var obstacleToStrength: String? {
         let regions = self.topology.regions.map(\.name)
         guard regions.count == 3 else {
-            return "a strong table needs exactly three regions, and here are \(regions.count)"
+            return "an MRSC table needs exactly three regions, but the experiment has "
+                + "\(regions.count)"
         }
         guard self.witness != regions[0] else {
-            return "the first region makes the tables, so it cannot be the witness"
+            return "the first region creates the tables, so it cannot be the witness"
         }
         guard case .load(let load) = self.traffic else {
             return self.tables.isEmpty
-                ? "consistency is that of a load's table and of tables, and here are neither" : nil
+                ? "consistency applies to load or tables, but the experiment has neither" : nil
         }
         return load.rates.first { $0.region == self.witness }.map {
-            "the load asks \($0.region), and a witness serves nobody"
+            "the load uses \($0.region), but a witness serves no requests"
         }
     }
 
@@ -72,7 +73,7 @@ extension PlanReader {
             self.isRegion(name, among: plan.topology.regions.map(\.name), line)
         {
             plan.witness = name
-            if node == nil { self.report(line, "witness goes with consistency: strong") }
+            if node == nil { self.report(line, "witness requires consistency: strong") }
         }
         if plan.consistency?.kinds.contains(.strong) == true, let why = plan.obstacleToStrength {
             self.report(node?.line, why)

@@ -32,7 +32,9 @@ struct ExpectationReader {
         let value = text[range.upperBound...].split(separator: " ").map(String.init)
         let isHeal = subject.figure == .converged && value.dropFirst() == ["after", "heal"]
         guard let word = value.first, value.count == 1 || isHeal else {
-            throw LineError(message: "\(Self.quoted(text)) needs one value behind the sign")
+            throw LineError(
+                message: "\(Self.quoted(text)) needs exactly one value after the operator"
+            )
         }
         return try self.limited(text, subject, relation, word)
     }
@@ -68,7 +70,7 @@ struct ExpectationReader {
             case "of" where figure == .latency: subject.kind = try Self.kind(value)
             default:
                 throw LineError(
-                    message: "\(figure.rawValue) does not know \(Self.quoted(word)); write "
+                    message: "\(figure.rawValue) does not accept \(Self.quoted(word)); write "
                         + Self.forms(of: figure)
                 )
             }
@@ -85,7 +87,7 @@ struct ExpectationReader {
             }
         }
         let names = Figure.allCases.map(\.rawValue)
-        throw .unknown("figure", words.first ?? "", among: names, heading: "figures are")
+        throw .unknown("metric", words.first ?? "", among: names, heading: "metrics are")
     }
 
     private static func forms(of figure: Figure) -> String {
@@ -119,16 +121,16 @@ struct ExpectationReader {
         if self.alarms.contains(word) { return word }
         let list =
             self.alarms.isEmpty
-            ? "; an experiment's file defines them under alarms"
+            ? "; define alarms under the alarms key of the experiment file"
             : "; alarms are " + self.alarms.joined(separator: ", ")
         let hint = Suggestion.clause(for: word, among: self.alarms, otherwise: list)
-        throw LineError(message: "no alarm is called \(Self.quoted(word))\(hint)")
+        throw LineError(message: "unknown alarm \(Self.quoted(word))\(hint)")
     }
 
     private static func kind(_ word: String) throws(LineError) -> RequestKind {
         if let kind = RequestKind.allCases.first(where: { $0.name == word }) { return kind }
         let names = RequestKind.allCases.map(\.name)
-        throw .unknown("request", word, among: names, heading: "known are")
+        throw .unknown("operation", word, among: names, heading: "operations are")
     }
 
     // MARK: The limit
@@ -148,8 +150,8 @@ struct ExpectationReader {
         }
         let forms = subject.figure.units.map(Self.example).joined(separator: " or ")
         throw LineError(
-            message: "\(subject.figure.rawValue) is measured in other units than "
-                + "\(Self.quoted(word)); write \(forms)"
+            message: "\(Self.quoted(word)) has the wrong unit for \(subject.figure.rawValue); "
+                + "write \(forms)"
         )
     }
 
@@ -166,7 +168,7 @@ struct ExpectationReader {
         case .time: "a duration such as 20s"
         case .longTime: "a duration such as 20h"
         case .count: "a number"
-        case .share: "a share such as 99.9%"
+        case .share: "a percentage such as 99.9%"
         }
     }
 }

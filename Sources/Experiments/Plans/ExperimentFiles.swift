@@ -21,11 +21,11 @@ struct ExperimentFiles {
         if Files.exists(word), !Files.isDirectory(word) { return word }
         let candidates = self.folders.map { "\($0)/\(word).yaml" }
         if let path = candidates.first(where: { Files.exists($0) }) { return path }
-        let list = "; there are " + self.names.joined(separator: ", ")
+        let list = "; built-in experiments are " + self.names.joined(separator: ", ")
         let hint = Suggestion.clause(for: word, among: self.names, otherwise: list)
         let fault = TopologyFault(
             path: word,
-            message: "no such file, and no experiment of this name\(self.names.isEmpty ? "" : hint)"
+            message: "no such file or built-in experiment\(self.names.isEmpty ? "" : hint)"
         )
         throw TopologyError(faults: [fault])
     }
@@ -55,7 +55,7 @@ extension ExperimentPlan {
         let topology = try Topology.load(nameOrPath: StartCommand.defaultTopology)
         var plan = ExperimentPlan(
             name: "silent-region",
-            title: "The region that is used most falls silent for 30 s",
+            title: "The busiest region goes silent for 30 s",
             directory: Files.currentDirectory,
             topology: topology,
             topologyText: (try? Files.read(topology.path)) ?? []
@@ -72,7 +72,8 @@ extension ExperimentPlan {
                 duration: .seconds(30)
             )
         ]
-        plan.expectations = self.ofPrograms
+        plan.expectations =
+            self.ofPrograms + [Expectation("rto < 10s", Subject(.rto), .below, .seconds(10))]
         // A test suite says at its end what became of it.
         plan.waitsForProgram = true
         return plan

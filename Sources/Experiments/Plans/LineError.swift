@@ -15,7 +15,7 @@ struct LineError: Error {
     ) -> LineError {
         let list = "; \(heading) " + known.joined(separator: ", ")
         let hint = Suggestion.clause(for: word, among: known, otherwise: list)
-        return LineError(message: "no \(what) is called \(PlanReader.quoted(word))\(hint)")
+        return LineError(message: "unknown \(what) \(PlanReader.quoted(word))\(hint)")
     }
 }
 
@@ -24,7 +24,7 @@ extension UsageError {
     init(experiment error: TopologyError, see page: String) {
         self.init(
             "this experiment cannot be run" + error.faults.map { "\n  \($0.description)" }.joined(),
-            hint: "\(page) has every key and every figure."
+            hint: "\(page) lists all keys and metrics."
         )
     }
 }

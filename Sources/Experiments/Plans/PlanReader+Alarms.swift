@@ -18,7 +18,7 @@ extension PlanReader {
     mutating func alarms(_ node: YAMLNode?, regions: [String]) -> [PlannedAlarm] {
         guard let node else { return [] }
         guard (1...PlanLimits.listMax).contains(node.elements.count) else {
-            self.report(node.line, "alarms is a list of up to \(PlanLimits.listMax) alarms")
+            self.report(node.line, "alarms must be a list of up to \(PlanLimits.listMax) alarms")
             return []
         }
         var alarms: [PlannedAlarm] = []
@@ -34,7 +34,7 @@ extension PlanReader {
                 }
                 alarms.append(alarm)
             } catch {
-                self.report(element.line, "this is no input of PutMetricAlarm: \(error.message)")
+                self.report(element.line, "invalid PutMetricAlarm input: \(error.message)")
             }
         }
         return alarms
@@ -49,23 +49,24 @@ extension PlanReader {
     {
         let (name, metrics) = (alarm.definition.name, alarm.definition.metrics)
         guard !others.contains(where: { $0.definition.name == name }) else {
-            return "two alarms are called \(self.quoted(name))"
+            return "duplicate alarm name \(self.quoted(name))"
         }
         guard !name.contains(where: { $0.isWhitespace || "<=>".contains($0) }) else {
             return
-                "an expectation could not name \(self.quoted(name)); leave out blanks, <, = and >"
+                "alarm name \(self.quoted(name)) cannot be used in an expectation; "
+                + "remove spaces, <, = and >"
         }
         let isKnown = metrics.allSatisfy {
             $0.namespace == "AWS/DynamoDB" && $0.name == "ReplicationLatency"
                 && $0.dimensions.map(\.name) == ["ReceivingRegion", "TableName"]
         }
         guard isKnown else {
-            return "a history tells only ReplicationLatency of AWS/DynamoDB, by TableName and "
-                + "ReceivingRegion; let setup put other alarms on the cluster"
+            return "experiment alarms support only ReplicationLatency of AWS/DynamoDB, by "
+                + "TableName and ReceivingRegion; create other alarms in setup"
         }
         let named = [alarm.region] + metrics.compactMap { $0["ReceivingRegion"] }
         return named.first { !regions.contains($0) }.map {
-            "no region is called \(self.quoted($0)); regions are " + regions.joined(separator: ", ")
+            "unknown region \(self.quoted($0)); regions are " + regions.joined(separator: ", ")
         }
     }
 

@@ -47,12 +47,15 @@ extension PlanReader {
     mutating func checkRoutes(_ plan: ExperimentPlan, _ fields: FileFields) {
         guard plan.isRouted, case .load = plan.traffic else { return }
         if !plan.cachedRegions.isEmpty {
-            self.report(fields["load"]?.line, "a load goes through caches or a global endpoint")
+            self.report(
+                fields["load"]?.line,
+                "a load can use caches or a global endpoint, not both"
+            )
         }
         if let from = plan.steps.compactMap(\.failover).first?.from {
             self.report(
                 fields["steps"]?.line,
-                "do: the global endpoint moves the clients; write route off \(from)"
+                "do: clients follow the global endpoint; write route off \(from)"
             )
         }
     }

@@ -12,7 +12,7 @@ extension PlanReader {
     mutating func steps(_ node: YAMLNode?, _ topology: Topology) -> [ExperimentPlan.Step] {
         guard let node else { return [] }
         guard case .sequence(let items) = node.content else {
-            self.report(node.line, "steps is no list; begin each step with \"- \"")
+            self.report(node.line, "steps must be a list; begin each step with \"- \"")
             return []
         }
         guard items.count <= PlanLimits.stepsMax else {
@@ -31,7 +31,9 @@ extension PlanReader {
                 chains.append([step])
                 continue
             }
-            if place == 0 { self.report(item.line, "the first step follows none; write at: 10s") }
+            if place == 0 {
+                self.report(item.line, "the first step cannot use after; write at: 10s")
+            }
             guard let before = chains.last?.last else { continue }
             step.at = before.at + before.duration + pause
             chains[chains.count - 1].append(step)
@@ -40,7 +42,8 @@ extension PlanReader {
         if scaled != scaled.sorted() {
             self.report(
                 node.line,
-                "at \(time.text) steps would change places: only times from one hour on are scaled"
+                "at \(time.text) the steps would change order: only times of one hour "
+                    + "or more are scaled"
             )
         }
         let steps = chains.enumerated()
@@ -48,9 +51,11 @@ extension PlanReader {
             .flatMap(\.element)
         self.checkRestores(steps, node.line)
         let watches = steps.indices.filter { steps[$0].table?.watched != nil }
-        if watches.count > 1 { self.report(node.line, "do: an experiment watches one rule") }
+        if watches.count > 1 {
+            self.report(node.line, "do: an experiment can have only one watch step")
+        }
         if watches.contains(where: { steps.dropFirst($0 + 1).first?.pause != nil }) {
-            self.report(node.line, "do: no step follows a watch; write at: 10s")
+            self.report(node.line, "do: a step cannot wait for a watch step; write at: 10s")
         }
         return steps
     }
@@ -67,7 +72,7 @@ extension PlanReader {
             if occupied.remove(from) == nil {
                 self.report(
                     line,
-                    "do: fail-over \(from) to \(to): no clients are in \(from) by then"
+                    "do: fail-over \(from) to \(to): \(from) has no clients at that time"
                 )
             }
             occupied.insert(to)
@@ -80,9 +85,12 @@ extension PlanReader {
         for step in steps {
             guard case .restore(_, let moment) = step.table?.action else { continue }
             if moment == .beforeSpoil, !spoils {
-                self.report(line, "do: \(step.text): no step spoils; name a time: to 5s")
+                self.report(
+                    line,
+                    "do: \(step.text): there is no spoil step; give a restore time: to 5s"
+                )
             } else if case .time(let time) = moment, step.pause == nil, time > step.at {
-                self.report(line, "do: \(step.text): that is after the step's own time")
+                self.report(line, "do: \(step.text): the restore time is later than the step")
             }
         }
     }
@@ -94,15 +102,15 @@ extension PlanReader {
         _ topology: Topology
     ) -> ExperimentPlan.Step? {
         guard case .mapping(let entries) = node.content else {
-            self.report(node.line, "a step is {at: 10s, fault: …} or {at: 10s, run: …}")
+            self.report(node.line, "a step must be {at: 10s, fault: …} or {at: 10s, run: …}")
             return nil
         }
         // In braces a comma ends the text, and what follows reads as a key without a value.
         for entry in entries where entry.value.content == .scalar("") {
             self.report(
                 entry.line,
-                "\(Self.quoted(entry.key)) stands behind a comma, which ends a text in { }; put "
-                    + "the text in quotes"
+                "\(Self.quoted(entry.key)) follows a comma, which ends a value inside { "
+                    + "}; put the value in quotes"
             )
             return nil
         }
@@ -112,9 +120,9 @@ extension PlanReader {
         let at = self.duration(fields["at"], of: "at", max: longest)
         let pause = self.duration(fields["after"], of: "after", max: longest)
         if fields["at"] == nil, fields["after"] == nil {
-            self.report(node.line, "a step lacks its time; write at: 10s, or after: 0s")
+            self.report(node.line, "a step needs a time; write at: 10s, or after: 0s")
         } else if at != nil, pause != nil {
-            self.report(node.line, "a step has at or after, not both")
+            self.report(node.line, "a step takes at or after, not both")
         }
         var step = self.action(fields, at: at ?? pause, node.line, topology)
         step?.pause = pause
@@ -131,12 +139,12 @@ extension PlanReader {
         let fault = self.text(
             fields["fault"],
             of: "fault",
-            allowed: "a line as behind \"atoll fault\""
+            allowed: "the arguments of \"atoll fault\""
         )
-        let template = self.text(fields["fis"], of: "fis", allowed: "the file of a template")
+        let template = self.text(fields["fis"], of: "fis", allowed: "an FIS template file")
         let work = self.text(fields["do"], of: "do", allowed: "a line such as back-up orders")
         guard [run, fault, template, work].count(where: { $0 != nil }) == 1 else {
-            self.report(line, "a step has one of fault, run, fis and do")
+            self.report(line, "a step needs exactly one of fault, run, fis and do")
             return nil
         }
         guard let at else { return nil }
@@ -187,7 +195,7 @@ extension PlanReader {
         let path = name.hasPrefix("/") ? name : Files.directory(of: self.path) + "/" + name
         do throws(TopologyError) {
             if let file = try TemplateFile.read(path) { return file.step(at: at, text: name) }
-            self.report(line, "fis: \(Self.quoted(name)) is no JSON file with actions")
+            self.report(line, "fis: \(Self.quoted(name)) is not a JSON file with actions")
         } catch {
             for fault in error.faults { self.report(line, "fis: \(fault.message)") }
         }
@@ -228,7 +236,10 @@ enum FaultLine {
         do throws(UsageError) {
             let request = try ArgumentParser(commands: CommandCatalog.all).parse(words)
             guard case .run(let command) = request else {
-                throw UsageError("asks for help", hint: "Name a fault: kill us-east-1-a --for 10s")
+                throw UsageError(
+                    "a step cannot show help",
+                    hint: "Name a fault: kill us-east-1-a --for 10s"
+                )
             }
             json = try self.json(command)
         } catch {
@@ -244,7 +255,7 @@ enum FaultLine {
         }
         let duration = topology.tables.time.span(written: .milliseconds(json["forMs"]?.uint64 ?? 0))
         guard duration > 0 || !fault.lasts else {
-            throw LineError(message: "it would never end; say how long: \(text) --for 30s")
+            throw LineError(message: "the fault would never end; add a duration: \(text) --for 30s")
         }
         return (json, duration)
     }

@@ -51,7 +51,7 @@ public struct PlanReader: FileReader {
     /// What libyaml says where a text has a colon is a riddle.
     private static func explained(_ message: String) -> String {
         guard message.contains("mapping values are not allowed") else { return message }
-        return "a text with \": \" in it; put the whole text in quotes"
+        return "a value contains \": \"; put the whole value in quotes"
     }
 
     /// ` #` ends a text without a word, so that `Lose #1` would be `Lose`.
@@ -66,8 +66,8 @@ public struct PlanReader: FileReader {
             else { continue }
             self.report(
                 index + 1,
-                "\" #\" begins a comment, so the text ends before it; put the text in quotes, or "
-                    + "a blank behind the #"
+                "\" #\" starts a comment and truncates the value; put the value in "
+                    + "quotes, or add a space after the #"
             )
         }
     }
@@ -87,7 +87,7 @@ public struct PlanReader: FileReader {
         let topology = cluster.scaled(by: self.timeScale(fields["time"])).scaled(by: time)
         var plan = ExperimentPlan(
             name: name,
-            title: self.text(fields["title"], of: "title", allowed: "a text") ?? name,
+            title: self.text(fields["title"], of: "title", allowed: "a string") ?? name,
             directory: directory,
             topology: topology,
             topologyText: text
@@ -121,7 +121,7 @@ public struct PlanReader: FileReader {
 
     private mutating func expectations(_ node: YAMLNode?, of plan: ExperimentPlan) -> [Expectation]
     {
-        let allowed = "a list such as [unavailable < 20s, lost = 0]"
+        let allowed = "a list such as [rto < 20s, lost = 0]"
         return self.texts(node, of: "expect", allowed: allowed).compactMap { text, line in
             do throws(LineError) {
                 return try ExpectationReader(plan).read(text)
@@ -168,7 +168,7 @@ public struct PlanReader: FileReader {
     ) throws(TopologyError) -> (Topology, [UInt8])? {
         if let regions = fields["regions"] {
             if let other = fields["topology"] {
-                self.report(other.line, "regions or topology, not both")
+                self.report(other.line, "use regions or topology, not both")
             }
             let names = self.texts(regions, of: "regions", allowed: "a list of regions")
             // A topology's reader knows what is wrong with a region.
@@ -183,10 +183,16 @@ public struct PlanReader: FileReader {
             }
         }
         if let dax = fields["dax"] {
-            self.report(dax.line, "dax goes with regions; a topology names its caches itself")
+            self.report(
+                dax.line,
+                "dax requires regions; with topology, define caches in the topology file"
+            )
         }
         if let node = fields["global-endpoint"] {
-            self.report(node.line, "global-endpoint goes with regions; a topology has its own")
+            self.report(
+                node.line,
+                "global-endpoint requires regions; with topology, define it in the topology file"
+            )
         }
         let allowed = "a topology's name or file"
         let word = self.text(fields["topology"], of: "topology", allowed: allowed)
@@ -214,7 +220,7 @@ public struct PlanReader: FileReader {
     ) -> ExperimentPlan.Traffic? {
         let program = self.text(fields["program"], of: "program", allowed: "a command")
         if let load = fields["load"] {
-            if program != nil { self.report(load.line, "program or load, not both") }
+            if program != nil { self.report(load.line, "use program or load, not both") }
             return self.load(load, topology).map { .load($0) }
         }
         return program.map { .program($0) }
@@ -231,7 +237,7 @@ public struct PlanReader: FileReader {
         }
         var load = LoadPlan(rates: [])
         for entry in fields.entries where regions.contains(entry.key) {
-            let allowed = "requests a second such as 200/s, at most \(PlanLimits.rateMax)/s"
+            let allowed = "a request rate such as 200/s, at most \(PlanLimits.rateMax)/s"
             guard let text = self.text(entry.value, of: entry.key, allowed: allowed) else {
                 continue
             }
@@ -239,7 +245,7 @@ public struct PlanReader: FileReader {
             guard let number, (1...PlanLimits.rateMax).contains(number) else {
                 self.report(
                     entry.line,
-                    "\(entry.key) is \(Self.quoted(text)); allowed is \(allowed)"
+                    "\(entry.key) is \(Self.quoted(text)); expected \(allowed)"
                 )
                 continue
             }
@@ -259,11 +265,11 @@ public struct PlanReader: FileReader {
     }
 
     private mutating func percent(_ node: YAMLNode?, of key: String) -> Int? {
-        let allowed = "a share such as 50%"
+        let allowed = "a percentage such as 50%"
         guard let share = self.text(node, of: key, allowed: allowed) else { return nil }
         guard share.hasSuffix("%"), let percent = Int(share.dropLast()), (0...100).contains(percent)
         else {
-            self.report(node?.line, "\(key) is \(Self.quoted(share)); allowed is \(allowed)")
+            self.report(node?.line, "\(key) is \(Self.quoted(share)); expected \(allowed)")
             return nil
         }
         return percent
@@ -275,7 +281,7 @@ public struct PlanReader: FileReader {
         among regions: [String]
     ) {
         for word in ["keys", "writers"] where fields[word] != nil && load.items != .shared {
-            self.report(fields[word]?.line, "\(word) goes with items: shared")
+            self.report(fields[word]?.line, "\(word) requires items: shared")
         }
         load.keys = self.integer(fields["keys"], of: "keys", in: 1...PlanLimits.itemsMax)
         guard let writers = fields["writers"] else { return }

@@ -29,7 +29,10 @@ struct PlannedAlarm: Sendable {
     func reading(_ measures: Measures, hasOneTable: Bool) -> Reading {
         var samples = self.samples(measures, hasOneTable: hasOneTable)[...]
         guard !samples.isEmpty else {
-            return .unknown("its metric never had data: no write of that table went that way")
+            return .unknown(
+                "the alarm's metric had no data: the table replicated no write between "
+                    + "those regions"
+            )
         }
         let (start, trouble) = (measures.span.from, measures.trouble)
         func wall(_ time: HistoryTime) -> WallTime {
@@ -55,14 +58,14 @@ struct PlannedAlarm: Sendable {
             guard from < until else { continue }
             if self.definition.treatment == .breaching, now - start < UInt64(window) * Self.second {
                 return .unknown(
-                    "it took the time before the run for missing data; let \(window)s pass "
-                        + "before the first fault"
+                    "the alarm treated the time before the run as missing data; wait "
+                        + "\(window)s before the first fault"
                 )
             }
             raised += until - from
         }
         return measures.healedAt == nil
-            ? .atLeast(raised, "something is broken still") : .known(raised)
+            ? .atLeast(raised, "a fault is still active") : .known(raised)
     }
 
     /// The oldest first.

@@ -72,7 +72,7 @@ extension TableStep {
         let words = text.split(separator: " ").map(String.init)
         let verb = words.first ?? ""
         guard let form = Self.forms.first(where: { $0.verb == verb }) else {
-            throw .unknown("step", verb, among: Self.forms.map(\.verb), heading: "there are")
+            throw .unknown("step", verb, among: Self.forms.map(\.verb), heading: "steps are")
         }
         let mistake = LineError(message: "write \(form.text)")
         guard words.count.isMultiple(of: 2) else { throw mistake }
@@ -85,17 +85,17 @@ extension TableStep {
         guard let action = Self.action(verb, values) else { throw mistake }
         self.init(action: action, table: words[1], region: values["in"] ?? regions[0])
         guard regions.contains(self.region) else {
-            throw .unknown("region", self.region, among: regions, heading: "there are")
+            throw .unknown("region", self.region, among: regions, heading: "regions are")
         }
         for name in [self.table, self.other ?? self.table] where !Self.isTableName(name) {
             throw LineError(
                 message:
-                    "\(PlanReader.quoted(name)) is no table's name: "
-                    + "3 to 255 letters, digits and _ - ."
+                    "\(PlanReader.quoted(name)) is not a valid table name: use 3 to 255 "
+                    + "letters, digits and _ - ."
             )
         }
         guard self.other != self.table else {
-            throw LineError(message: "it names \(PlanReader.quoted(self.table)) twice")
+            throw LineError(message: "the step names \(PlanReader.quoted(self.table)) twice")
         }
     }
 

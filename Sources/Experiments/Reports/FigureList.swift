@@ -20,7 +20,7 @@ struct FigureList {
 
     private var entries: [Entry] {
         var entries: [Entry] = []
-        for figure in Figure.allCases where figure != .latency && figure != .alarm {
+        for figure in Figure.allCases where ![.latency, .alarm, .rpo, .rto].contains(figure) {
             if figure.isOfConsistency, !self.hasConsistency { continue }
             // Most experiments have no such steps, and no cache.
             let isRare = figure.isOfTables || figure.isOfCaches
@@ -28,11 +28,7 @@ struct FigureList {
                 continue
             }
             if figure.isOfFailover, self.measures.routes == nil { continue }
-            for unit in figure.units {
-                let subject = Subject(figure, unit: unit)
-                let scope = figure == .lag ? "p99" : figure.units.count > 1 ? Self.name(unit) : nil
-                entries.append(Entry(subject: subject, scope: scope))
-            }
+            entries += Self.entries(of: figure)
         }
         for region in self.measures.names.regions {
             for kind in RequestKind.allCases {
@@ -49,7 +45,15 @@ struct FigureList {
             subject.alarm = name
             entries.append(Entry(subject: subject, scope: name))
         }
-        return entries
+        // These rows come last so that programs find the other rows at their released positions.
+        return entries + Self.entries(of: .rpo) + Self.entries(of: .rto)
+    }
+
+    private static func entries(of figure: Figure) -> [Entry] {
+        figure.units.map { unit in
+            let scope = figure == .lag ? "p99" : figure.units.count > 1 ? self.name(unit) : nil
+            return Entry(subject: Subject(figure, unit: unit), scope: scope)
+        }
     }
 
     private static func name(_ unit: Figure.Unit) -> String { unit == .time ? "by time" : "writes" }

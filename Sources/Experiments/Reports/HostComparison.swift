@@ -1,5 +1,6 @@
 import CommandKit
 import HTTP
+import Laboratory
 
 /// The same experiment in virtual time and on real processes, side by side.
 ///
@@ -37,9 +38,8 @@ struct HostComparison {
         var table = ReportTable(indent: 2, headings: ["", "expected", "simulation", "real"])
         for (simulated, real) in self.lines {
             let cells = [simulated, real].map { line -> TableCell in
-                let signs = ["held": "✓", "broken": "✗"]
-                let sign = signs[line["result"]?.string ?? ""] ?? "?"
-                return .number("\(line["measured"]?.string ?? "") \(sign)")
+                let label = VerdictLabel(json: line["result"]?.string).rawValue
+                return .number("\(line["measured"]?.string ?? "") \(label)")
             }
             let isAlike = simulated["result"] == real["result"]
             table.row(
@@ -50,8 +50,10 @@ struct HostComparison {
             .compactMap { $0["reason"]?.string }
         let verdict =
             self.isUndecided
-            ? style.yellow("undecided") + ": " + (reasons.first ?? "")
-            : self.agrees ? style.green("both agree") : style.red("simulation and reality differ")
+            ? VerdictLabel.inconclusive.text(style) + ": " + (reasons.first ?? "")
+            : self.agrees
+                ? style.green("the simulated and real runs agree")
+                : style.red("the simulated and real runs differ")
         return table.rendered(style) + verdict + "\n"
     }
 }

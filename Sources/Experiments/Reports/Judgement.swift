@@ -17,6 +17,8 @@ struct JudgedLine: Equatable, Sendable {
     /// When the limit was passed, on the record's clock.
     var breachedAt: UInt64?
     var reason: String?
+    /// The sentence that reports the failure; nil unless the expectation failed.
+    var failure: String?
 }
 
 /// What an experiment says: held, broken, or undecided where it cannot know.
@@ -38,12 +40,12 @@ struct Judgement: Sendable {
         if let end = events.programEnd, end != .stopped, end != .status(0) {
             let ended = events.programEndedAt
             self.lines.append(
-                Self.broken("the program ends well", end.text, not: "exit 0", at: ended)
+                Self.broken("the program", "ends well", end.text, not: "exit 0", at: ended)
             )
         }
         self.lines += events.steps.compactMap { step in
             step.finding.map {
-                Self.broken("the template completes", $0, not: "completed", at: step.endedAt)
+                Self.broken("the template", "completes", $0, not: "completed", at: step.endedAt)
             }
         }
         self.doubt = Self.doubt(plan, events, measures)
@@ -52,11 +54,11 @@ struct Judgement: Sendable {
 
     /// Broken beats undecided: a limit that was passed stays passed.
     var result: Holding {
-        if self.isClusterGone { return .undecided("the cluster ended in the middle of the run") }
+        if self.isClusterGone { return .undecided("the cluster stopped during the run") }
         if self.lines.contains(where: { $0.result == .broken }) { return .broken }
         if let doubt = self.doubt { return .undecided(doubt) }
         if self.lines.isEmpty {
-            return .undecided("nothing was expected, so nothing can hold; the figures are below")
+            return .undecided("no expectations were set; the metrics are below")
         }
         for line in self.lines {
             if case .undecided(let why) = line.result { return .undecided("\(line.text): \(why)") }
@@ -69,13 +71,10 @@ struct Judgement: Sendable {
         switch self.result {
         case .held:
             return self.lines.count == 1
-                ? "the expectation held" : "all \(self.lines.count) expectations held"
+                ? "the expectation was met" : "all \(self.lines.count) expectations met"
         case .undecided(let why): return why
         case .broken:
-            let broken = self.lines.filter { $0.result == .broken }
-            let first = broken[0]
-            let others = broken.count > 1 ? ", and \(broken.count - 1) more" : ""
-            return "\(first.text) was expected, and it was \(first.measured)\(others)"
+            return FailureText.summary(self.lines.compactMap(\.failure), of: self.lines.count)
         }
     }
 
@@ -93,18 +92,28 @@ struct Judgement: Sendable {
         }
         if result != .held, self.holdsOverall(expectation, measures) {
             reason =
-                "others served meanwhile; of a program that fails over ask: unavailable overall"
+                "other regions kept serving; if the program fails over, use rto or "
+                + "unavailable overall"
         }
+        let measured = FigureText.text(reading, subject.unit)
+        let limit = FigureText.text(expectation.limit, subject.unit)
+        let failure = FailureText.sentence(
+            expectation.text,
+            expectation.relation,
+            measured: measured,
+            limit: limit
+        )
         return JudgedLine(
             text: expectation.text,
             figure: subject.figure.rawValue,
-            measured: FigureText.text(reading, subject.unit),
-            limit: FigureText.text(expectation.limit, subject.unit),
+            measured: measured,
+            limit: limit,
             limitValue: FigureText.number(expectation.limit, subject.unit),
             value: reading.value.map { FigureText.number($0, subject.unit) } ?? .null,
             result: result,
             breachedAt: result == .broken ? measures.breach(of: expectation) : nil,
-            reason: reason
+            reason: reason,
+            failure: result == .broken ? failure : nil
         )
     }
 
@@ -119,14 +128,22 @@ struct Judgement: Sendable {
 
     /// Of what is no figure, and has gone wrong.
     private static func broken(
-        _ text: String,
+        _ actor: String,
+        _ expected: String,
         _ measured: String,
         not limit: String,
         at time: UInt64?
     )
         -> JudgedLine
     {
-        JudgedLine(text: text, measured: measured, limit: limit, result: .broken, breachedAt: time)
+        JudgedLine(
+            text: "\(actor) \(expected)",
+            measured: measured,
+            limit: limit,
+            result: .broken,
+            breachedAt: time,
+            failure: "\(actor) failed (\(measured))"
+        )
     }
 
     /// What makes all figures worth nothing.
@@ -135,18 +152,18 @@ struct Judgement: Sendable {
         _ events: RunEvents,
         _ measures: Measures
     ) -> String? {
-        if events.isInterrupted { return "it was interrupted" }
+        if events.isInterrupted { return "the run was interrupted" }
         if events.isCutShort {
-            return "the program was ended before it was done; what it would have said is not known"
+            return "the program was stopped before it finished, so its result is unknown"
         }
         if let silence = measures.silence { return silence }
         let missed = events.steps.filter { $0.begunAt == nil && $0.problem == nil }
         if let first = missed.first {
-            let region = "(the region that it asks most)"
+            let region = "(the busiest region)"
             let text = ExperimentPlan.naming(busiest: region, in: first.step.text)
             return
-                "the program ended before \"\(text)\" was due; let it work longer, or "
-                + "write a file with earlier steps"
+                "the program ended before \"\(text)\" was due; run it for longer, or "
+                + "use an experiment with earlier steps"
         }
         if let difference = events.difference { return difference }
         if let failed = events.steps.first(where: { $0.problem != nil }) {
@@ -154,7 +171,7 @@ struct Judgement: Sendable {
         }
         let lastFault = events.steps.last { $0.step.isFault }?.begunAt
         if let ended = events.programEndedAt, let lastFault, ended < lastFault + 1_000_000_000 {
-            return "the program ended as soon as something was broken"
+            return "the program ended within 1 s of the last fault's start"
         }
         return nil
     }

@@ -122,6 +122,7 @@ struct ReportBuilder {
             "result": .string(line.result.word), "measured": .string(line.measured),
             "value": line.value, "limit": .string(line.limit), "limitValue": line.limitValue,
             "breachedAt": self.time(line.breachedAt),
+            "failure": line.failure.map { .string($0) } ?? .null,
             "reason": line.reason.map { .string($0) } ?? .null,
         ]
     }
@@ -204,9 +205,10 @@ struct ReportBuilder {
                 time.map { "reached \(region) after \(Figures.duration($0))" }
                 ?? "had not reached \(region) at the end"
         case .overwritten(let write, let region):
-            detail = "by \(Self.name(write)) of \(region), which had not seen it"
-        case .vanished: detail = "no region has it, and nothing took its place"
-        case .abandoned(let table): detail = "\(table), which clients went on with, lacks it"
+            detail = "by concurrent \(Self.name(write)) in \(region)"
+        case .vanished: detail = "missing in every region, and not overwritten"
+        case .abandoned(let table):
+            detail = "missing from \(table), the table that clients switched to"
         }
         return [
             "table": .string(fate.table), "key": .string(fate.key),

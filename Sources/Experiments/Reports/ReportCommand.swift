@@ -37,14 +37,15 @@ struct ReportCommand {
         if self.command.has("--since") {
             guard let word = self.command.positional(0) else { return }
             throw UsageError(
-                "--since is about the cluster that runs, not about \(word)",
-                hint: "Leave out one of them; a cluster is named by --cluster NAME."
+                "--since measures a running cluster and cannot be used with the run \(word)",
+                hint: "Omit one of them. To select a cluster, use --cluster NAME."
             )
         }
         guard let option = ["--expect", "--cluster"].first(where: self.command.has) else { return }
         throw UsageError(
-            "\(option) needs --since: a run that is over cannot be measured again",
-            hint: "Of the cluster that runs: atoll report --since 10m; else atoll run \(option) …"
+            "\(option) needs --since: a finished run cannot be measured again",
+            hint: "For a running cluster: atoll report --since 10m. For a new run: atoll run "
+                + "\(option) …"
         )
     }
 
@@ -63,7 +64,10 @@ struct ReportCommand {
     private func ofRunningCluster() throws(ClusterError) -> (JSONValue, RunDirectory) {
         let text = self.command.value("--since") ?? ""
         guard let span = try? Quantity.duration(text) else {
-            throw ClusterError("--since \(text) is no duration", hint: "For example: --since 10m")
+            throw ClusterError(
+                "--since \(text) is not a duration",
+                hint: "For example: --since 10m"
+            )
         }
         let name = self.command.value("--cluster")
         let (cluster, now) = try FleetLoop.run { loop throws(ClusterError) in

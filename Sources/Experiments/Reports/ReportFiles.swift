@@ -15,7 +15,7 @@ public enum ReportFiles {
             try Files.write(self.page(json), to: directory.page)
             try Files.write(Array(JUnit.text(json).utf8), to: directory.junit)
         } catch {
-            throw ClusterError(error.description, hint: "Is the disk full? df -h .")
+            throw ClusterError(error.description, hint: "Check free disk space: df -h .")
         }
     }
 
@@ -82,7 +82,7 @@ public enum JUnit {
         var cases = lines.map { self.testCase($0, of: name) }
         if isUndecided {
             cases.append(
-                self.testCase("the experiment says something", of: name)
+                self.testCase("the experiment is conclusive", of: name)
                     + self.element("error", json["reason"]?.string ?? "") + "    </testcase>\n"
             )
         }
@@ -98,10 +98,12 @@ public enum JUnit {
             """
     }
 
-    /// `lost = 0: measured 10, first at 44.7 s`.
+    /// `rto was 6.9 s (limit 2 s), first breach at 7 s`.
     static func message(_ line: JSONValue) -> String {
-        var text = "\(line["text"]?.string ?? ""): measured \(line["measured"]?.string ?? "")"
-        if let time = line["breachedAt"]?.numberText { text += ", limit passed at \(time) s" }
+        var text =
+            line["failure"]?.string
+            ?? "\(line["text"]?.string ?? ""): measured \(line["measured"]?.string ?? "")"
+        if let time = line["breachedAt"]?.numberText { text += ", first breach at \(time) s" }
         if let reason = line["reason"]?.string { text += "; \(reason)" }
         return text
     }

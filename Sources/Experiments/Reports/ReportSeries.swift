@@ -36,11 +36,11 @@ public struct ReportSeries {
         if held < self.reports.count {
             let place = json["seed"]?.string.map { "seed \($0)" } ?? "run \(worst + 1)"
             json["reason"] = .string(
-                "\(held) of \(self.reports.count) runs held; \(place): "
+                "\(held) of \(self.reports.count) runs passed; \(place): "
                     + (json["reason"]?.string ?? "")
             )
         } else {
-            json["reason"] = .string("all expectations held in \(held) runs")
+            json["reason"] = .string("all expectations met in \(held) runs")
         }
         json["shownRun"] = json["seed"] == .null ? .string("run \(worst + 1)") : json["seed"]
         json["expectations"] = self.combined("expectations", ["text"])

@@ -1,5 +1,6 @@
 import CommandKit
 import HTTP
+import Laboratory
 import Measures
 
 /// A report for the end of a command: the verdict, the expectations, and where the rest is.
@@ -14,11 +15,7 @@ struct ReportView {
 
     private var headline: String {
         let reason = self.json["reason"]?.string ?? ""
-        switch self.json["verdict"]?.string {
-        case "held": return self.style.green("✓ held") + ": \(reason)\n"
-        case "broken": return self.style.red("✗ not held") + ": \(reason)\n"
-        default: return self.style.yellow("? undecided") + ": \(reason)\n"
-        }
+        return VerdictLabel(json: self.json["verdict"]?.string).text(self.style) + ": \(reason)\n"
     }
 
     private var expectations: String {
@@ -27,7 +24,7 @@ struct ReportView {
         // Several runs have a median and a worst; one has a moment at which a limit was passed.
         let isSeries = self.json.list("runs").count > 1
         let isBreached = lines.contains { $0["breachedAt"]?.numberText != nil }
-        let last = isSeries ? "worst" : isBreached ? "limit passed at" : ""
+        let last = isSeries ? "worst" : isBreached ? "first breach" : ""
         var table = ReportTable(
             indent: 2,
             headings: ["", "expected", isSeries ? "median" : "measured", last, ""],
@@ -36,21 +33,13 @@ struct ReportView {
         for line in lines {
             let moment = line["breachedAt"]?.numberText.map { "\(Self.rounded($0)) s" } ?? ""
             table.row([
-                Self.sign(line), .plain(line["text"]?.string ?? ""),
+                VerdictLabel(json: line["result"]?.string).cell, .plain(line["text"]?.string ?? ""),
                 .number(line["measured"]?.string ?? ""),
                 .number(isSeries ? line["worst"]?.string ?? "" : moment),
                 .dim(line["reason"]?.string ?? ""),
             ])
         }
         return table.rendered(self.style)
-    }
-
-    private static func sign(_ line: JSONValue) -> TableCell {
-        switch line["result"]?.string {
-        case "held": .good("✓")
-        case "broken": .bad("✗")
-        default: .warning("?")
-        }
     }
 
     /// `failover 5.1 s = detection 2.5 s + …`; medians of several runs are no sum.
@@ -67,7 +56,7 @@ struct ReportView {
     }
 
     private static let main =
-        ["unavailable", "late", "lost", "lag", "converged", "conflicts"]
+        ["rpo", "rto", "unavailable", "lost", "lag", "converged", "conflicts"]
         + Figure.allCases.filter { $0.isOfTables || $0.isOfCaches || $0.isOfConsistency }.map(
             \.rawValue
         )
@@ -78,7 +67,7 @@ struct ReportView {
         let rest = self.json.list("figures").filter { figure in
             let name = figure["name"]?.string ?? ""
             return Self.main.contains(name) && !asked.contains(name) && figure["value"] != .null
-                && figure["scope"]?.string != "by time"
+                && figure["scope"]?.string != "writes"
         }
         guard !rest.isEmpty else { return "" }
         let texts = rest.map { figure in

@@ -25,14 +25,21 @@ public struct SideBySide {
         let lines = self.reports.flatMap { report in
             report.list("expectations").map { line in
                 let text = "\(Self.kind(of: report)): \(line["text"]?.string ?? "")"
-                return JSONValue.object([JSONValue.Member("text", .string(text))]).adding(line)
+                var line = line
+                line["text"] = .string(text)
+                if let failure = line["failure"]?.string {
+                    line["failure"] = .string("\(Self.kind(of: report)): \(failure)")
+                }
+                return line
             }
         }
         let failed = ["broken", "undecided"].lazy.compactMap { verdict in
             self.reports.first { $0["verdict"]?.string == verdict }
         }.first
         let reasons = self.reports.map { $0["reason"]?.string ?? "" }
-        let held = Set(reasons).count == 1 ? reasons[0] + " on each kind" : "all expectations held"
+        let held =
+            Set(reasons).count == 1
+            ? reasons[0] + " in both consistency modes" : "all expectations met"
         var json: JSONValue = [
             "name": .string(self.name), "verdict": failed?["verdict"] ?? "held",
             "reason": .string(

@@ -77,7 +77,9 @@ import Topology
             try? self.loop.onSignal(number) { self.interrupt() }
         }
         self.verdict.onRefusal = { [progress] in
-            progress.say("another run is under way here: each measures the other's requests, too")
+            progress.say(
+                "another run is using this cluster: each run also measures the other's requests"
+            )
         }
         self.verdict.begin()
         defer {
@@ -87,7 +89,7 @@ import Topology
         try await self.prepare()
         // They have failed for as long as their table was missing.
         if self.plan.isRouted, let table = self.plan.topology.routing?.table {
-            self.progress.say("health checks of \(table)")
+            self.progress.say("health checks read \(table)")
             try await self.cluster.awaitChecks()
         }
         await self.cluster.beginTraffic()
@@ -99,7 +101,7 @@ import Topology
         await self.healAndStopTraffic()
         if self.plan.asksForDeliveries {
             await self.awaitLastWrites()
-            self.progress.say("waiting until functions have got every change")
+            self.progress.say("waiting for trigger functions to receive every change")
             self.events.undelivered = await self.functions.wait()
         }
         await self.steps.stopPrograms()
@@ -143,7 +145,9 @@ import Topology
         }
         self.events.isInterrupted = true
         self.runbook.isStopped = true
-        self.progress.say("interrupted: healing, then the report; again to stop at once")
+        self.progress.say(
+            "interrupted: healing faults and writing the report; press Ctrl-C again to stop now"
+        )
         FleetLoop.start {
             await self.steps.stopPrograms()
             // What is not measured yet has nothing to go on for.
@@ -161,13 +165,13 @@ import Topology
     private func prepare() async throws(ClusterError) {
         if self.plan.isRouted, self.cluster.state.globalPort == nil {
             throw ClusterError(
-                "the experiment has a global endpoint, and \(self.cluster.state.name) has none",
-                hint: "Leave out --cluster, or start it with one: atoll up --global-endpoint on"
+                "the experiment needs a global endpoint, but \(self.cluster.state.name) has none",
+                hint: "Omit --cluster, or start the cluster with one: atoll up --global-endpoint on"
             )
         }
         if self.environment.isKeyLacking {
             self.progress.say(
-                "programs ask as the root: the environment has no key of this cluster"
+                "programs use root credentials: the environment has no access key for this cluster"
             )
         }
         try self.runbook.use([])
@@ -199,7 +203,7 @@ import Topology
         guard end == .status(0) else {
             throw ClusterError(
                 "the setup failed (\(end.text)): \(line)",
-                hint: "Nothing was broken. Mend it and run again."
+                hint: "No fault was injected. Fix the setup command and run again."
             )
         }
     }
@@ -244,7 +248,10 @@ import Topology
         case .load(let load):
             self.progress.say("load: \(load.text)")
             if !self.plan.cachedRegions.isEmpty {
-                self.progress.say("through caches: the rates below are of what reaches the tables")
+                self.progress.say(
+                    "the load uses caches: the rates below count only requests that reach "
+                        + "the tables"
+                )
             }
             let generator = try LoadGenerator(
                 load,
@@ -257,7 +264,7 @@ import Topology
             self.steps.load = generator
             self.runbook.onUse = { generator.use($0) }
             generator.start()
-        case nil: self.progress.say("no program: whoever uses the cluster is measured")
+        case nil: self.progress.say("no program: measuring all clients of the cluster")
         }
     }
 
@@ -388,7 +395,7 @@ import Topology
             self.events.difference = loss
             return
         }
-        self.progress.say("healed; waiting until every region has everything")
+        self.progress.say("healed; waiting for replication to catch up")
         do throws(ClusterError) {
             let page = "/v1/diff?waitMs=\(Self.convergenceMilliseconds)"
             let report = try await self.cluster.ask("GET", page)
@@ -436,7 +443,7 @@ import Topology
         self.live.look()
         if let program = self.program {
             if self.plan.waitsForProgram, !self.isInterrupted, program.end == nil {
-                self.progress.say("waiting for the program to end; Ctrl-C ends it")
+                self.progress.say("waiting for the program to exit; Ctrl-C stops it")
                 self.isMeasured = true
                 while !self.isEnded, program.end == nil, !self.cluster.isGone {
                     await self.pause()
@@ -444,7 +451,9 @@ import Topology
                 self.isMeasured = false
                 self.events.isCutShort = program.end == nil
             } else if program.end == nil, !self.isInterrupted {
-                self.progress.say("all is over: ending the program; --wait lets it end by itself")
+                self.progress.say(
+                    "experiment finished: stopping the program (use --wait to let it finish)"
+                )
             }
             if program.end == nil { self.events.programStoppedAt = self.loop.now }
             if self.events.isCutShort { await program.interrupt() }

@@ -13,7 +13,7 @@ import Primitives
 
     nonisolated static func command(in region: String) -> String {
         "atoll trigger add \(LoadGenerator.table) --region \(region) --exec \(self.function) "
-            + "--window 1s --batch-size 10000 --json >/dev/null"
+            + "--batch-window 1s --batch-size 10000 --json >/dev/null"
     }
 
     /// The regions that lack such a function: a cluster that ran a load before has them.
@@ -35,7 +35,7 @@ import Primitives
         let deadline = self.loop.now + Self.patience
         while true {
             let report = try? await self.cluster.ask("GET", "/v1/triggers", patience: 5_000)
-            guard let report else { return "how far functions are is not known" }
+            guard let report else { return "trigger progress is unavailable" }
             let waiting = report.list("triggers").filter { trigger in
                 trigger["enabled"]?.bool == true
                     && (trigger["known"]?.bool != true || trigger["behind"]?.bool == true
@@ -44,7 +44,7 @@ import Primitives
             guard let first = waiting.first else { return nil }
             guard self.loop.now < deadline else {
                 let region = first["region"]?.string ?? ""
-                return "a function in \(region) had not got every change"
+                return "a trigger function in \(region) had not received every change"
             }
             await self.loop.sleep(milliseconds: 100)
         }

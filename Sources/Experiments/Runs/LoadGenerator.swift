@@ -40,8 +40,8 @@ extension LoadPlan {
             let port = isCache ? cluster.dax.first { $0.region == region.name }?.port : region.port
             guard let port = globalPort ?? port else {
                 throw ClusterError(
-                    "the load goes through a cache, and \(cluster.name) has none in \(region.name)",
-                    hint: "Leave out --cluster, or start one with caches: atoll up cached"
+                    "the load needs a cache, but \(cluster.name) has none in \(region.name)",
+                    hint: "Omit --cluster, or start a cluster with caches: atoll up cached"
                 )
             }
             endpoints.append(
@@ -76,7 +76,7 @@ extension LoadPlan {
     func failOver(from: String, to: String) throws(ClusterError) {
         let moving = self.clients.filter { $0.endpoint.region == from }
         guard let endpoint = self.endpoints.first(where: { $0.region == to }), !moving.isEmpty
-        else { throw ClusterError("no clients can go from \(from) to \(to)", hint: "") }
+        else { throw ClusterError("cannot fail clients over from \(from) to \(to)", hint: "") }
         for client in moving { client.turn(to: endpoint) }
         self.caches.failovers.append((self.loop.now, endpoint.rank))
     }

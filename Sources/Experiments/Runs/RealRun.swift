@@ -107,8 +107,9 @@ struct RealRun {
         let factor = try await cluster.ask("GET", "/v1/status")["time"]?.uint64 ?? 1
         guard factor != time.factor else { return }
         throw ClusterError(
-            "this experiment's time is ×\(time.factor), that of \(cluster.state.name) ×\(factor)",
-            hint: "Add --time x\(factor) here, or start it so: atoll up --time x\(time.factor)"
+            "the experiment's time scale is ×\(time.factor), but \(cluster.state.name) "
+                + "runs at ×\(factor)",
+            hint: "Add --time x\(factor), or restart the cluster: atoll up --time x\(time.factor)"
         )
     }
 
@@ -138,7 +139,7 @@ struct RealRun {
             try Files.write(self.plan.topologyText, to: directory.topology)
             try Files.createDirectory(directory.record)
         } catch {
-            throw ClusterError(error.description, hint: "Is the disk full? df -h .")
+            throw ClusterError(error.description, hint: "Check free disk space: df -h .")
         }
     }
 

@@ -53,7 +53,7 @@ public import Topology
         on loop: EventLoop
     ) async throws(ClusterError) -> RunCluster {
         var offset = Int(getpid()) % 20 * 500
-        var last = ClusterError("no ports are free", hint: "See who runs: atoll status")
+        var last = ClusterError("no ports are free", hint: "List running clusters: atoll status")
         for _ in 0..<self.attemptsMax {
             guard let free = ClusterPorts.freeOffset(topology, from: offset) else { break }
             do throws(ClusterError) {
@@ -108,8 +108,9 @@ public import Topology
         if !hasEnded {
             try? process.kill(SIGTERM)
             throw ClusterError(
-                "the cluster does not serve after \(Figures.duration(Self.startNanoseconds))",
-                hint: "Is the disk full? df -h \(directory.path); its log: \(directory.clusterLog)"
+                "the cluster was not ready after \(Figures.duration(Self.startNanoseconds))",
+                hint: "Check free disk space (df -h \(directory.path)) and the log: "
+                    + "\(directory.clusterLog)"
             )
         }
         let text = String(decoding: Files.tail(directory.clusterLog, limit: 2_000), as: UTF8.self)
@@ -138,8 +139,8 @@ public import Topology
         let answer = await self.gatewayStatus(state, HTTPClient(loop))
         guard let file = answer?["history"]?["file"]?.string else {
             throw ClusterError(
-                "\(state.name) keeps no record, so that nothing could be measured",
-                hint: "Start it with one: atoll up --record FOLDER"
+                "\(state.name) is not recording, so nothing can be measured",
+                hint: "Start it with a recording: atoll up --record FOLDER"
             )
         }
         return RunCluster(state, Recording(clients: file), on: loop)
@@ -170,11 +171,11 @@ public import Topology
         case .success(let answer):
             throw ClusterError(
                 (answer.json?["error"] ?? answer.json?["message"])?.string
-                    ?? "the cluster answered \(answer.status)",
+                    ?? "the cluster returned HTTP \(answer.status)",
                 hint: answer.json?["hint"]?.string ?? ""
             )
         case .failure(let failure):
-            throw ClusterError("the cluster gives no answer: \(failure.description)", hint: "")
+            throw ClusterError("the cluster did not respond: \(failure.description)", hint: "")
         }
     }
 

@@ -32,7 +32,7 @@ struct RunCommand {
         let region = command.value("--region")
         if !plan.setTemplates(region: region, minute: minute), region != nil || minute != nil {
             throw UsageError(
-                "--minute and --region are for templates of FIS, and this experiment has none",
+                "--minute and --region apply to FIS templates, but this experiment has none",
                 hint: "For example: atoll run template.json --minute 2s"
             )
         }
@@ -67,14 +67,17 @@ struct RunCommand {
             plan.consistency = choice
         }
         if plan.consistency?.kinds.contains(.strong) == true, let why = plan.obstacleToStrength {
-            throw UsageError(why, hint: "One that can: atoll run strong-or-fast")
+            throw UsageError(why, hint: "For example: atoll run strong-or-fast")
         }
         guard plan.consistency == .both else {
             plan = plan.on(plan.isStrong ? .strong : .eventual)
             return
         }
         guard let option = ["--both", "--cluster"].first(where: command.has) else { return }
-        throw UsageError("\(option) takes one kind of table", hint: "Name it: --consistency strong")
+        throw UsageError(
+            "\(option) needs a single consistency mode",
+            hint: "For example: --consistency strong"
+        )
     }
 
     /// Those of the command line, in place of the file's.
@@ -86,7 +89,7 @@ struct RunCommand {
         do throws(LineError) {
             return try reader.all(command.values("--expect"))
         } catch {
-            throw UsageError(error.message, hint: "For example: --expect 'unavailable < 5s'")
+            throw UsageError(error.message, hint: "For example: --expect 'rto < 5s'")
         }
     }
 
@@ -145,7 +148,7 @@ struct RunCommand {
             (Nanoseconds.milliseconds(1)...Nanoseconds.seconds(60)).contains(span)
         else {
             throw UsageError(
-                "--minute \(text) is not from 1ms to 1m",
+                "--minute \(text) is not between 1ms and 1m",
                 hint: "For example: --minute 2s"
             )
         }
@@ -165,19 +168,19 @@ struct RunCommand {
         let isBoth = self.command.has("--both")
         if self.command.has("--repeat"), self.isSimulated || isBoth {
             throw UsageError(
-                "--repeat is for real runs alone: a simulated one is the same each time",
-                hint: "In virtual time take several seeds: --seeds 1..5"
+                "--repeat applies only to real runs: a simulated run is deterministic",
+                hint: "Simulate several seeds instead: --seeds 1..5"
             )
         }
         if self.command.has("--cluster"), self.isSimulated, !isBoth {
             throw UsageError(
-                "a run in virtual time uses no --cluster",
-                hint: "Leave it out, or have the experiment run on both: --both"
+                "a simulated run cannot use --cluster",
+                hint: "Omit --cluster, or add --both to compare a simulated run with a real one."
             )
         }
         let seeds = try self.seeds()
         guard isBoth, seeds.lowerBound != seeds.upperBound else { return }
-        throw UsageError("--both compares one seed", hint: "Name one: --both --seeds 7")
+        throw UsageError("--both compares one seed", hint: "For example: --both --seeds 7")
     }
 
     private func repetitions() throws(UsageError) -> Int {
@@ -197,7 +200,10 @@ struct RunCommand {
         guard let first = ends.first ?? nil, let last = ends.last ?? nil, ends.count <= 2,
             first <= last, last - first < 100_000
         else {
-            throw UsageError("--seeds \(text) are no seeds", hint: "For example: --seeds 1..200")
+            throw UsageError(
+                "--seeds \(text) is not a range of seeds",
+                hint: "For example: --seeds 1..200"
+            )
         }
         return first...last
     }
@@ -298,11 +304,13 @@ struct RunCommand {
         guard let seed = broken?["seed"]?.string.flatMap({ UInt64($0) }),
             !self.command.has("--no-shrink")
         else { return reports }
-        self.progress.say("making seed \(seed) small")
+        self.progress.say("shrinking seed \(seed)")
         guard let scenario = series.shrunk(seed: seed) else { return reports }
         let path = "\(directory.path)/seed-\(seed).json"
         try? KeptScenario(scenario: scenario).write(to: path)
-        self.progress.say("the smallest that breaks the same: atoll sim --replay \(path) --draw")
+        self.progress.say(
+            "smallest scenario with the same failure: atoll sim --replay \(path) --draw"
+        )
         return reports
     }
 

@@ -26,7 +26,7 @@ public struct RunDirectory: Sendable {
         do throws(FileError) {
             try Files.createDirectory(self.root)
         } catch {
-            throw ClusterError(error.description, hint: "Choose another place: ATOLL_DIR=/path")
+            throw ClusterError(error.description, hint: "Choose another folder: ATOLL_DIR=/path")
         }
         let known = self.all(name)
         for old in known where Files.exists(old.cluster) { old.removeLeftovers() }
@@ -42,8 +42,8 @@ public struct RunDirectory: Sendable {
             guard errno == EEXIST else { break }
         }
         throw ClusterError(
-            "cannot make a folder in \(self.root): \(String(cString: strerror(errno)))",
-            hint: "Choose another place: ATOLL_DIR=/path"
+            "cannot create a folder in \(self.root): \(String(cString: strerror(errno)))",
+            hint: "Choose another folder: ATOLL_DIR=/path"
         )
     }
 
@@ -93,9 +93,10 @@ public struct RunDirectory: Sendable {
     public static func lack(of word: String?) -> ClusterError {
         let names = self.names
         return ClusterError(
-            word.map { "no run is called \($0)" } ?? "there are no runs here",
+            word.map { "unknown run \($0)" } ?? "there are no runs here",
             hint: names.isEmpty
-                ? "Make one: atoll run -- PROGRAM" : "There are \(names.joined(separator: ", "))."
+                ? "Start one: atoll run -- PROGRAM"
+                : "Available runs: \(names.joined(separator: ", "))."
         )
     }
 
@@ -110,8 +111,8 @@ public struct RunDirectory: Sendable {
         var path = Array("\(parent)/atoll-demo-XXXXXX".utf8CString)
         guard mkdtemp(&path) != nil else {
             throw ClusterError(
-                "cannot make a folder in \(parent): \(String(cString: strerror(errno)))",
-                hint: "Choose another place: TMPDIR=/path"
+                "cannot create a folder in \(parent): \(String(cString: strerror(errno)))",
+                hint: "Choose another folder: TMPDIR=/path"
             )
         }
         let bytes = path.dropLast().map { UInt8(bitPattern: $0) }

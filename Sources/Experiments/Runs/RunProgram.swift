@@ -54,7 +54,7 @@ public import Topology
         guard Self.isThere(words[0], path, directory) else {
             throw ClusterError(
                 "cannot start \(words[0]): there is no such program",
-                hint: "Name one on the PATH, or a file: -- ./test.sh"
+                hint: "Name a program on the PATH, or a file: -- ./test.sh"
             )
         }
         var command = ChildProcess.Command(words[0], Array(words.dropFirst()))

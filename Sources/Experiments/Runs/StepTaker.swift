@@ -26,7 +26,7 @@ import Primitives
 
     private static let silentMax = 5
     nonisolated static let lackOfLoad =
-        "fail-over moves a load of Atoll's own; tell a program by a step with run"
+        "fail-over moves only the built-in load; use a run step to redirect a program"
 
     init(
         _ steps: [ExperimentPlan.Step],
@@ -50,7 +50,7 @@ import Primitives
     }
 
     /// A step's turn does not come, because the one that it follows has failed.
-    func skip(_ index: Int) { self.results[index].problem = "not taken: a step before it failed" }
+    func skip(_ index: Int) { self.results[index].problem = "skipped: an earlier step failed" }
 
     /// Takes one step.
     ///
@@ -136,7 +136,7 @@ import Primitives
         } catch {
             self.silentCount += 1
             guard self.silentCount >= Self.silentMax || self.cluster.isGone else { return true }
-            self.loss = "the cluster is gone: \(error.message)"
+            self.loss = "the cluster stopped: \(error.message)"
             return false
         }
     }

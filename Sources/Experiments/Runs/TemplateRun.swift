@@ -49,7 +49,9 @@ import Primitives
             try await self.tagTables()
             request["stopConditions"] = try await self.stopConditions()
         }
-        guard !self.isUnwanted else { return Outcome(problem: "it was stopped before it began") }
+        guard !self.isUnwanted else {
+            return Outcome(problem: "the template was stopped before it started")
+        }
         let token = JSONValue.string("atoll-run-\(self.loop.now)")
         request["clientToken"] = token
         let made = try await self.ask("POST", "/experimentTemplates", request)
@@ -111,7 +113,7 @@ import Primitives
                 let order: JSONValue = ["ResourceArn": table.arn, "Tags": .array(tags)]
                 _ = try await client.ask("TagResource", order, in: self.region)
                 let text = wanted.map(\.text).joined(separator: ", ")
-                self.progress.say("no table had the tag \(text): \(table.name) gets it")
+                self.progress.say("no table had the tag \(text): tagging \(table.name)")
             }
         }
     }
@@ -122,7 +124,7 @@ import Primitives
         let deadline = self.loop.now + Self.alarmPatience
         for arn in self.file.template.stopAlarms {
             guard let state = try await self.state(of: arn) else {
-                self.progress.say("a stop condition is left out: there is no alarm \(arn)")
+                self.progress.say("ignoring a stop condition: there is no alarm \(arn)")
                 continue
             }
             kept.append(["source": "aws:cloudwatch:alarm", "value": .string(arn)])
@@ -204,10 +206,14 @@ import Primitives
         let status = Self.status(of: experiment)
         if status == .stopped, hasStopped {
             let isWhole = self.faultCount > 0 && !self.told.values.contains(.cancelled)
-            return Outcome(problem: isWhole ? nil : "it was stopped before all actions had begun")
+            return Outcome(
+                problem: isWhole ? nil : "the template was stopped before all actions had started"
+            )
         }
         guard status == .completed else { return Outcome(problem: reason) }
         guard self.faultCount == 0 else { return Outcome() }
-        return Outcome(problem: "it broke nothing" + (self.skipped.map { ". \($0)" } ?? ""))
+        return Outcome(
+            problem: "the template injected no fault" + (self.skipped.map { ". \($0)" } ?? "")
+        )
     }
 }

@@ -26,7 +26,7 @@ struct SimulatedCaches {
         }
         // Simulated clients read other regions' items, too, which a cache would keep for long.
         guard clusters.isEmpty || load.items == .shared || load.rates.count == 1 else {
-            throw .notSimulated("through caches only a load with items: shared is simulated")
+            throw .notSimulated("simulating caches requires a load with items: shared")
         }
         let rank = { (name: String) in regions.firstIndex { $0.name == name } ?? 0 }
         self.plan = clusters.isEmpty ? nil : CachePlan(clusters: clusters)

@@ -69,7 +69,9 @@ struct SimulatedFaults {
         case "pause-replication": return try self.pauses(arguments)
         case "deny-replication":
             guard arguments.json.texts("tables").isEmpty else {
-                throw FaultError.notSimulated("a denial of single tables is not simulated")
+                throw FaultError.notSimulated(
+                    "denying replication for individual tables is not simulated"
+                )
             }
             let regions = self.topology.regions.indices
             return Simulation.Fault.denial(of: try arguments.region("region"), among: regions)
@@ -131,7 +133,9 @@ struct SimulatedFaults {
         for (nodes, regions) in zip([a, b], sides) {
             let whole = self.regionOfNode.indices.filter { regions.contains(self.regionOfNode[$0]) }
             guard nodes.count == whole.count else {
-                throw FaultError.notSimulated("slow links of single nodes are not simulated")
+                throw FaultError.notSimulated(
+                    "slow links between individual nodes are not simulated"
+                )
             }
         }
         return sides[0].flatMap { from in sides[1].map { (from, $0) } }
@@ -139,7 +143,7 @@ struct SimulatedFaults {
 
     private func pauses(_ arguments: FaultArguments) throws(FaultError) -> [Simulation.Fault] {
         guard arguments.json.texts("tables").isEmpty else {
-            throw FaultError.notSimulated("a pause of single tables is not simulated")
+            throw FaultError.notSimulated("pausing individual tables is not simulated")
         }
         let one = try arguments.region("a")
         var others = self.topology.regions.indices.filter { $0 != one }
@@ -201,6 +205,6 @@ struct SimulatedFaults {
 
 extension FaultError {
     static func notSimulated(_ message: String) -> FaultError {
-        FaultError(message, hint: "Run it for real: leave out --simulate.")
+        FaultError(message, hint: "Omit --simulate to run it on a real cluster.")
     }
 }

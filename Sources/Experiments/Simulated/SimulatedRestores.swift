@@ -30,8 +30,8 @@ struct SimulatedRestores {
             case .restore(_, .latest) where work.table == table: break
             default:
                 throw .notSimulated(
-                    "\"\(step.text)\" is not simulated: of steps on tables only back-up and "
-                        + "restore of \(table) are"
+                    "\"\(step.text)\" is not simulated: the only simulated table steps "
+                        + "are back-up and restore of \(table)"
                 )
             }
             let isKept = plan.steps.contains {
@@ -39,7 +39,7 @@ struct SimulatedRestores {
             }
             guard isKept, moment <= step.at else {
                 throw FaultError(
-                    "\"\(step.text)\" goes to a moment that no backup has",
+                    "\"\(step.text)\" has a restore time that no backup covers",
                     hint: "Begin with {at: 0s, do: back-up \(table) in \(work.region)}."
                 )
             }
@@ -50,7 +50,7 @@ struct SimulatedRestores {
         }
         guard !self.places.contains(where: { plan.steps.dropFirst($0 + 1).first?.pause != nil })
         else {
-            throw .notSimulated("in virtual time no step can wait for the end of a restore")
+            throw .notSimulated("a simulated step cannot wait for a restore to finish")
         }
         if !backups.continuousIn.isEmpty { self.backups = backups }
     }
@@ -59,7 +59,7 @@ struct SimulatedRestores {
     func tell(_ reports: [RestoreReport], to events: inout RunEvents) {
         for (number, place) in self.places.enumerated() {
             guard number < reports.count, let ended = reports[number].ended else {
-                events.steps[place].problem = "the backups did not have that moment"
+                events.steps[place].problem = "the backups did not cover the restore time"
                 continue
             }
             events.steps[place].endedAt = ended.nanoseconds

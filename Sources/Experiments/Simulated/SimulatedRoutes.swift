@@ -25,7 +25,7 @@ extension RoutePlan {
                 } catch {
                     throw FaultError(
                         "\(step.text): at least one region must stay on",
-                        hint: "Switch another one on first."
+                        hint: "Switch another region on first."
                     )
                 }
                 let region = names.firstIndex(of: name) ?? 0

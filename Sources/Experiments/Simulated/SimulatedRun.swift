@@ -24,14 +24,14 @@ struct SimulatedRun {
     init(_ plan: ExperimentPlan) throws(ClusterError) {
         guard case .load(let load) = plan.traffic else {
             throw ClusterError(
-                "only a load of Atoll's own can be simulated, and this experiment has a program",
+                "only the built-in load can be simulated, but this experiment has a program",
                 hint: "Write load: {\(plan.topology.regions[0].name): 200/s} in place of program."
             )
         }
         if let step = plan.steps.first(where: { $0.word == "run" }) {
             throw ClusterError(
                 "a simulated cluster cannot run \"\(step.text)\"",
-                hint: "Leave out --simulate, or the step."
+                hint: "Omit --simulate, or remove the step."
             )
         }
         self.plan = plan

@@ -37,18 +37,19 @@ struct SimulatedSeries {
             let report = Simulator.run(self.run.scenario(seed: seed), Self.options)
             guard let (events, measures) = self.run.result(of: report) else {
                 throw ClusterError(
-                    "seed \(seed): the cluster itself went wrong: "
+                    "seed \(seed): the simulated cluster failed an internal check: "
                         + (report.failures.first?.text ?? "its history cannot be read"),
-                    hint: "This is a mistake in Atoll. Please report it with the experiment's file."
+                    hint: "This is a bug in Atoll. Please report it with the experiment file."
                 )
             }
             let judgement = Judgement(self.run.plan, events, measures)
             if judgement.result != .held {
                 told += 1
                 if told <= Self.toldMax {
-                    self.progress("seed \(seed): \(judgement.result.word): \(judgement.reason)")
+                    let label = VerdictLabel(json: judgement.result.word).rawValue
+                    self.progress("seed \(seed): \(label): \(judgement.reason)")
                 } else if told == Self.toldMax + 1 {
-                    self.progress("… and more; the report has them all")
+                    self.progress("… and more; the report lists them all")
                 }
             }
             reports.append(

@@ -9,24 +9,24 @@ import Topology
 public enum CheckCommand {
     public static let all = CommandSpec.all(
         in: """
-            history check: judge a history: linearizable, last writer wins, sessions, staleness
+            history check: check a recording for consistency violations and lost writes
             ~ check
-            RECORDING: a folder that "atoll up --record" or "atoll sim --record" wrote, or a file
-            [MORE…]: other files that are parts of the same history
-            --linearizable: each key of a region is one register
-            --across-regions: each key is one register over all regions, as in a strong table
-            --transactions: those of a region fit one order, or the circle is shown
-            --lww: replicas converge to the greatest stamp, and nothing is lost
-            --sessions: clients read their own writes, and never backwards
-            --pages: queries and scans show each item once, in order, without a gap
-            --strict: sessions hold for eventually consistent reads, too
-            --staleness DURATION: no read is further behind than this
-            --json: print JSON for programs
-            $ atoll history check monday # all that the recording allows
-            $ atoll history check monday --staleness 1s # also: no read is more than 1 s behind
-            $ atoll history check monday --lww --json # some checks, for a program
-            $ atoll history check monday --across-regions # did it behave like a strong table?
-            $ atoll history check monday/clients.jsonl # without what the replicas say
+            RECORDING: a folder written by "atoll up --record" or "atoll sim --record", or a file
+            [MORE…]: more files of the same history
+            --linearizable: check that each key is linearizable within its region
+            --across-regions: check that each key is linearizable across regions, as with MRSC
+            --transactions: check that each region's transactions are strictly serializable
+            --lww: check last-writer-wins convergence and list the writes that lost a conflict
+            --sessions: check session guarantees, such as read-your-writes and monotonic reads
+            --pages: check that queries and scans return every item once, in order
+            --strict: apply session guarantees to eventually consistent reads too
+            --staleness DURATION: fail if any read is more stale than this
+            --json: print JSON
+            $ atoll history check monday # run every applicable check
+            $ atoll history check monday --staleness 1s # also limit staleness to 1 s
+            $ atoll history check monday --lww --json # selected checks, as JSON
+            $ atoll history check monday --across-regions # check for MRSC behaviour
+            $ atoll history check monday/clients.jsonl # client events only
             """
     )
 
@@ -62,15 +62,16 @@ public enum CheckCommand {
         guard folders.count < 2 else {
             throw ClusterError(
                 "\(folders[0]) and \(folders[1]) are two recordings",
-                hint: "Judge each by itself: atoll history check \(StartCommand.quoted(folders[0]))"
+                hint:
+                    "Check them separately: atoll history check \(StartCommand.quoted(folders[0]))"
             )
         }
         guard let folder = folders.first else { return paths }
         let found = Recording(folder).parts
         guard !found.isEmpty else {
             throw ClusterError(
-                "\(folder) holds no recording",
-                hint: "\"atoll up --record FOLDER\" makes one."
+                "\(folder) contains no recording",
+                hint: "Create one with \"atoll up --record FOLDER\"."
             )
         }
         return paths.flatMap { $0 == folder ? found : [$0] }

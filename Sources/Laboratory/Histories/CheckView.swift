@@ -13,9 +13,12 @@ struct CheckView {
     func text(_ style: TextStyle) -> String {
         var text = self.heading(style)
         guard !self.report.results.isEmpty else {
-            return text + "the history holds nothing that can be judged\n"
+            return text + VerdictLabel.inconclusive.text(style)
+                + ": the history contains nothing to check\n"
         }
-        var table = ReportTable(headings: ["check", "verdict", "judged", "", "wrong", "found"])
+        var table = ReportTable(headings: [
+            "check", "verdict", "checked", "", "violations", "details",
+        ])
         for result in self.report.results { table.row(self.row(result)) }
         text += table.rendered(style)
         for result in self.report.results { text += self.details(result, style) }
@@ -32,32 +35,39 @@ struct CheckView {
         return style.bold("history") + " of a \(header.host.rawValue)\(topology)\(seed): "
             + Figures.count(evidence.operations.count, "operation") + pages + " on "
             + Figures.count(self.files.names.keyCount, "key") + ", "
-            + Figures.count(evidence.applied.count, "decision") + ", "
+            + Figures.count(evidence.applied.count, "replica event") + ", "
             + Figures.count(evidence.finals.count, "final state") + "\n"
     }
 
     private func row(_ result: CheckResult) -> [TableCell] {
         [
-            .plain(result.check.rawValue), Self.cell(result),
+            .plain(result.check.rawValue), Self.label(result.verdict).cell,
             .number("\(result.judged)"), .dim(result.check.subject),
             .number(result.violations == 0 ? "" : "\(result.violations)"),
             .plain(Self.figures(result)),
         ]
     }
 
-    private static func cell(_ result: CheckResult) -> TableCell {
-        switch result.verdict {
-        case .valid: .good("good")
-        case .invalid: .bad("wrong")
-        case .unknown: .warning(result.judged == 0 ? "not judged" : "unknown")
-        }
+    private static func label(_ verdict: Verdict) -> VerdictLabel {
+        VerdictLabel(json: self.word(verdict))
     }
+
+    /// Printed names of the metrics whose JSON keys do not explain themselves.
+    private static let metricLabels = [
+        "by chains": "checked by version chain", "by search": "checked by search",
+        "not judged, written elsewhere": "skipped (written in another region)",
+        "true conflicts": "concurrent conflicts", "of unknown origin": "versions of unknown origin",
+        "acknowledged without a stamp": "acknowledged without a timestamp",
+        "where nothing is promised": "anomalies that DynamoDB allows",
+    ]
 
     /// Figures that are not zero; a distribution as one.
     private static func figures(_ result: CheckResult) -> String {
         if result.check == .staleness { return self.staleness(result) }
         return result.figures.filter { $0.value > 0 }
-            .map { "\($0.name) \(self.text($0))" }.joined(separator: ", ")
+            .map { "\(Self.metricLabels[$0.name] ?? $0.name) \(self.text($0))" }.joined(
+                separator: ", "
+            )
     }
 
     private static func staleness(_ result: CheckResult) -> String {
@@ -98,7 +108,7 @@ struct CheckView {
             let alike = self.report.results.filter { $0.verdict == result.verdict }
             if alike.first?.check == result.check {
                 let names = alike.map(\.check.rawValue).joined(separator: ", ")
-                let word = alike.allSatisfy { $0.judged == 0 } ? "not judged" : "unknown"
+                let word = VerdictLabel.inconclusive.rawValue
                 text += "\n" + style.yellow(names) + ": \(word), \(why)\n"
             }
         }
@@ -110,11 +120,8 @@ struct CheckView {
     }
 
     private func conclusion(_ style: TextStyle) -> String {
-        switch self.report.verdict {
-        case .valid: "\n" + style.green("good") + ": \(self.report.conclusion)\n"
-        case .invalid: "\n" + style.red("wrong") + "\n"
-        case .unknown: "\n" + style.yellow("unknown") + ": \(self.report.conclusion)\n"
-        }
+        "\n\(Self.label(self.report.verdict).text(style)): \(self.report.conclusion)\n"
+            + self.report.conflictSummary + "\n"
     }
 
     // MARK: For programs

@@ -18,7 +18,7 @@ public struct KeptScenario {
         guard let bytes = try? Files.read(file) else {
             throw ClusterError(
                 "cannot read \(file)",
-                hint: "atoll sim --shrink writes such files."
+                hint: "Create a scenario file with atoll sim --shrink."
             )
         }
         do {

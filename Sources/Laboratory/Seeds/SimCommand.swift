@@ -10,35 +10,36 @@ import Simulation
 public enum SimCommand {
     public static let all = CommandSpec.all(
         in: """
-            sim: run whole clusters in virtual time, from seeds, with faults
-            [TOPOLOGY]: a file, or a name under topologies/ (default: drawn)
+            sim: run deterministic simulations of whole clusters under faults
+            [TOPOLOGY]: a file, or a name under topologies/ (default: random)
             --seed N: run this seed (default 1)
-            --seeds A..B: run these seeds; stop at the first that is wrong
-            --jobs N: in so many processes at once
+            --seeds A..B: run these seeds; stop at the first failure
+            --jobs N: run N processes in parallel
             \(SimOptions.scenarioHelp)
-            --keep-going: do not stop at a seed that is wrong
+            --keep-going: continue after a seed fails
             --check WHAT: all (default), history (no invariants), none
-            --json: print an object for every seed, for programs
+            --json: print one JSON object per seed
             --trace: print a line for every event
-            --draw: draw who told whom what at the end of a run
-            --record FOLDER: write down what clients ask and replicas do, for "atoll history check"
-            --shrink: make a failing seed small, and tell its story
+            --draw: draw a sequence diagram of the run's last messages
+            --record FOLDER: record client and replica events for "atoll history check"
+            --shrink: reduce a failing seed to a minimal scenario and explain it
             --output FILE: where --shrink writes (default seed-N.json)
             --replay FILE: run a scenario that --shrink wrote
-            --bug NAME: with one of the zoo's bugs in the core
-            --zoo: find every bug of the zoo; say what caught it
-            --placement NODES: only the ring of so many nodes: balance and moves beside theory
-            --scale RxN: what R regions of N nodes cost in messages and memory, step by step
-            --replicas N: with --scale: regions of the table that is written to (default: all)
-            --idle N: with --scale: so many more tables in the first region
-            (--stride N): run only every Nth of the seeds
+            --bug NAME: inject this bug into the database core
+            --zoo: run mutation tests: inject each bug and show which check finds it
+            --placement NODES: compare a hash ring's balance and rebalancing with theory
+            --scale RxN: measure messages and memory for R regions of N nodes
+            --replicas N: with --scale: number of regions that hold the table (default: all)
+            --idle N: with --scale: add N idle tables in the first region
+            (--history FILE): deprecated; use --record FOLDER
+            (--stride N): run only every Nth seed
             (--worker): print records for a parent process
-            $ atoll sim --seeds 1..100 --jobs 2 # a hundred clusters, two at a time
-            $ atoll sim three-regions --for 10m --rate 100 # a topology's own links
+            $ atoll sim --seeds 1..100 --jobs 2 # 100 clusters, two at a time
+            $ atoll sim three-regions --for 10m --rate 100 # simulate a given topology
             $ atoll sim --seed 17 --trace # every event of one seed
             $ atoll sim --seed 17 --faults crash,freeze # only these faults
-            $ atoll sim --seed 17 --shrink --jobs 2 # the smallest failure like it
-            $ atoll sim --zoo # are seeded bugs found?
+            $ atoll sim --seed 17 --shrink --jobs 2 # minimise a failure
+            $ atoll sim --zoo # check that injected bugs are found
             """
     )
 
@@ -121,7 +122,7 @@ public enum SimCommand {
                 try Files.write(history.encoded(), to: recording.simulation)
             } catch {
                 console.error(error.description, hint: "Name another folder: --record FOLDER")
-                report.doubts.append("the history is not written")
+                report.doubts.append("the history could not be written")
             }
         }
         report.history = nil

@@ -61,7 +61,7 @@ struct SimJobs {
     /// What a record of this verdict contains, and no other does.
     private static func mark(_ verdict: SimVerdict, _ options: SimOptions) -> String {
         options.isJSON
-            ? "\"verdict\": \"\(verdict.name)\"" : verdict == .wrong ? " WRONG\n" : " unknown\n"
+            ? "\"verdict\": \"\(verdict.name)\"" : verdict == .wrong ? " FAIL\n" : " INCONCLUSIVE\n"
     }
 
     /// What is said of a seed whose process died.
@@ -74,7 +74,7 @@ struct SimJobs {
             ]
             return object.pretty() + "\n"
         }
-        return SimOutcome.left("seed \(seed)", 11) + child.ending + " WRONG\n"
+        return SimOutcome.left("seed \(seed)", 11) + child.ending + " FAIL\n"
             + (child.cause.map { "  " + $0 + "\n" } ?? "")
             + self.options.replayLines(seed).map { $0 + "\n" }.joined()
     }

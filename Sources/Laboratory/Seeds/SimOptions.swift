@@ -38,20 +38,20 @@ public struct SimOptions: Sendable {
     /// The options that say what is simulated, as lines of help.
     public static let scenarioHelp = """
         --for DURATION: virtual time under faults (default 1m)
-        --rate N: operations per virtual second (default: drawn)
-        --reads PERCENT: share of reads, half of them strong (default: drawn)
+        --rate N: operations per virtual second (default: random)
+        --reads PERCENT: share of reads, half of them strongly consistent (default: random)
         --shape RxN: R equal regions of N nodes, instead of a topology
-        --faults LIST: swarm (default), none, or kinds: crash,freeze,…
-        --tables WHAT: beside items: swarm (default), plain, full, churn, again
-        --requests WHAT: several items: swarm (default), single, wide, transactions, statements
-        --wild: also up to ten regions, any number of copies, large items, ambushes, reboots
-        --splits: partitions are split and merged in every seed, not only in some
-        --throttles: capacity runs out in every seed, not only in some
-        --backups: tables are archived and restored in every seed, not only in some
-        --caches: clients ask through DAX caches, whose nodes break too
-        --strong: the table is strongly consistent over three regions
-        --denials: regions lose their permission to replicate, and get it back in time
-        --situation NAME: a rare coincidence in every seed: refill, backlog, poison, …
+        --faults LIST: swarm (a random subset; default), none, or kinds: crash,freeze,…
+        --tables WHAT: table features: swarm (default), plain, full, churn, again
+        --requests WHAT: request mix: swarm (default), single, wide, transactions, statements
+        --wild: add up to ten regions, any replica count, large items, targeted faults, reboots
+        --splits: split and merge partitions in every seed
+        --throttles: exhaust capacity in every seed
+        --backups: back up and restore tables in every seed
+        --caches: send requests through DAX caches, and inject faults into them too
+        --strong: use a strongly consistent (MRSC) table in three regions
+        --denials: temporarily revoke regions' replication permission
+        --situation NAME: force a rare scenario in every seed: refill, backlog, poison, …
         """
 
     public init(_ command: ParsedCommand) throws(UsageError) {
@@ -71,7 +71,10 @@ public struct SimOptions: Sendable {
         }
         if let text = self.repeated("--shape", command) {
             guard self.given.plan == nil else {
-                throw UsageError("--shape and a topology do not go together", hint: "Give one.")
+                throw UsageError(
+                    "--shape and a topology cannot be combined",
+                    hint: "Use only one of them."
+                )
             }
             self.given.plan = try Self.shape(text)
         }
@@ -82,7 +85,7 @@ public struct SimOptions: Sendable {
         if let name = self.repeated("--bug", command) {
             guard let bug = Bug(name: name) else {
                 let names = Bug.allCases.map(\.name).joined(separator: ", ")
-                throw UsageError("unknown bug \"\(name)\"", hint: "There are: \(names)")
+                throw UsageError("unknown bug \"\(name)\"", hint: "Available bugs: \(names)")
             }
             self.bug = bug
         }
@@ -90,7 +93,7 @@ public struct SimOptions: Sendable {
         self.isTraced = command.has("--trace")
         self.isDrawn = command.has("--draw")
         self.isJSON = self.repeats("--json", command)
-        self.recording = command.value("--record").map { Recording($0) }
+        self.recording = Recording(for: command)
         self.keepsGoing = command.has("--keep-going")
         self.isWorker = command.has("--worker")
         self.output = command.value("--output")
@@ -121,7 +124,7 @@ public struct SimOptions: Sendable {
         let regions = self.given.plan?.regions.count ?? StrongPlan.regionCount
         guard regions == StrongPlan.regionCount, command.value("--situation") == nil else {
             throw UsageError(
-                "--strong needs three regions, and goes with no --situation",
+                "--strong needs three regions and cannot be combined with --situation",
                 hint: "For example: atoll sim --strong --shape 3x1"
             )
         }
@@ -140,7 +143,10 @@ public struct SimOptions: Sendable {
         if let text = self.repeated("--situation", command) {
             guard let situation = Situation(rawValue: text) else {
                 let names = Situation.allCases.map(\.rawValue).joined(separator: ", ")
-                throw UsageError("unknown situation \"\(text)\"", hint: "There are: \(names)")
+                throw UsageError(
+                    "unknown situation \"\(text)\"",
+                    hint: "Available situations: \(names)"
+                )
             }
             if let lack = self.given.plan.flatMap(situation.lack) {
                 throw UsageError(
@@ -153,10 +159,10 @@ public struct SimOptions: Sendable {
         if let text = self.repeated("--tables", command) {
             guard let tables = Swarm.Tables(rawValue: text) else {
                 throw UsageError(
-                    "--tables \(text) is not understood",
-                    hint: "plain: items alone; swarm: some with indexes, expiry or a second "
-                        + "table that comes and goes; full: all; churn: that table alone; again: "
-                        + "that table, made and deleted in haste."
+                    "--tables \(text) is not valid",
+                    hint: "plain: items only; swarm: some seeds add indexes, TTL or a second "
+                        + "table that is created and deleted; full: all of these; churn: only "
+                        + "the second table; again: the second table, recreated rapidly."
                 )
             }
             self.given.tables = tables
@@ -164,9 +170,10 @@ public struct SimOptions: Sendable {
         if let text = self.repeated("--requests", command) {
             guard let requests = Swarm.Requests(rawValue: text) else {
                 throw UsageError(
-                    "--requests \(text) is not understood",
-                    hint: "single: one item each; swarm: in some seeds several, "
-                        + "or transactions; wide, transactions: these in all."
+                    "--requests \(text) is not valid",
+                    hint: "single: one item per request; swarm: a random mix; wide, "
+                        + "transactions, statements: multi-item requests, transactions or "
+                        + "PartiQL in every seed."
                 )
             }
             self.given.requests = requests
@@ -191,18 +198,21 @@ public struct SimOptions: Sendable {
             self.mode = .scale(try self.size(text, command))
         } else if command.has("--replicas") || command.has("--idle") {
             throw UsageError(
-                "--replicas and --idle go with --scale",
+                "--replicas and --idle require --scale",
                 hint: "For example: atoll sim --scale 10x3 --replicas 2"
             )
         }
         let modes = ["--replay", "--shrink", "--zoo", "--placement", "--scale"].filter(command.has)
         guard !self.isTraced || !self.isDrawn else {
-            throw UsageError("--trace and --draw do not go together", hint: "Run it twice.")
+            throw UsageError(
+                "--trace and --draw cannot be combined",
+                hint: "Run the seed once with each."
+            )
         }
         guard modes.count <= 1 else {
             throw UsageError(
-                modes.joined(separator: " and ") + " do not go together",
-                hint: "One run does one of them."
+                modes.joined(separator: " and ") + " cannot be combined",
+                hint: "Use only one of them."
             )
         }
         let isSingle = self.first == self.last
@@ -230,7 +240,7 @@ public struct SimOptions: Sendable {
             (1...Size.nodesPerRegionMax).contains(parts[1]), parts[0] * parts[1] <= Size.nodesMax
         else {
             throw UsageError(
-                "--scale \(text) is not understood",
+                "--scale \(text) is not valid",
                 hint: "For example: --scale 10x3 (at most \(Size.regionsMax) regions, "
                     + "\(Size.nodesPerRegionMax) nodes in each and \(Size.nodesMax) in all)"
             )
@@ -251,7 +261,10 @@ public struct SimOptions: Sendable {
     private mutating func readSeeds(_ command: ParsedCommand) throws(UsageError) {
         if let text = command.value("--seed") {
             guard let seed = UInt64(text) else {
-                throw UsageError("--seed \(text) is no seed", hint: "A seed is a whole number.")
+                throw UsageError(
+                    "--seed \(text) is not a valid seed",
+                    hint: "A seed is a whole number."
+                )
             }
             (self.first, self.last) = (seed, seed)
         }
@@ -261,12 +274,12 @@ public struct SimOptions: Sendable {
             let last = UInt64(parts[1]), first <= last
         else {
             throw UsageError(
-                "--seeds \(text) is no range of seeds",
+                "--seeds \(text) is not a range of seeds",
                 hint: "For example: --seeds 1..100"
             )
         }
         guard command.value("--seed") == nil else {
-            throw UsageError("--seed and --seeds do not go together", hint: "Give one of them.")
+            throw UsageError("--seed and --seeds cannot be combined", hint: "Use only one of them.")
         }
         (self.first, self.last) = (first, last)
     }
@@ -280,7 +293,7 @@ public struct SimOptions: Sendable {
             self.keepsHistory = false
         default:
             throw UsageError(
-                "--check \(text) is not understood",
+                "--check \(text) is not valid",
                 hint: "all: invariants and histories; history: no invariants; none: neither."
             )
         }
@@ -304,7 +317,7 @@ public struct SimOptions: Sendable {
         let span = (try? Quantity.duration(text)) ?? 0
         if span >= .milliseconds(100), span <= .seconds(30 * 24 * 3_600) { return span }
         throw UsageError(
-            "--for \(text) is no duration from 100ms to 720h",
+            "--for \(text) is not a duration from 100ms to 720h",
             hint: "For example: --for 10m"
         )
     }
@@ -316,17 +329,18 @@ public struct SimOptions: Sendable {
         default:
             var kinds: [FaultKind] = []
             for word in text.split(separator: ",") {
-                guard let kind = FaultKind(rawValue: String(word)) else {
+                guard let kind = FaultKind(rawValue: word == "pause" ? "freeze" : String(word))
+                else {
                     let names = FaultKind.allCases.map(\.rawValue).joined(separator: ", ")
                     throw UsageError(
                         "unknown fault \"\(word)\"",
-                        hint: "swarm, none, or some of: \(names)"
+                        hint: "Use swarm, none, or any of: \(names)"
                     )
                 }
                 kinds.append(kind)
             }
             guard !kinds.isEmpty else {
-                throw UsageError("--faults names none", hint: "For example: --faults crash,freeze")
+                throw UsageError("--faults is empty", hint: "For example: --faults crash,freeze")
             }
             return .kinds(kinds)
         }
@@ -338,7 +352,7 @@ public struct SimOptions: Sendable {
         guard parts.count == 2, (1...names.count).contains(parts[0]), (1...100).contains(parts[1])
         else {
             throw UsageError(
-                "--shape \(text) is not understood",
+                "--shape \(text) is not valid",
                 hint: "For example: --shape 3x3 (at most \(names.count) regions of 100 nodes)"
             )
         }

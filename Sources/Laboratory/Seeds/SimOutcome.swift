@@ -70,7 +70,7 @@ struct SimOutcome {
         let report = self.report
         let virtual = Double(report.virtual) / 1e9
         let speed = self.seconds > 0 ? virtual / self.seconds : 0
-        let verdict = self.verdict == .wrong ? "WRONG" : self.verdict.name
+        let verdict = VerdictLabel(json: self.verdict.name).rawValue
         var lines = [
             Self.row([
                 "seed \(report.seed)",
@@ -88,7 +88,7 @@ struct SimOutcome {
             lines.append("  \(failure.source.rawValue)\(when): " + Self.indented(failure.text))
         }
         if options.isTraced { lines += report.state.map { "    " + $0 } }
-        for doubt in report.doubts { lines.append("  not decided: " + Self.indented(doubt)) }
+        for doubt in report.doubts { lines.append("  inconclusive: " + Self.indented(doubt)) }
         if self.verdict == .wrong, options.mode == .seeds {
             lines += options.replayLines(report.seed)
         }
@@ -159,12 +159,12 @@ struct SimTally {
     }
 
     var summary: String {
-        var text = "\(self.runs) seeds: \(self.runs - self.wrong - self.unknown) good"
-        if self.wrong > 0 { text += ", \(self.wrong) wrong" }
-        if self.unknown > 0 { text += ", \(self.unknown) unknown" }
+        var text = "\(self.runs) seeds: \(self.runs - self.wrong - self.unknown) passed"
+        if self.wrong > 0 { text += ", \(self.wrong) failed" }
+        if self.unknown > 0 { text += ", \(self.unknown) inconclusive" }
         guard self.seconds > 0 else { return text }
         return text + "; \(SimOutcome.decimal(self.virtual, 0)) s of virtual time at "
-            + "\(SimOutcome.decimal(self.virtual / self.seconds, 0))x a core"
+            + "\(SimOutcome.decimal(self.virtual / self.seconds, 0))x per core"
     }
 
     var exitCode: Int32 {

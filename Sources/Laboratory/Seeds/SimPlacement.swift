@@ -16,9 +16,10 @@ enum SimPlacement {
             SimOutcome.left(name, 16) + cells.map { SimOutcome.right($0, 10) }.joined() + "\n"
         }
         console.print(
-            "\(nodes) nodes in three zones hold \(study.replicas) replicas, \(study.least) to "
-                + "\(study.most) each: they deviate by \(percent(study.deviation)), in theory by "
-                + "\(percent(study.deviationInTheory))\n\n"
+            "\(nodes) nodes in three zones hold \(study.replicas) replicas, "
+                + "\(study.least) to \(study.most) each: deviation "
+                + "\(percent(study.deviation)) (theory: "
+                + "\(percent(study.deviationInTheory)))\n\n"
         )
         console.print(row("change", ["moves", "ideal", "needless"]))
         for change in study.changes {

@@ -149,8 +149,8 @@ public struct SimProcess {
 
     /// How it ended.
     public var ending: String {
-        self.signal.map { "its process ended by signal \($0)" }
-            ?? "its process ended with status \(self.exit.status?.status ?? 0)"
+        self.signal.map { "its process was killed by signal \($0)" }
+            ?? "its process exited with status \(self.exit.status?.status ?? 0)"
     }
 
     /// The complaint that tells why.

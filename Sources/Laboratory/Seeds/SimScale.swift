@@ -41,8 +41,8 @@ enum SimScale {
             console.print(
                 "\n\(self.text(streams.open)) streams, \(self.text(streams.used)) of them used; "
                     + "the table's record has \(self.text(record)) bytes; "
-                    + (heap.map { "a node holds \(self.text($0 / 1_000)) kB\n" }
-                        ?? "what a node holds is unknown\n")
+                    + (heap.map { "memory per node: \(self.text($0 / 1_000)) kB\n" }
+                        ?? "memory per node is unknown\n")
             )
         }
         return ExitCode.done

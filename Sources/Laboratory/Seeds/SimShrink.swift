@@ -36,7 +36,7 @@ final class SimShrink {
         let trials = SimTrials(width: self.options.jobs, stop)
         defer { trials.end() }
         let whole = Swarm.scenario(seed: seed, self.options.given)
-        self.console.print("seed \(seed) runs with all its checks …\n")
+        self.console.print("running seed \(seed) with all checks …\n")
         let made = Shrinker(whole, self.options.simulation, trials) { self.take($0, $1) }
         guard var shrinker = made else {
             if trials.lacksRoom { self.tellLackOfRoom() }
@@ -47,7 +47,7 @@ final class SimShrink {
         self.console.print(Self.text(shrinker.trial.failure) + "\n")
         self.keep(shrinker)
         self.console.print(
-            "the smallest so far is always in \(self.file); Ctrl-C ends the search\n"
+            "saving the smallest scenario so far to \(self.file); Ctrl-C stops the search\n"
         )
         self.console.print(Self.header + self.row(shrinker))
         shrinker.shrink()
@@ -113,7 +113,7 @@ final class SimShrink {
     /// The run of what is left, for people.
     private func tell(_ shrinker: Shrinker<SimTrials>, _ isStopped: Bool) {
         self.console.print(
-            isStopped ? "\nstopped; the smallest so far:\n\n" : "\nwhat is left:\n\n"
+            isStopped ? "\nstopped; smallest scenario so far:\n\n" : "\nsmallest scenario:\n\n"
         )
         let scenario = shrinker.scenario
         if shrinker.trial.failure?.source != .process {
@@ -133,9 +133,9 @@ final class SimShrink {
         self.console.print(
             """
 
-              replay:                atoll sim --replay \(self.file)
-              every event:           atoll sim --replay \(self.file) --trace
-              who told whom what:    atoll sim --replay \(self.file) --draw
+            replay:                atoll sim --replay \(self.file)
+            every event:           atoll sim --replay \(self.file) --trace
+            sequence diagram:      atoll sim --replay \(self.file) --draw
 
             """
         )

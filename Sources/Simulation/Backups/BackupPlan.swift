@@ -81,7 +81,7 @@ extension BackupPlan {
     init(json: JSONValue, regions: Int) throws(ScenarioError) {
         self.init(continuousIn: json["continuousIn"]?.array?.compactMap(\.int) ?? [])
         guard self.continuousIn.allSatisfy((0..<regions).contains) else {
-            throw ScenarioError("\"continuousIn\" has numbers below \(regions)")
+            throw ScenarioError("\"continuousIn\" must list numbers below \(regions)")
         }
         for restore in json["restores"]?.array ?? [] {
             guard let at = restore["at"]?.uint64, let to = restore["to"]?.uint64, to <= at,

@@ -138,17 +138,19 @@ struct Chronicle {
             let shown =
                 (image == nil ? [-1] : [])
                 + versions.indices.filter { versions[$0].isShown(by: image) }
-            guard !shown.isEmpty else { return "has an item that nobody wrote: \(name(key))" }
+            guard !shown.isEmpty else { return "has an item that was never written: \(name(key))" }
             let due = versions.lastIndex { $0.latest <= reading.moment } ?? -1
             let recent = shown.filter { $0 >= due }
             guard let next = recent.first else {
-                return "lacks what was committed before its moment: \(versions[due].name) of "
-                    + "\(name(key)), by \((reading.moment - versions[due].latest) / 1_000) us"
+                return "lacks a write committed before the restore time: \(versions[due].name) "
+                    + "of \(name(key)), by \((reading.moment - versions[due].latest) / 1_000) "
+                    + "us"
             }
             let possible = recent.filter { $0 < 0 || versions[$0].earliest <= reading.moment }
             guard let first = possible.first, let last = possible.last else {
-                return "has what was asked for after its moment: \(versions[next].name) of "
-                    + "\(name(key)), by \((versions[next].earliest - reading.moment) / 1_000) us"
+                return "has a write issued after the restore time: \(versions[next].name) of "
+                    + "\(name(key)), by \((versions[next].earliest - reading.moment) / 1_000) "
+                    + "us"
             }
             for (place, version) in versions.enumerated() {
                 guard let transaction = version.transaction else { continue }
@@ -157,7 +159,7 @@ struct Chronicle {
             }
         }
         return present.keys.filter { absent[$0] != nil }.min().map {
-            "has a part of a transaction: w\($0) has changed \(present[$0]!), and not "
+            "has a partial transaction: w\($0) changed \(present[$0]!) but not "
                 + absent[$0]!
         }
     }

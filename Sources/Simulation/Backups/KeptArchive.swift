@@ -83,9 +83,9 @@ final class KeptArchive {
     /// What is still waited for, in words.
     var backlog: String? {
         guard self.stage != .over else { return nil }
-        if self.stage == .unwanted { return "is not switched off" }
-        if self.vault.kept.isEmpty { return "is not copied" }
-        return self.wishes.first.map { "does not reach a moment: \($0.moment.nanoseconds)" }
+        if self.stage == .unwanted { return "was not disabled" }
+        if self.vault.kept.isEmpty { return "has no base snapshot" }
+        return self.wishes.first.map { "does not reach a restore time: \($0.moment.nanoseconds)" }
     }
 
     /// Drops what is older than a span; returns what is wrong with what is left.
@@ -100,7 +100,7 @@ final class KeptArchive {
         guard first <= window.upperBound,
             left?.contains(first) != true || left?.contains(window.upperBound) != true
         else { return nil }
-        return "has lost moments that are to be kept: those since \(first.nanoseconds)"
+        return "lost restore times within its retention period: those since \(first.nanoseconds)"
     }
 
     // MARK: Seeing to it

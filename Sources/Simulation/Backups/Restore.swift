@@ -117,7 +117,8 @@ final class Restore {
             switch result {
             case .success(let response): done(response)
             case .failure(let error):
-                self.refusal = "a restore is refused: \(self.name): \(error.kind): \(error.message)"
+                self.refusal =
+                    "a restore was rejected: \(self.name): \(error.kind): \(error.message)"
             }
         }
     }
@@ -126,11 +127,11 @@ final class Restore {
 
     /// What is not as it should be once everything is healed.
     var fault: String? {
-        guard self.isOver else { return "a restore does not end: \(self.name)" }
+        guard self.isOver else { return "a restore did not finish: \(self.name)" }
         guard self.report.ended != nil else { return nil }
         let world = self.errands.world
         guard world.serves(self.name, self.region) else {
-            return "a restored table does not serve: \(self.name)"
+            return "a restored table is unavailable: \(self.name)"
         }
         var plan = self.forms.plan
         plan.indexes = plan.indexes.filter(\.kind.isLocal) + self.globals
@@ -140,7 +141,7 @@ final class Restore {
             self.itemFault(on: $0) ?? world.localIndexFault(plan, forms, on: $0)
         }
         return (faults.first ?? world.globalIndexFault(plan, forms, self.region)).map {
-            "a restored table is not what was loaded and written: \(self.name): \($0)"
+            "a restored table differs from the data loaded and written: \(self.name): \($0)"
         }
     }
 

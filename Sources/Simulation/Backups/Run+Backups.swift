@@ -8,7 +8,7 @@ extension Run {
     func openArchives() {
         guard let archivist = self.archivist, !self.isBroken else { return }
         archivist.open()
-        self.demand(within: .seconds(30), or: "the table is not copied after the setup") {
+        self.demand(within: .seconds(30), or: "the table has no base snapshot after setup") {
             archivist.isOpen
         }
     }

@@ -72,7 +72,7 @@ struct VaultJudge {
             let keys = items.keys.sorted { $0.lexicographicallyPrecedes($1) }
             return (keys.map { Item(trusted: items[$0]!) }, fault)
         } catch {
-            return ([], "a vault that nobody harmed cannot be read: \(kept.name): \(error)")
+            return ([], "an undamaged backup store cannot be read: \(kept.name): \(error)")
         }
     }
 
@@ -99,7 +99,7 @@ struct VaultJudge {
             let last = read.schema.attributes.last.flatMap { item[$0.name]?.string }
             return String(decoding: last ?? [], as: UTF8.self)
         }
-        return fault.map { "a table in the vault \($0); \(read.name) at \(read.reading.moment)" }
+        return fault.map { "a backed-up table \($0); \(read.name) at \(read.reading.moment)" }
     }
 
     private func bankFault(_ read: Read) -> String? {
@@ -110,7 +110,7 @@ struct VaultJudge {
         guard let other else { return nil }
         let images = Array(read.reading.items.values) + other.reading.items.values
         return self.bank?.fault(of: images.map { Item(trusted: $0) }).map {
-            "money in the vault: at \(read.reading.moment) \($0)"
+            "money in the backup: at \(read.reading.moment) \($0)"
         }
     }
 
@@ -125,11 +125,11 @@ struct VaultJudge {
             $0.reading.source == reading.source && $0.reading.moment == reading.moment
         }
         guard same?.reading ?? reading == reading else {
-            return "a moment is another table than it was"
+            return "two reads of the same restore time differ"
         }
         let bytes = reading.items.values.reduce(0) { $0 + Item(trusted: $1).size }
         guard try table.totals() == (reading.items.count, bytes) else {
-            return "a table in the vault has not the size that it tells"
+            return "a backed-up table reports the wrong size"
         }
         if let former = self.former(of: reading.source), former.moment <= reading.moment,
             let later = try? timeline.table(
@@ -138,16 +138,16 @@ struct VaultJudge {
             ),
             try Self.follow(former, to: later) != reading.items
         {
-            return "the changes since a moment do not lead from its table to a later one"
+            return "incremental changes do not reproduce the table at a later restore time"
         }
         let backup = MemoryVault(table, of: kept.vault)
         let isRotten = self.random.chance(2, outOf: 3)
         if isRotten { self.harm(backup) }
         do throws(ArchiveError) {
             let items = try Self.items(of: try Timeline(backup).table(at: table.moment))
-            return items == reading.items ? nil : "a backup is another table than its archive's"
+            return items == reading.items ? nil : "a backup differs from its archive"
         } catch {
-            return isRotten ? nil : "a backup that nobody harmed cannot be read: \(error)"
+            return isRotten ? nil : "an undamaged backup cannot be read: \(error)"
         }
     }
 

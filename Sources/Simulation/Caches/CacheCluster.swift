@@ -204,7 +204,7 @@ final class CacheCluster {
             self.complain(self.witness.end(ticket, reply, process.node, hasRoom, now: now), place)
         }
         if process.node.store.bytes > self.plan.bytesMax {
-            self.complain("holds more bytes than its bound", place)
+            self.complain("exceeds its memory limit", place)
         }
         for effect in effects { self.perform(effect, of: process) }
     }
@@ -217,7 +217,7 @@ final class CacheCluster {
         switch effect {
         case .answer(let id, let reply):
             guard let done = process.waiting.removeValue(forKey: id) else {
-                return self.complain("answers a request twice", process.place)
+                return self.complain("responds to a request twice", process.place)
             }
             self.complain(self.witness.answered(id, reply), process.place)
             done(reply)
@@ -289,7 +289,7 @@ final class CacheCluster {
         guard !self.streams[from][to].isCut else { return }
         let bytes = message.encoded
         guard let read = try? CacheMessage(decoding: bytes, in: bytes.indices), read == message
-        else { return self.complain("sends a message that is read as another", from) }
+        else { return self.complain("sends a message that decodes differently", from) }
         self.post(.message(read, from: from), from, to)
     }
 
@@ -348,10 +348,10 @@ final class CacheCluster {
         for process in processes {
             let (node, name) = (process.node, self.name(process.place))
             guard let primary, node.primary == primary.place, node.term == primary.node.term else {
-                return "\(name) has no primary in common with the others"
+                return "\(name) disagrees with the other nodes about the primary"
             }
             guard process.waiting.isEmpty, process.asks.isEmpty, node.asksUnderWay == 0 else {
-                return "\(name) does not come to rest"
+                return "\(name) never becomes idle"
             }
             let fault =
                 node.checkInvariants().first ?? self.difference(process, from: primary, .max)

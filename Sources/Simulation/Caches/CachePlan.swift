@@ -101,7 +101,9 @@ extension CachePlan {
             guard (1...CacheLimits.nodesMax).contains(cluster.nodes),
                 !self.clusters.contains(where: { $0.region == cluster.region })
             else {
-                throw ScenarioError("a region has one cache, of 1 to \(CacheLimits.nodesMax) nodes")
+                throw ScenarioError(
+                    "a region can have one cache, with 1 to \(CacheLimits.nodesMax) nodes"
+                )
             }
             self.clusters.append(cluster)
         }

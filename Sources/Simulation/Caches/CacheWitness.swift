@@ -182,10 +182,10 @@ struct CacheWitness {
 
     private func fault(of item: Sighting, _ floor: Telling?) -> String? {
         guard let telling = self.told[Version(key: item.key, content: item.write)] else {
-            return "what the database has not told: \(item.text)"
+            return "a value that the database never returned: \(item.text)"
         }
         guard let floor, telling.precedes(floor) else { return nil }
-        return "less than was written through it: \(item.text)"
+        return "a value older than a write through the cache: \(item.text)"
     }
 
     /// A write that nothing has met is in the primary's entries when it is answered.
@@ -198,7 +198,7 @@ struct CacheWitness {
         for sighting in written {
             let entry = store.entry(sighting.cacheKey, now: now)
             if let entry, entry.item?.writeID == sighting.write { continue }
-            return "does not hold what was written through it: \(sighting.text)"
+            return "is missing a write made through it: \(sighting.text)"
         }
         return nil
     }
@@ -242,14 +242,14 @@ struct CacheWitness {
         guard let read = self.reads.removeValue(forKey: id) else { return nil }
         if let page = Self.page(read.operation, reply) {
             guard let telling = self.told[page] else {
-                return "shows a page that the database has not told"
+                return "returns a page that the database never returned"
             }
             self.hold(read, to: telling, self.plan.pageLifetime, "a page")
             return nil
         }
         for sighting in self.forms.sightings(read.operation, reply) {
             if let text = self.fault(of: sighting, read.floors[sighting.key]) {
-                return "shows \(text)"
+                return "returns \(text)"
             }
             guard self.plan.itemLifetime > 0 else { continue }
             let telling = self.told[Version(key: sighting.key, content: sighting.write)]!
@@ -266,7 +266,7 @@ struct CacheWitness {
     ) {
         let late = read.at.since(telling.sentAt + lifetime)
         guard late > 0, self.overdue == nil else { return }
-        self.overdue = "an entry is served after its time: \(what()), \(late / 1_000) µs"
+        self.overdue = "an entry is served after its TTL: \(what()), \(late / 1_000) µs"
     }
 
     /// Nil for an answer that is no page.

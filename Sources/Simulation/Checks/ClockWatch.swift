@@ -30,7 +30,7 @@ struct ClockWatch {
         guard stamp > 0 else { return nil }
         let limit = world.plan.isHybrid ? self.greatest : shown
         guard stamp > limit + Self.slack else { return nil }
-        return "\(world.name(machine.index)) issues stamps that no clock shows: it is "
-            + "\((stamp - limit) / 1_000_000) ms ahead"
+        return "\(world.name(machine.index)) issues timestamps ahead of every clock: by "
+            + "\((stamp - limit) / 1_000_000) ms"
     }
 }

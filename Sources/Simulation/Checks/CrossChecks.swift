@@ -161,8 +161,8 @@ struct CrossChecks {
         )
         guard view.answersReads, view.last.index < lost else { return }
         self.complain(
-            "\(place()): answers reads with a log up to \(view.last.index.value), "
-                + "and had applied \(lost.value) on its former disk"
+            "\(place()): serves reads with a log up to \(view.last.index.value), but "
+                + "had applied \(lost.value) on its previous disk"
         )
     }
 
@@ -192,8 +192,8 @@ struct CrossChecks {
             )
             if let known = self.records[key, default: Record()].entries[position], known != hash {
                 self.complain(
-                    "\(place()): entry \(entry.index.value) of term "
-                        + "\(entry.term.value) is not what another replica has (log matching)"
+                    "\(place()): entry \(entry.index.value) of term \(entry.term.value) "
+                        + "differs from another replica's (log matching)"
                 )
             }
             self.records[key, default: Record()].entries[position] = hash

@@ -107,12 +107,14 @@ extension World {
             let known = items.removeValue(forKey: key) ?? (told.isWhole ? .some(nil) : nil)
             guard fault == nil, let known, known != item else { return }
             let name = String(decoding: forms.keyName(stored: key), as: UTF8.self)
-            fault = "does not end with what \(name) is"
+            fault = "does not end with the current value of \(name)"
         }
         if fault != nil { return fault }
         let left = items.filter { $0.value != nil }.keys.min { $0.lexicographicallyPrecedes($1) }
         return left.map {
-            "tells of \(String(decoding: forms.keyName(stored: $0), as: UTF8.self)), which is gone"
+            "still contains "
+                + "\(String(decoding: forms.keyName(stored: $0), as: UTF8.self)), which was "
+                + "deleted"
         }
     }
 }
@@ -132,16 +134,16 @@ struct RetracedItems {
 
     /// - Returns: what is wrong with a record, if anything.
     mutating func take(_ record: StreamRecord) -> String? {
-        guard record.position > self.last else { return "tells of a change twice" }
+        guard record.position > self.last else { return "contains a change twice" }
         self.last = record.position
         let key = record.key.bytes
         // What was there before the oldest shard that is kept nobody knows.
         let before = self.items[key] ?? (self.isWhole ? .some(nil) : nil)
         self.items[key] = .some(record.current)
         guard let before else { return nil }
-        if before == record.current { return "tells that an item became what it was" }
+        if before == record.current { return "contains a record that changes nothing" }
         if (before == nil) != (record.event == .insert) {
-            return "tells \(record.event) against what it told before"
+            return "has a \(record.event) record that contradicts earlier records"
         }
         if self.showsFormer, before != record.former {
             return "misses a version before entry \(record.position.entry)"

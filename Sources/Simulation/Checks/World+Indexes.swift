@@ -196,8 +196,8 @@ extension World {
                 let number = position + 1
                 let (found, fault) = self.localEntries(on: machine, place.partition, number, forms)
                 guard fault != nil || found != wanted else { continue }
-                return "index \(index.kind.rawValue) on \(self.name(machine.index)) is not what "
-                    + "follows from the items beside it: "
+                return "index \(index.kind.rawValue) on \(self.name(machine.index)) does not "
+                    + "match the base table: "
                     + (fault ?? self.difference(found, wanted))
             }
         }
@@ -246,7 +246,8 @@ extension World {
                 let due = self.plan.isHybrid ? expiry : max(expiry, stamped)
                 guard due <= latest else { continue }
                 return "\(Self.text(forms.keyName(stored: version.key))) on "
-                    + "\(self.name(machine.index)) should have gone \(latest - due) s ago"
+                    + "\(self.name(machine.index)) should have been deleted \(latest - due) s "
+                    + "ago"
             }
         }
         return nil

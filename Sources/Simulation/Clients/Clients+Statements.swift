@@ -76,7 +76,7 @@ extension Clients {
         case .resourceNotFound where self.leaving.contains(pending.drawn.region):
             self.recordRefusal(of: part.id, "ResourceNotFoundException")
         case let kind?:
-            self.outrage("a sound statement is refused: \(kind): \(slot.error?.message ?? "")")
+            self.outrage("a valid statement was rejected: \(kind): \(slot.error?.message ?? "")")
             self.recordRefusal(of: part.id, "\(kind)")
         }
     }

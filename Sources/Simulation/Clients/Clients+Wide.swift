@@ -154,7 +154,7 @@ extension Clients {
         if self.isSurveying, pending.attempt >= Self.attemptsMax,
             !pending.drawn.kind.readsPassingIndex
         {
-            self.outrage("a query is never answered although nothing is broken: \(error)")
+            self.outrage("a query keeps failing with no active fault: \(error)")
         }
         for id in pending.parts.isEmpty ? [pending.id] : pending.parts.map(\.id) {
             isCertain ? self.recordRefusal(of: id, error) : self.recordDoubt(of: id, error)
@@ -189,7 +189,7 @@ extension Clients {
                 self.ask(drawn, client: 0, attempt: 1)
             }
             guard wait({ self.waitingCount == 0 }) else {
-                self.outrage("a query takes for ever although nothing is broken")
+                self.outrage("a query never finishes with no active fault")
                 return self.abandonAll()
             }
         }

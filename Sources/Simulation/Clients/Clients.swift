@@ -359,7 +359,7 @@ final class Clients {
             return .refused(Self.conflict)
         case .resourceNotFound:
             if !self.leaving.contains(pending.drawn.region) {
-                self.outrage("an active table is refused: \(error.message)")
+                self.outrage("a request to an active table was rejected: \(error.message)")
             }
             return .refused("ResourceNotFoundException")
         case .validation, .duplicateItem, .resourceInUse, .backupTableNotFound,
@@ -370,7 +370,7 @@ final class Clients {
             .accessDenied, .unrecognizedClient, .missingAuthenticationToken, .incompleteSignature,
             .serviceUnavailable, .expiredIterator, .trimmedDataAccess, .triggerNotFound,
             .invalidTrigger, .triggerExists:
-            self.outrage("a sound request is refused: \(error.kind): \(error.message)")
+            self.outrage("a valid request was rejected: \(error.kind): \(error.message)")
             return .refused("\(error.kind)")
         }
     }

@@ -74,6 +74,9 @@ public struct WorkloadPlan: Equatable, Sendable {
     public var onlyKeys: [Int]?
     /// Operations that are asked while there are faults, by their numbers, which rise; nil for all.
     public var onlyOperations: [UInt64]?
+    /// Keys and operations to omit, as listed by scenario files of the first release.
+    var skippedKeys: Set<UInt64> = []
+    var skippedOperations: Set<UInt64> = []
 
     public init(regions: [Int]) { self.regions = regions }
 
@@ -170,6 +173,9 @@ struct WorkloadSource {
         if let wide = self.wide.next(in: region) { kind = .wide(wide) }
         let isStatement = self.statements.chance(self.plan.statementPercent, outOf: 100)
         guard self.plan.onlyKeys?.contains(key) ?? true, self.isAsked() else { return nil }
+        guard !self.plan.skippedKeys.contains(UInt64(key)),
+            !self.plan.skippedOperations.contains(self.count)
+        else { return nil }
         return DrawnOperation(
             kind: kind,
             region: region,

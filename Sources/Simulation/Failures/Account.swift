@@ -55,7 +55,7 @@ public struct Account {
         }
         let events = last.map { self.events[...$0] } ?? self.events[...]
         let left = events.count - self.linesMax
-        if left > 0 { lines.append("  (\(left) earlier lines are left out)") }
+        if left > 0 { lines.append("  (\(left) earlier lines omitted)") }
         lines += events.suffix(self.linesMax)
         guard self.others > 0 else { return lines }
         return lines + ["  (and \(self.others) operations on other keys)"]
@@ -69,9 +69,9 @@ public struct Account {
         var lines = ["  cluster    " + names.joined(separator: ", ")]
         lines.append(
             "  settings   \(plan.partitionsPerTable) partitions, "
-                + "\(plan.isHybrid ? "hybrid" : "wall") stamps, durability "
-                + "\(plan.durability.rawValue), logs keep "
-                + "\(self.scenario.logRetained) entries for followers"
+                + "\(plan.isHybrid ? "hybrid" : "wall") timestamps, durability "
+                + "\(plan.durability.rawValue), logs keep \(self.scenario.logRetained) "
+                + "entries for followers"
         )
         for from in plan.regions.indices {
             for to in plan.regions.indices where from < to {
@@ -198,7 +198,7 @@ public struct Account {
 
     private func text(_ observed: Observed) -> String {
         switch observed {
-        case .unknown: "not told"
+        case .unknown: "not recorded"
         case .nothing: "no item"
         case .write(let write): self.history.names.display(write)
         }

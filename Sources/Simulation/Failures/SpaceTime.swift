@@ -26,7 +26,7 @@ public struct SpaceTime {
         switch line.kind {
         case .tick, .turn, .dialled, .connected: false
         case .broken, .started, .killed, .asked, .answered, .fault, .heal: true
-        case .message: !line.text.hasPrefix("greeting")
+        case .message: !line.text.hasPrefix("heartbeat")
         }
     }
 
@@ -68,8 +68,8 @@ public struct SpaceTime {
         }
         var text = line.text
         switch line.kind {
-        case .asked: text = "client asks " + text
-        case .answered: text = "client told " + text
+        case .asked: text = "request " + text
+        case .answered: text = "response " + text
         case .fault: text = "FAULT " + text
         case .heal: text = "heal " + text
         case .broken: text = "stream to \(line.peer.map { self.short($0) } ?? "?") broken"

@@ -46,7 +46,7 @@ struct MoveChecks {
             let key = GroupKey(region: machine.region, group: view.id)
             var text: String?
             if self.records[key]?.erased.contains(view.replica) == true {
-                text = "has a replica again under the name of one that it erased"
+                text = "reuses the ID of an erased replica"
             } else if view.isLeader,
                 let members = process.loop.ask({ $0.configuration(slot: slot) })
             {
@@ -72,8 +72,8 @@ struct MoveChecks {
             let key = GroupKey(region: machine.region, group: name.id)
             self.records[key, default: Record()].erased.append(name.replica)
             guard self.records[key]!.members.voters.contains(name.replica) else { continue }
-            return "\(world.name(machine.index)), group \(name.id.number): erased a replica that "
-                + "votes (never fewer whole copies)"
+            return "\(world.name(machine.index)), group \(name.id.number): erased a voting "
+                + "replica (in-sync replica count)"
         }
         return nil
     }
@@ -94,12 +94,12 @@ struct MoveChecks {
         }
         self.records[key] = record
         if members.voters.contains(where: before.erased.contains) {
-            return "a replica votes that was erased (never fewer whole copies)"
+            return "an erased replica is a voter (in-sync replica count)"
         }
         // A new leader may lack what its predecessor proposed last.
         guard view.term == before.term else { return nil }
         if members.epoch < before.members.epoch {
-            return "members are chosen by an earlier catalog"
+            return "membership comes from an outdated catalog"
         }
         for voter in members.voters where !before.members.voters.contains(voter) {
             // Something was committed before it came: the entry of a leader's election at least.
@@ -107,8 +107,8 @@ struct MoveChecks {
             guard let held = Self.held(by: voter, of: view.id, world), held < needed else {
                 continue
             }
-            return "\(world.name(Int(voter.node.index))) votes with \(held.value) entries of "
-                + "\(needed.value) (never fewer whole copies)"
+            return "\(world.name(Int(voter.node.index))) votes with \(held.value) of "
+                + "\(needed.value) entries (in-sync replica count)"
         }
         let founders = world.plan.regions[Int(key.region.rank)].nodes
         let copies = min(world.plan.replicationFactor, founders)
@@ -117,7 +117,7 @@ struct MoveChecks {
             return !members.voters.contains(voter) && machine.incarnation == voter.incarnation
         }
         guard isSpent, members.voters.count < copies else { return nil }
-        return "\(members.voters.count) of \(copies) replicas vote (never fewer whole copies)"
+        return "\(members.voters.count) of \(copies) replicas vote (in-sync replica count)"
     }
 
     /// How far the log of a replica goes; nil when nobody can look.

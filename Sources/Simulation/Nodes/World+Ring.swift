@@ -38,7 +38,9 @@ extension World {
         for region in self.plan.regions.indices {
             guard let groups = self.census.groupsAtChange[region] else { continue }
             let name = self.plan.regions[region].name
-            guard self.isAtRest(region) else { return "nodes of \(name) still come or go" }
+            guard self.isAtRest(region) else {
+                return "nodes of \(name) are still joining or leaving"
+            }
             let isSame = tablesStay && groups == self.groups(in: region)
             for machine in self.machines(in: region) {
                 if let text = self.placeFault(of: machine, isEven: isSame)
@@ -58,17 +60,19 @@ extension World {
         let groups = process.loop.node.placedGroups
         let wanted = groups.map { ring.replicas(for: $0.token, count: self.plan.replicationFactor) }
         guard zip(groups, wanted).allSatisfy({ Set($0.nodes) == Set($1) }) else {
-            return "the map of \(name) is not what the ring wants"
+            return "the partition map of \(name) does not match the hash ring"
         }
         // But for the catalog.
         let (held, share) = (
             process.loop.node.groupViews.count - 1, wanted.count { $0.contains(machine.id) }
         )
         guard held == share else {
-            return "\(name) holds \(held) replicas, and is to hold \(share)"
+            return "\(name) holds \(held) replicas instead of \(share)"
         }
         let status = process.loop.node.ringStatus(now: self.uptime)
-        guard status.leadsForOthers == 0 else { return "\(name) leads what others are to lead" }
+        guard status.leadsForOthers == 0 else {
+            return "\(name) leads partitions assigned to other leaders"
+        }
         guard isEven, status.members.reduce(0, { $0 + $1.preferred }) == groups.count else {
             return nil
         }
@@ -76,7 +80,7 @@ extension World {
         let isUneven = groups.contains { group in
             group.nodes.contains { led($0) + 2 <= led(group.nodes[0]) }
         }
-        return isUneven ? "leaders are not even in the map of \(name)" : nil
+        return isUneven ? "leaders are unbalanced in the partition map of \(name)" : nil
     }
 
     /// What the disk of a live machine holds of partitions that it has no replica of, in words.
@@ -91,6 +95,6 @@ extension World {
             }
         }
         return count == 0
-            ? nil : "\(self.name(machine.index)) keeps \(count) records that are not its"
+            ? nil : "\(self.name(machine.index)) keeps \(count) records that it does not own"
     }
 }

@@ -181,7 +181,7 @@ final class Bank {
                 }
             case .failure(let error) where attempt > Self.repeated:
                 guard error.kind != .transactionCancelled else {
-                    self.fault = "money: a transfer that succeeded is refused when it is repeated"
+                    self.fault = "money: a successful transfer was rejected on retry"
                     break
                 }
             case .failure(let error) where error.kind == .transactionCancelled:
@@ -320,8 +320,8 @@ final class Bank {
                 + "\(self.transfers.done) succeeded, \(self.transfers.open) are unknown"
         } else if !self.greetings.allows(sum.greetings) {
             self.fault =
-                "money: \(sum.greetings) greetings are in the accounts, \(self.greetings.done) "
-                + "succeeded, \(self.greetings.open) are unknown"
+                "money: \(sum.greetings) single updates are in the accounts, "
+                + "\(self.greetings.done) succeeded, \(self.greetings.open) are unknown"
         }
     }
 
@@ -332,8 +332,8 @@ final class Bank {
         }
         let sum = Self.sum(of: items)
         guard sum.balance != self.total || sum.transfers % 2 != 0 else { return nil }
-        return "all accounts, read at once, hold \(sum.balance) of \(self.total), after "
-            + "\(sum.transfers) halves of transfers"
+        return "a snapshot of all accounts totals \(sum.balance) instead of \(self.total), "
+            + "after \(sum.transfers) debits and credits"
     }
 
     private static func sum(of items: [Item]) -> Sum {

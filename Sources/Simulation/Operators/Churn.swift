@@ -217,7 +217,7 @@ final class Churn {
         if let joined = table.joined {
             let member = Membership(life: table.life, region: machine.region, joined: joined)
             if let former = self.served[member], former < table.id {
-                return "\(self.world.name(machine.index)) makes a replica again that was deleted"
+                return "\(self.world.name(machine.index)) recreated a deleted replica"
             }
             if table.status == .active || table.status == .updating {
                 self.served[member] = table.id
@@ -230,7 +230,8 @@ final class Churn {
             return nil
         }
         guard known != table.digest else { return nil }
-        return "\(self.world.name(machine.index)) has made another table of the same changes"
+        return "\(self.world.name(machine.index)) derived different table settings from the "
+            + "same changes"
     }
 
     /// Lives that no machine knows any more are over, if all machines can be asked.
@@ -253,8 +254,8 @@ final class Churn {
                 let number = UInt64(String(decoding: write.dropFirst(), as: UTF8.self)),
                 let written = self.acknowledged[number]?.at, written < birth
             else { continue }
-            return "\(self.world.name(machine.index)): u\(number) of a former table is in its "
-                + "namesake"
+            return "\(self.world.name(machine.index)): u\(number) of a deleted table appears "
+                + "in a new table of the same name"
         }
         return nil
     }
@@ -270,15 +271,15 @@ final class Churn {
                 $0.process?.loop.node.sharedTable(Self.table)
             }
             guard let first = views.first, views.allSatisfy({ $0 == first }) else {
-                return "nodes of \(name) know different tables \(Self.table)"
+                return "nodes of \(name) disagree about table \(Self.table)"
             }
             tables.append(first)
             guard let table = first else { continue }
             if table.status != .active {
-                return "table \(Self.table) is \(table.status) in \(name) for ever"
+                return "table \(Self.table) is stuck as \(table.status) in \(name)"
             }
             if self.buried.contains(table.life) {
-                return "table \(Self.table) was gone everywhere, and is back in \(name)"
+                return "table \(Self.table) was deleted everywhere but reappeared in \(name)"
             }
         }
         for region in tables.indices {
@@ -302,7 +303,7 @@ final class Churn {
             end.region == region && !told.contains(Array("u\(write)".utf8))
         }.keys.min()
         return missing.map {
-            "no stream of \(self.world.plan.regions[region].name) tells of u\($0) in \(Self.table)"
+            "no stream of \(self.world.plan.regions[region].name) contains u\($0) in \(Self.table)"
         }
     }
 

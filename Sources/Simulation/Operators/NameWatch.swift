@@ -53,8 +53,9 @@ struct NameWatch {
                     .contains(where: { $0.record.item?.writeID == write })
             else { continue }
             return
-                "\(world.name(machine.index)) has taken \(String(decoding: write, as: UTF8.self)) "
-                + "into a table that was deleted, while its namesake was active"
+                "\(world.name(machine.index)) wrote "
+                + "\(String(decoding: write, as: UTF8.self)) to a deleted table while a "
+                + "new table of the same name was active"
         }
         return nil
     }
@@ -62,7 +63,7 @@ struct NameWatch {
     /// A strongly consistent scan has shown these keys and no more; returns what is wrong with it.
     func scanned(_ shown: Set<[UInt8]>, since beginning: Beginning) -> String? {
         guard self.isSame(since: beginning), !beginning.keys.isSubset(of: shown) else { return nil }
-        return "a scan of \(Churn.table) is called complete with \(shown.count) items, and "
+        return "a scan of \(Churn.table) completed with \(shown.count) items, but "
             + "\(beginning.keys.count) were acknowledged before it"
     }
 }

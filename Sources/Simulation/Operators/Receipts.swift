@@ -50,7 +50,7 @@ struct Receipts {
         return self.outcomes.first { kept.contains($0.write) != $0.isDone }.map {
             "transaction \(String(decoding: $0.write, as: UTF8.self)) of "
                 + "\(world.plan.regions[$0.region].name) "
-                + ($0.isDone ? "succeeded, and has no receipt" : "was refused, and has a receipt")
+                + ($0.isDone ? "succeeded but has no receipt" : "was rejected but has a receipt")
         }
     }
 }

@@ -69,7 +69,7 @@ extension RoutePlan {
         self.reconnectPercent = min(100, try json.number("reconnects"))
         for change in json["changes"]?.array ?? [] {
             guard let kind = Change.Kind(rawValue: change["kind"]?.string ?? "") else {
-                throw ScenarioError("a change of routes is off, on, emptied or restored")
+                throw ScenarioError("a route change must be off, on, emptied or restored")
             }
             let region = try change.index("region", below: count)
             self.changes.append(Change(at: try change.number("at"), kind, region: region))

@@ -140,7 +140,7 @@ public final class ScaleStudy {
         switch step {
         case .found:
             for region in 0..<self.size.regions {
-                try self.wait("region \(region) is founded") { self.cluster.isWhole(region) }
+                try self.wait("region \(region) is initialised") { self.cluster.isWhole(region) }
             }
         case .tables: for number in 0..<self.size.idleTables { try self.create("idle-\(number)") }
         case .table: try self.create(RequestForms.table)
@@ -211,6 +211,6 @@ public final class ScaleStudy {
             self.refusal != nil || holds()
         }
         if let refusal = self.refusal { throw Failure(text: "a request failed: \(refusal)") }
-        if took == nil { throw Failure(text: "it does not come about that \(what)") }
+        if took == nil { throw Failure(text: "timed out waiting until \(what)") }
     }
 }

@@ -37,7 +37,7 @@ extension Scenario {
 
     public init(json: JSONValue) throws(ScenarioError) {
         guard json["type"]?.string == "scenario" else {
-            throw ScenarioError("this is no scenario: it lacks \"type\": \"scenario\"")
+            throw ScenarioError("not a scenario file: \"type\": \"scenario\" is missing")
         }
         guard json["format"]?.uint64 == Self.format else {
             throw ScenarioError("the scenario's format is not \(Self.format)")
@@ -206,7 +206,7 @@ extension ClusterPlan {
             throw ScenarioError("\"clocks\" needs an entry for each of \(self.nodeCount) nodes")
         }
         guard (1...64).contains(self.partitionsPerTable), (1...9).contains(self.replicationFactor)
-        else { throw ScenarioError("partitions are 1 to 64, copies 1 to 9") }
+        else { throw ScenarioError("partitions must be 1 to 64, and copies 1 to 9") }
     }
 }
 
@@ -228,6 +228,12 @@ extension WorkloadPlan {
             "delete": .integer(self.mix.delete), "strongGet": .integer(self.mix.strongGet),
             "eventualGet": .integer(self.mix.eventualGet),
         ]
+        let skipped = [
+            ("skippedKeys", self.skippedKeys), ("skippedOperations", self.skippedOperations),
+        ]
+        for (name, numbers) in skipped where !numbers.isEmpty {
+            value[name] = .array(numbers.sorted().map { .integer($0) })
+        }
         if let keys = self.onlyKeys { value["onlyKeys"] = .array(keys.map { .integer($0) }) }
         if let numbers = self.onlyOperations {
             value["onlyOperations"] = .array(numbers.map { .integer($0) })
@@ -250,7 +256,7 @@ extension WorkloadPlan {
     fileprivate init(json: JSONValue, regions count: Int) throws(ScenarioError) {
         let regions = json.numbers("regions").map { Int(clamping: $0) }
         guard !regions.isEmpty, regions.allSatisfy({ $0 < count }) else {
-            throw ScenarioError("the workload's \"regions\" are numbers below \(count)")
+            throw ScenarioError("the workload's \"regions\" must be numbers below \(count)")
         }
         self.init(regions: regions)
         self.rate = json["rate"]?.uint64 ?? self.rate
@@ -262,6 +268,8 @@ extension WorkloadPlan {
         self.timeout = json["timeout"]?.uint64 ?? self.timeout
         self.wayMax = json["way"]?.uint64 ?? self.wayMax
         self.padding = json["padding"]?.int ?? 0
+        self.skippedKeys = Set(json.numbers("skippedKeys"))
+        self.skippedOperations = Set(json.numbers("skippedOperations"))
         if json["onlyKeys"] != nil {
             self.onlyKeys = json.numbers("onlyKeys").map { Int(clamping: $0) }
         }
@@ -274,7 +282,7 @@ extension WorkloadPlan {
         for move in json["failovers"]?.array ?? [] {
             guard let at = move["at"]?.uint64, let from = move["from"]?.int,
                 let to = move["to"]?.int, (0..<count).contains(to)
-            else { throw ScenarioError("a failover has a time and regions below \(count)") }
+            else { throw ScenarioError("a failover needs a time and regions below \(count)") }
             self.failovers.append(Failover(at: at, from: from, to: to))
         }
         self.operationsMax = json["operationsMax"]?.uint64
@@ -328,7 +336,7 @@ extension PlannedFault {
         switch kind {
         case "crash": return .crash(node: try node())
         case "power": return .powerLoss(node: try node())
-        case "freeze": return .freeze(node: try node())
+        case "freeze", "pause": return .freeze(node: try node())
         case "disk-loss": return .diskLoss(node: try node())
         case "wipe": return .wipe(node: try node())
         case "silence": return .silence(node: try node(), inbound: true, outbound: true)
@@ -376,7 +384,7 @@ extension PlannedFault {
         case "bit-rot":
             let space = UInt8(clamping: try json.index("space", below: 5))
             return .bitRot(node: try node(), space: space, place: try json.number("place"))
-        default: throw ScenarioError("\"\(kind)\" is no fault")
+        default: throw ScenarioError("unknown fault \"\(kind)\"")
         }
     }
 }

@@ -20,7 +20,7 @@ struct QuorumWatch {
             self.logs[place].lasts[region] = max(self.logs[place].lasts[region], log.last)
             guard self.logs[place].lasts.count(where: { $0 >= log.commit }) < 2 else { continue }
             return "\(world.name(machine.index)): entry \(log.commit) of a shared log is "
-                + "committed, and not on record in two regions"
+                + "committed but not durable in two regions"
         }
         return nil
     }

@@ -70,7 +70,9 @@ final class StrongOperator {
 
     private func heard(from region: Int) {
         if !self.told.contains(region) { self.told.append(region) }
-        if self.told.count > 1 { self.clients.outrage("two regions are told that they survive") }
+        if self.told.count > 1 {
+            self.clients.outrage("two regions were both confirmed as the last replica")
+        }
     }
 
     private func isAlone(_ region: Int) -> Bool {
@@ -89,14 +91,16 @@ final class StrongOperator {
 
     /// What is wrong once everything was healed, beside the items of those who hold them.
     var fault: String? {
-        guard let holders = self.lastHolders else { return "the table is not dissolved" }
+        guard let holders = self.lastHolders else {
+            return "the MRSC table was not reduced to one region"
+        }
         guard self.told.allSatisfy(holders.contains) else {
-            return "a region was told that it survives, and another one does"
+            return "one region was confirmed as the last replica, but another kept the table"
         }
         for region in 0..<StrongPlan.regionCount where !holders.contains(region) {
             for machine in self.world.machines(in: region)
             where !self.world.versions(on: machine).isEmpty {
-                return "\(self.world.name(machine.index)) holds items, and is to hold none"
+                return "\(self.world.name(machine.index)) holds items but should hold none"
             }
         }
         return nil
@@ -110,7 +114,7 @@ extension Run {
     /// Waits until a strong table that is dissolved is left to one region; false if it never is.
     func awaitSurvivor() -> Bool {
         guard let strong else { return true }
-        let complaint = "the table is not dissolved after the faults were healed"
+        let complaint = "the MRSC table was not reduced to one region after the faults were healed"
         self.demand(within: self.scenario.patience, or: complaint) { strong.lastHolders != nil }
         return !self.isBroken
     }

@@ -33,10 +33,14 @@ public struct StrongPlan: Equatable, Sendable {
         self.dissolvesAt = json["dissolvesAt"]?.uint64
         self.rival = json["rival"]?.int
         guard regions == Self.regionCount, [nil, 1, 2].contains(self.witness) else {
-            throw ScenarioError("a strong table needs three regions; its \"witness\" is 1 or 2")
+            throw ScenarioError(
+                "an MRSC table needs three regions, and its \"witness\" must be 1 or 2"
+            )
         }
         guard self.rival.map(self.holders.dropFirst().contains) != false else {
-            throw ScenarioError("the \"rival\" of a strong table is 1 or 2, and not its witness")
+            throw ScenarioError(
+                "the \"rival\" of an MRSC table must be 1 or 2, and not its witness"
+            )
         }
     }
 }

@@ -91,17 +91,19 @@ public struct RuleWatch: Sendable {
             guard now.nanoseconds < begunAt.nanoseconds + Self.setupPatience else {
                 let said = answer["message"]?.string.map { ": " + $0 } ?? ""
                 let isIdle = self.rule == .replica
-                return .end(.failed((isIdle ? "no replica was denied" : "it cannot begin") + said))
+                return .end(
+                    .failed((isIdle ? "no replica was denied" : "the watch could not start") + said)
+                )
             }
             return self.question(now: now)
         }
         let passed = now.nanoseconds - min(now.nanoseconds, self.causeAt.nanoseconds)
         if self.showsEffect(answer) { return .end(.tookEffect(after: passed)) }
         if self.replica(in: answer)?["ReplicaStatus"] == "ACTIVE" {
-            return .end(.notYet(after: passed, why: "the permission came back in time"))
+            return .end(.notYet(after: passed, why: "the permission was restored in time"))
         }
         guard passed < self.patience else {
-            return .end(.notYet(after: passed, why: "nobody waited any longer"))
+            return .end(.notYet(after: passed, why: "the watch timed out"))
         }
         return self.question(now: now)
     }

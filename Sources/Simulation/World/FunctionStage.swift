@@ -154,7 +154,7 @@ extension World {
         else { return nil }
         // Also what the stream has forgotten by now.
         guard !process.loop.node.hasWaitingTriggers else {
-            return "a trigger of \(self.name(machine.index)) does not come to rest"
+            return "a trigger of \(self.name(machine.index)) never becomes idle"
         }
         let region = process.loop.node.settings.regionName
         for partition in process.loop.node.writers(of: RequestForms.table) {
@@ -168,7 +168,7 @@ extension World {
             }
             guard let missed else { continue }
             let name = forms.keyName(stored: missed.key.bytes)
-            return "the stream's function in \(region) has not got "
+            return "the stream's function in \(region) did not receive "
                 + "\(String(decoding: name, as: UTF8.self)) of \(missed.position.number)"
         }
         return nil

@@ -158,8 +158,8 @@ extension NodeCore.Message {
     /// The message in a few words.
     var summary: String {
         switch self {
-        case .greeting(_, let boot): return boot == 0 ? "greeting, unheard" : "greeting"
-        case .greetingAcknowledged: return "greeting acknowledged"
+        case .greeting(_, let boot): return boot == 0 ? "heartbeat, unheard" : "heartbeat"
+        case .greetingAcknowledged: return "heartbeat acknowledged"
         case .raft(let group, let from, let to, let raft):
             return "group \(group.number) \(from.incarnation)>\(to.incarnation) \(raft.summary)"
         case .join: return "join"

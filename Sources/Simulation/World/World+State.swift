@@ -23,7 +23,7 @@ extension World {
                     words.append(
                         "layout \(ring.adoptedVersion) of \(ring.layoutVersion) ("
                             + members.joined(separator: " ")
-                            + "), \(ring.movesLeft) moves left, \(ring.underWay.count) under way"
+                            + "), \(ring.movesLeft) moves left, \(ring.underWay.count) in flight"
                     )
                 }
             }

@@ -44,16 +44,16 @@ import Simulation
         switch step.action {
         case .backUp:
             try await work.backUp(step.table)
-            outcome = "restorable from now on"
+            outcome = "PITR enabled"
         case .spoil:
             self.spoiltAt = self.spoiltAt ?? start
             let count = try await work.spoil(step.table, naming: "\(Findings.badWrite)\(start)-")
-            outcome = "\(Figures.count(count, "item")) spoilt"
+            outcome = "\(Figures.count(count, "item")) corrupted"
         case .restore(let name, let moment):
             try await work.restore(step.table, as: name, to: try self.time(moment, origin: origin))
             self.restores[name] = start
             self.findings.note(.restore, self.loop.now - start)
-            outcome = "\(name) serves in \(step.region)"
+            outcome = "\(name) is active in \(step.region)"
         case .replicate:
             let regions = try await work.replicate(step.table)
             if let asked = self.restores[step.table], !regions.isEmpty {
@@ -91,7 +91,7 @@ import Simulation
         }
         let (now, wall) = (self.loop.now, TimeText.now)
         guard let time, time <= now else {
-            throw ClusterError("the moment to go back to has not come yet", hint: "")
+            throw ClusterError("the restore time is in the future", hint: "")
         }
         return WallTime(nanoseconds: wall - (now - time))
     }
@@ -103,7 +103,7 @@ import Simulation
         do throws(FileError) {
             try Files.write(Array(tables.map { $0 + "\n" }.joined().utf8), to: self.file)
         } catch {
-            throw ClusterError(error.description, hint: "Is the disk full? df -h .")
+            throw ClusterError(error.description, hint: "Check free disk space: df -h .")
         }
         if !tables.isEmpty { self.onUse(tables) }
     }

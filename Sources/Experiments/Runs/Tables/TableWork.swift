@@ -74,9 +74,12 @@ import Primitives
                 $0["table"]?.string == name && $0["region"]?.string == self.region
             }
             if job?["status"] == "failed" {
-                throw ClusterError(job?["failure"]?["message"]?.string ?? "it failed", hint: "")
+                throw ClusterError(
+                    job?["failure"]?["message"]?.string ?? "the job failed",
+                    hint: ""
+                )
             }
-            try await self.rest(milliseconds: 20, until: deadline, "\(name) does not serve yet")
+            try await self.rest(milliseconds: 20, until: deadline, "\(name) is not active yet")
         }
     }
 
@@ -188,7 +191,7 @@ import Primitives
         let names = (answer["Table"]?.list("KeySchema") ?? []).compactMap {
             $0["AttributeName"]?.string
         }
-        guard !names.isEmpty else { throw ClusterError("\(table) tells no key", hint: "") }
+        guard !names.isEmpty else { throw ClusterError("\(table) has no key schema", hint: "") }
         return names
     }
 
@@ -245,10 +248,12 @@ import Primitives
         if Self.passing.contains(error) { return nil }
         if error == "ConditionalCheckFailedException" { return JSONValue.null }
         let message = json.errorMessage ?? ""
-        throw ClusterError("\(self.region) refuses \(operation): \(error): \(message)", hint: "")
+        throw ClusterError("\(self.region) rejected \(operation): \(error): \(message)", hint: "")
     }
 
-    private static var stop: ClusterError { ClusterError("the run ended before it", hint: "") }
+    private static var stop: ClusterError {
+        ClusterError("the run ended before this step finished", hint: "")
+    }
 
     private func rest(milliseconds: UInt64, until deadline: Nanoseconds, _ trouble: String)
         async throws(ClusterError)

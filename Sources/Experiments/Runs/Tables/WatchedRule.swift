@@ -32,7 +32,7 @@ extension RuleWatch {
                 answer = (try? await http.dynamoDB(target, body, port: port).get().json) ?? .null
             }
         }
-        return .failed("it was interrupted")
+        return .failed("the run was interrupted")
     }
 }
 
