@@ -1,0 +1,34 @@
+"""The fault reference has the same faults, arguments and options as the command registry."""
+
+import re
+import subprocess
+
+import pytest
+from conftest import BINARY, ROOT
+
+PAGE = (ROOT / "docs/reference/faults.md").read_text()
+# A fault's heading is its lowercase name; other headings are capitalized.
+SECTIONS = dict(re.findall(r"^## ([a-z-]+)\n(.*?)(?=^## |\Z)", PAGE, re.MULTILINE | re.DOTALL))
+COMMON_OPTIONS = ["--cluster NAME", "--json"]
+
+
+def fault_help(*words):
+    return subprocess.check_output([BINARY, "help", "fault", *words], text=True)
+
+
+def test_every_fault_has_a_section():
+    faults = re.findall(r"^  fault ([a-z-]+)", fault_help(), re.MULTILINE)
+    assert "region-down" in faults
+    assert sorted(SECTIONS) == sorted(faults)
+
+
+@pytest.mark.parametrize("fault", SECTIONS)
+def test_a_section_matches_its_command(fault):
+    text, section = fault_help(fault), SECTIONS[fault]
+    usage = re.search(r"^usage: (.*) \[options\]", text, re.MULTILINE)[1]
+    assert section.startswith(f"\n`{usage}` ")
+    options = re.findall(r"^  (--[a-z-]+(?: [A-Z,]+)?)  ", text, re.MULTILINE)
+    documented = re.findall(r"^\| `(--[^`]+)` \|", section, re.MULTILINE)
+    assert sorted(documented + COMMON_OPTIONS) == sorted(options)
+    assert f"\nExample: `atoll fault {fault} " in section
+    assert "\nOn AWS: " in section
