@@ -25,7 +25,7 @@ enum SeedRuns {
     {
         let row = self.page.split(separator: "\n").first { $0.hasPrefix("| `\(bug.name)` |") }
         guard let seed = row.flatMap({ UInt64($0.split(separator: " ")[3]) }) else {
-            Issue.record("docs/internals/simulation.md names no seed for \(bug.name)")
+            Issue.record("Sources/Simulation/README.md names no seed for \(bug.name)")
             return Zoo.find(bug, seeds: seeds, given)
         }
         let known = Zoo.find(bug, seeds: seed...seed, given)
@@ -35,7 +35,7 @@ enum SeedRuns {
     private static let page =
         (try? String(
             contentsOf: URL(filePath: #filePath).appending(
-                path: "../../../docs/internals/simulation.md"
+                path: "../../../Sources/Simulation/README.md"
             )
             .standardized,
             encoding: .utf8
