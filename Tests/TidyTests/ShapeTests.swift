@@ -82,14 +82,10 @@ import Testing
 
     @Test("one top title a Markdown file, and no dead link to a file")
     func markdownIsSound() throws {
-        let names = try FileManager.default.contentsOfDirectory(
-            atPath: SourceTree.root.appendingPathComponent("docs").path
-        )
-        let pages =
-            ["README.md", "Sources/README.md"]
-            + names.filter { $0.hasSuffix(".md") }.map { "docs/" + $0 }
-            + SourceTree.targets.map { "Sources/\($0)/README.md" }
-        for page in pages {
+        let pages = try ["docs", "Sources", "Tests/SDK/facts", "scripts/bench.d"]
+            .flatMap { try SourceTree.files(below: $0, ending: ".md") }.map(\.path)
+        #expect(pages.contains("docs/reference/faults.md"))
+        for page in ["README.md"] + pages {
             let url = SourceTree.root.appendingPathComponent(page)
             let text = try String(contentsOf: url, encoding: .utf8)
             var inCode = false
