@@ -1,5 +1,5 @@
-# Two regions of one node each, and a DAX cluster of three nodes before each of them.
-# Writes that arrive from the other region do not touch a cache: docs/how-to/dax.md shows what follows.
+# Two regions of one node each, with a three-node DAX cluster in each region.
+# Replicated writes do not invalidate the cache; see docs/how-to/dax.md.
 
 regions:
   - name: us-east-1

@@ -1,6 +1,6 @@
-# One region behind closed doors: signatures are checked, IAM policies enforced, all calls written down.
-# Other users of this machine cannot go round the door.
-# docs/how-to/security.md shows what to do with it; docs/reference/topology.md lists every key.
+# One secured region: signatures are checked, IAM policies are enforced, and all calls are audited.
+# Internal ports require authentication, so other users of this machine cannot bypass the gateway.
+# docs/how-to/security.md has examples; docs/reference/topology.md lists every key.
 
 regions:
   - us-east-1

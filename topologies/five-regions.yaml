@@ -1,5 +1,5 @@
 # Five regions around the world, three nodes each: fifteen node processes.
-# Enough for partitions with a majority and a minority side, and for lag that differs by pair.
+# Enough for majority/minority network partitions, and for replication lag that differs by pair.
 # docs/reference/topology.md lists every key; topologies/three-regions.yaml shows most of them.
 
 regions:

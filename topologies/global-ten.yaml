@@ -1,5 +1,5 @@
 # Ten regions on five continents, three nodes each: thirty node processes, ninety directed links.
-# Wants some 2 GB of memory. docs/reference/topology.md lists every key; topologies/three-regions.yaml shows
+# Needs about 2 GB of memory. docs/reference/topology.md lists every key; topologies/three-regions.yaml shows
 # most of them.
 
 regions:

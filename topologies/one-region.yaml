@@ -1,4 +1,4 @@
-# One region of three nodes in three zones: replication and failover without an ocean.
+# One region of three nodes in three zones: replication and failover within a region.
 # docs/reference/topology.md lists every key; topologies/three-regions.yaml shows most of them.
 
 regions:
@@ -7,6 +7,6 @@ regions:
 replication-factor: 3
 durability: process
 
-# One way between two zones. Real ones are 0.1 to 1.5 ms apart.
+# One-way latency between zones. AWS zones are 0.1 to 1.5 ms apart.
 # network:
 #   zones: 0.5ms

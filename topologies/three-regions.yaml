@@ -1,14 +1,14 @@
-# Three regions on three continents, three nodes each: what `atoll up` starts without a name.
+# Three regions on three continents, three nodes each. This is the default for `atoll up`.
 #
 # Copy this file, change what you like, and start it with `atoll up ./mine.yaml`.
-# `atoll topology check mine.yaml` reports every mistake; docs/reference/topology.md lists every key.
-# Settings behind a `#` are examples; take the `#` away to use them.
+# `atoll topology check mine.yaml` reports every error; docs/reference/topology.md lists every key.
+# Commented-out settings are examples; uncomment them to use them.
 
-# The cluster's name, also of its folder under .atoll/. Default: the file's name.
+# The cluster's name, which also names its folder under .atoll/. Default: the file's name.
 # name: three-regions
 
-# The order matters: a region's place in this list is its rank, which breaks ties between writes of
-# the same instant. A name alone means three nodes, one in each of the zones a, b and c.
+# The order matters: a region's place in this list is its rank, which breaks ties between writes with
+# equal timestamps. A name alone means three nodes, one in each of the zones a, b and c.
 regions:
   - us-east-1
   - eu-west-1
@@ -17,53 +17,53 @@ regions:
   #   nodes: 6               # two in each zone: sa-east-1-a, sa-east-1-a2, …
   #   zones: [a, b, c]
 
-# Copies of every item within each region. Three survive the loss of one node.
+# Replicas of every item within each region. Three survive the loss of one node.
 replication-factor: 3
 
 # An acknowledged write survives kill -9 with `process`, and a power cut too with `disk`.
 durability: process
 
-# With `hybrid` a write that follows another one wins over it, however clocks differ. With `wall`
-# raw clocks decide, so that a skewed clock can lose newer writes, for demonstrations.
+# Timestamps for last-writer-wins. With `hybrid` (hybrid logical clocks), a write wins over any write
+# it has seen, despite clock skew. With `wall`, a skewed clock can make newer writes lose.
 # stamps: hybrid
 
 # partitions-per-table: 4
 
 network:
-  # `aws` takes measured median round trips between AWS regions, half of one each way.
+  # `aws` uses measured median round-trip times between AWS regions, half in each direction.
   latency: aws
-  # zones: 0.5ms             # one way between zones of a region
-  # jitter: 2ms              # each message waits 0 to 2ms longer; between regions
-  # loss: 0.1%               # messages that arrive a retransmission later
-  # bandwidth: 100Mbit       # of each link, each direction
-  # round-trip:              # single pairs, instead of the measured ones
+  # zones: 0.5ms             # one-way latency between zones of a region
+  # jitter: 2ms              # adds 0 to 2ms to each message between regions
+  # loss: 0.1%               # fraction of messages delayed by a retransmission
+  # bandwidth: 100Mbit       # per link and direction
+  # round-trip:              # overrides the measured time for a pair
   #   us-east-1: {eu-west-1: 250ms}
-  # links:                   # single directions, over all of the above
+  # links:                   # overrides all of the above for one direction
   #   - {from: us-east-1, to: ap-northeast-1, latency: 90ms, jitter: 10ms, loss: 1%}
 
-# How long changes wait before they are sent to other regions: `aws` is as late as the real service.
+# Extra replication lag before changes are sent to other regions. `aws` approximates DynamoDB's.
 # replication: {delay: 400ms, jitter: 300ms}
 
-# How far a clock is off at the start, and how it goes: a whole region's or one node's.
+# Initial clock offset and drift, per region or per node.
 # clocks:
 #   eu-west-1: {offset: +120ms, drift: 40ppm}
 #   us-east-1-a: {offset: -2s}
 
-# First ports. Regions, nodes and peers take as many as there are, in the order of the list.
+# Base ports. Regions, nodes and peers get consecutive ports in list order.
 # ports: {gateway: 8000, regions: 8001, control: 8090, nodes: 8100, peers: 8200}
 
 # Where the gateway sends requests whose signature names no region. Default: the first.
 # default-region: us-east-1
 
-# How long tables and indexes stay CREATING, UPDATING, DELETING. Default: no longer than it takes.
+# How long tables and indexes stay CREATING, UPDATING, DELETING. Default: no added delay.
 # control-plane-delay: 5s
 
-# How often each partition looks for items whose time to live is over. Default: 60s.
+# How often each partition scans for items whose TTL has expired. Default: 60s.
 # ttl-sweep: 10s
 
-# Reads without ConsistentRead are answered by any replica, which may be stale; `leader` makes them
-# show a client its own writes, for test suites. Default: any.
+# Reads without ConsistentRead go to any replica and may be stale. `leader` gives read-your-writes
+# within a region, which suits test suites. Default: any.
 # eventual-reads: leader
 
-# Bytes of the items of one partition key in tables with local indexes. Default: 10 GB.
+# Maximum bytes per partition key in tables with local secondary indexes. Default: 10 GB.
 # item-collection-limit: 10737418240

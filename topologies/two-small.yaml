@@ -1,5 +1,5 @@
-# Two regions of one node each, for small machines and quick looks at replication between regions.
-# With one copy in each region, a node that is down takes its whole region down.
+# Two regions of one node each, for small machines and quick tests of replication between regions.
+# With one replica in each region, a node that is down takes its whole region down.
 # docs/reference/topology.md lists every key; topologies/three-regions.yaml shows most of them.
 
 regions:

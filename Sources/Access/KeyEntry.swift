@@ -14,7 +14,7 @@ struct KeyEntry {
         guard let members = json.members else { throw self.fault("it must be a JSON object") }
         if let unknown = members.first(where: { !known.contains($0.name) }) {
             throw self.fault(
-                "unknown '\(unknown.name)'; known are \(known.joined(separator: ", "))"
+                "unknown '\(unknown.name)'; expected one of \(known.joined(separator: ", "))"
             )
         }
     }
@@ -35,7 +35,7 @@ struct KeyEntry {
         let text = try self.text(name)
         guard 1...2_048 ~= text.utf8.count, text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             throw self.fault(
-                "'\(name)' must be 1 to 2048 printable ASCII characters without a blank"
+                "'\(name)' must be 1 to 2048 printable ASCII characters without spaces"
             )
         }
         return text

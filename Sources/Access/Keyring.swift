@@ -128,9 +128,11 @@ public struct Keyring: Sendable {
 
     private mutating func add(_ entry: KeyEntry, of identity: Identity) throws(KeyringFault) {
         let id = try entry.word("key")
-        guard !id.contains("/"), !id.contains(",") else { throw entry.fault("a key has no / or ,") }
+        guard !id.contains("/"), !id.contains(",") else {
+            throw entry.fault("an access key cannot contain / or ,")
+        }
         guard !self.keys.contains(where: { $0.id == id }) else {
-            throw entry.fault("the key \(id) is somebody else's too")
+            throw entry.fault("the key \(id) already belongs to another principal")
         }
         let isSession = identity.principal.kind == .session
         self.keys.append(

@@ -97,7 +97,7 @@ struct ArchivedLog {
             }
             guard position > before else {
                 let name = self.files(after: position).first?.name.text ?? "the log"
-                throw .damaged("\(name) fails its checksum behind entry \(position)")
+                throw .damaged("\(name) fails its checksum after entry \(position)")
             }
         }
     }

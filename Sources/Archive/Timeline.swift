@@ -73,7 +73,7 @@ public struct Timeline {
             if reach >= moment { return PointInTime(moment, copy, stretches, self.vault) }
             if reach >= copy.moment { latest = max(latest ?? reach, reach) }
         }
-        if latest == nil, self.hasLostCopies { throw .damaged("a copy's manifest is not whole") }
+        if latest == nil, self.hasLostCopies { throw .damaged("a copy's manifest is incomplete") }
         if let oldest = self.copies.first, oldest.moment > first {
             throw .tooEarly(earliest: oldest.moment)
         }

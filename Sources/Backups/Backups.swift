@@ -79,7 +79,11 @@ public struct Backups: Sendable {
         case "DescribeBulkOperation": try self.describeBulk(call)
         case "ListBulkOperations": try self.listBulks(call)
         case "CancelBulkOperation": try self.cancelBulk(call)
-        default: throw .refusal("UnknownOperationException", "\(call.operation) is not of backups")
+        default:
+            throw .refusal(
+                "UnknownOperationException",
+                "\(call.operation) is not a backup operation"
+            )
         }
     }
 
@@ -165,7 +169,7 @@ public struct Backups: Sendable {
             let next = self.archives.open(for: record.table, in: region, or: fresh)
             self.archives.keep(next, days: days, at: now)
             let news = "\(region) has lost track of the continuous backups of \(record.name)"
-            self.chores.append(.note(news + ": their window begins anew"))
+            self.chores.append(.note(news + ": the PITR window restarts"))
         }
     }
 

@@ -111,7 +111,7 @@ struct FolderBucket: Bucket {
         guard !key.utf8.contains(0), !parts.contains(".."), !parts.contains(".") else {
             throw BucketError(
                 "InvalidArgument",
-                "In a bucket that is a folder no part of a key can be . or ..: \(key)"
+                "A key in a folder bucket cannot have . or .. as a path segment: \(key)"
             )
         }
         return ([self.folder] + parts).joined(separator: "/")

@@ -37,7 +37,10 @@ struct S3Bucket: Bucket {
                 + "list-type=2&prefix=\(PercentCoding.encoded(prefix))"
             let page = XMLText(try self.ask("GET", "?" + query))
             guard page.bytes.firstRange(of: "<ListBucketResult".utf8) != nil else {
-                throw BucketError("Unavailable", "What answers at \(self.endpoint.text) is no S3")
+                throw BucketError(
+                    "Unavailable",
+                    "The server at \(self.endpoint.text) is not an S3 endpoint"
+                )
             }
             let listed = page.all("Contents").map {
                 let etag = $0.text("ETag")?.unicodeScalars.filter { ("#"..."~").contains($0) }
@@ -108,13 +111,17 @@ struct S3Bucket: Bucket {
             answer = self.exchange(bytes)
         }
         guard let answer else {
-            throw BucketError("Unavailable", "The S3 at \(self.endpoint.text) does not answer")
+            throw BucketError(
+                "Unavailable",
+                "The S3 endpoint at \(self.endpoint.text) is not responding"
+            )
         }
         if answer.status / 100 == 2 { return answer.body }
         let error = XMLText(answer.body)
         let code = String(error.text("Code")?.prefix(100) ?? "Unavailable")
         if code == "NoSuchBucket" { throw .noBucket("\(self.endpoint.text) has no \(self.name)") }
-        let message = error.text("Message") ?? "What answers at \(self.endpoint.text) is no S3"
+        let message =
+            error.text("Message") ?? "The server at \(self.endpoint.text) is not an S3 endpoint"
         throw BucketError(
             code,
             "\(message.prefix(500)) (Service: Amazon S3; Status Code: \(answer.status); "

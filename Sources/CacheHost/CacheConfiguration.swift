@@ -36,7 +36,7 @@ struct CacheConfiguration {
             throw CacheHostError(message: "\(path) cannot be read as JSON")
         }
         func need<Value>(_ value: Value?, _ name: String) throws(CacheHostError) -> Value {
-            guard let value else { throw CacheHostError(message: "\(path) has no good \(name)") }
+            guard let value else { throw CacheHostError(message: "\(path) has no valid \(name)") }
             return value
         }
         func port(_ json: JSONValue, _ name: String) throws(CacheHostError) -> UInt16 {

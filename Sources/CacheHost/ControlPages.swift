@@ -18,7 +18,13 @@ struct ControlPages {
 
     func answer(_ request: HTTPRequest, _ bytes: [UInt8]) -> (status: Int, JSONValue) {
         guard request.origin.isEmpty, request.method != .post || request.isControl else {
-            return (403, ["error": "not for browsers; a POST needs the header x-atoll-control: 1"])
+            return (
+                403,
+                [
+                    "error":
+                        "browser requests are not allowed; a POST needs the header x-atoll-control: 1"
+                ]
+            )
         }
         switch (request.method, String(decoding: bytes[request.path], as: UTF8.self)) {
         case (.get, "/_atoll/status"): return (200, self.status)
@@ -35,7 +41,10 @@ struct ControlPages {
                 return (400, ["error": .string(error.message)])
             }
             return (200, .object([]))
-        default: return (404, ["error": "there are GET status and entries, POST flush and reload"])
+        default:
+            return (
+                404, ["error": "unknown route; use GET status and entries, POST flush and reload"]
+            )
         }
     }
 

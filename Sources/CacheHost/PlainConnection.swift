@@ -64,7 +64,7 @@ final class PlainConnection: Conversation {
 
     private func route(_ request: HTTPRequest) {
         if self.server.configuration.isClosedInside, request.mayBeOfPage(self.parser.bytes) {
-            let refusal: JSONValue = ["error": "pages in a browser may not ask here"]
+            let refusal: JSONValue = ["error": "browser requests are not allowed"]
             return self.answer(403, .json, refusal.serialized())
         }
         if self.parser.bytes[request.path].starts(with: "/_atoll/".utf8) {

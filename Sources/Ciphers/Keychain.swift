@@ -47,8 +47,9 @@ public final class Keychain: Sendable {
         self.refresh()
         if let key = find() { return key }
         throw KeyError(
-            message: "encrypted with key \(String(id, radix: 16)), which \(self.path) does not "
-                + "have; add the lines of the file that the data were written with"
+            message:
+                "encrypted with key \(String(id, radix: 16)), which \(self.path) does not have; "
+                + "add the keys from the key file that the data was written with"
         )
     }
 
@@ -79,7 +80,9 @@ public final class Keychain: Sendable {
         defer { if file >= 0 { close(file) } }
         guard file >= 0, fstat(file, &status) == 0 else { throw Self.failure("read", path) }
         guard status.st_mode & 0o077 == 0 else {
-            throw KeyError(message: "other users may use \(path); close it: chmod 600 \(path)")
+            throw KeyError(
+                message: "other users can access \(path); restrict it: chmod 600 \(path)"
+            )
         }
         var bytes = [UInt8](repeating: 0, count: min(Int(status.st_size), Self.fileBytesMax))
         let count = Glibc.read(file, &bytes, bytes.count)
@@ -90,7 +93,9 @@ public final class Keychain: Sendable {
             }
         }
         guard !lines.isEmpty, secrets.count(where: { $0.count == 32 }) == lines.count else {
-            throw KeyError(message: "\(path) is not a key a line, each of 64 hexadecimal digits")
+            throw KeyError(
+                message: "\(path) must have one key per line, each of 64 hexadecimal digits"
+            )
         }
         return secrets.map(MasterKey.init)
     }

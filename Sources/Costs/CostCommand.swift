@@ -8,14 +8,14 @@ import Topology
 public struct CostCommand {
     public static let all = CommandSpec.all(
         in: """
-            cost: what the traffic would cost a month on AWS, and which capacity mode is cheaper
-            [RUN]: such as lose-a-region, or lose-a-region-3 (default: the cluster that runs)
-            --since DURATION: within this time, idle or not (default: first to last request)
-            --prices FILE: Atoll's form or AWS's offer file, over the built-in ones; may be repeated
+            cost: estimate the monthly AWS cost of the traffic, and compare capacity modes
+            [RUN]: an experiment or run, such as lose-a-region-3 (default: the running cluster)
+            --since DURATION: period to price, even if idle (default: first to last request)
+            --prices FILE: override prices with an Atoll or AWS offer file; may be repeated
             \(CommonOptions.clusterAndJSON)
             $ atoll cost # by table, region and index, and in each mode and class
-            $ atoll cost nightly # of the latest run of an experiment
-            $ atoll cost --since 10m --prices index.json # at the prices of today
+            $ atoll cost nightly # for the latest run of an experiment
+            $ atoll cost --since 10m --prices index.json # with current AWS prices
             """
     )
 
@@ -51,14 +51,14 @@ public struct CostCommand {
             let option = ["--since", "--cluster"].first(where: self.command.has)
         {
             throw UsageError(
-                "\(option) is about a cluster that runs, not about \(run)",
+                "\(option) applies to a running cluster, not to the run \(run)",
                 hint: "Leave out one of them."
             )
         }
         guard let text = self.command.value("--since") else { return "/v1/traffic" }
         guard let span = try? Quantity.duration(text), span >= 1_000_000_000 else {
             throw UsageError(
-                "--since \(text) is no duration of 1s or more",
+                "--since \(text) is not a duration of 1s or more",
                 hint: "For example: --since 10m"
             )
         }
@@ -69,11 +69,11 @@ public struct CostCommand {
     private func prices() throws(ClusterError) -> PriceList {
         var list = PriceList.builtIn
         for path in self.command.values("--prices") {
-            let hint = "docs/how-to/cost.md shows a price file, and where AWS has its own."
+            let hint = "docs/how-to/cost.md describes price files and where to get AWS's."
             guard (1...Self.priceBytesMax).contains(Files.size(path)),
                 let bytes = try? Files.read(path)
             else {
-                throw ClusterError("\(path) is no file of up to 64 MB that can be read", hint: hint)
+                throw ClusterError("\(path) is not a readable file of at most 64 MB", hint: hint)
             }
             do throws(PriceFileError) {
                 list = try PriceList(file: bytes).over(list)
@@ -92,7 +92,7 @@ public struct CostCommand {
             guard let run = RunDirectory.latest(nil, where: { Files.exists($0.traffic) }) else {
                 throw error
             }
-            let hint = error.hint + "\n  Of the latest run: atoll cost \(run.name)"
+            let hint = error.hint + "\n  For the latest run: atoll cost \(run.name)"
             throw ClusterError(error.message, hint: hint)
         }
         return (cluster.name, try ControlClient(cluster: cluster).ask("GET", target))
@@ -103,8 +103,8 @@ public struct CostCommand {
         guard let run = RunDirectory.latest(word, where: { Files.exists($0.traffic) }) else {
             guard RunDirectory.latest(word) != nil else { throw RunDirectory.lack(of: word) }
             throw ClusterError(
-                "\(word) has kept no traffic",
-                hint: "Runs on real processes do, simulated ones do not."
+                "\(word) has no recorded traffic",
+                hint: "Only runs on real processes record traffic; simulated runs do not."
             )
         }
         let json = try? JSONValue(parsing: Files.read(run.traffic))

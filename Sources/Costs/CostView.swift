@@ -24,8 +24,10 @@ struct CostView {
             return "\(self.name) has no tables to pay for\n" + self.gaps + self.caches
         }
         guard !self.bill.observation.isBlank else {
-            return "\(self.name): what a month costs is unknown, as no request was observed\n"
-                + self.gaps + "  Send some, or price a cluster's idle time: atoll cost --since 1m\n"
+            return "\(self.name): the monthly cost is unknown because no request was observed\n"
+                + self.gaps
+                + "  Send some requests, or price a cluster's idle time: atoll cost --since "
+                + "1m\n"
         }
         let verdicts = self.bill.tables.map(self.verdict).joined()
         return [self.headline, self.lines, self.alternatives, verdicts, self.caches, self.notes]
@@ -36,19 +38,22 @@ struct CostView {
         let seen = self.bill.observation
         var text =
             "\(self.style.bold(self.name)): \(self.style.bold(self.bill.total.text)) a month, "
-        text += "if all its 730 hours were like the \(Self.time(seen.seconds)) observed\n"
+        text += "extrapolated to 730 hours from the \(Self.time(seen.seconds)) observed\n"
         if seen.standsFor != 1 {
-            text += "  the cluster is a model: each request stands for \(seen.standsFor.figure); "
-            text += "storage and calls of GetRecords are as they were\n"
+            text +=
+                "  the cluster is scaled down: each request stands for \(seen.standsFor.figure); "
+            text += "storage and GetRecords calls are not scaled\n"
         }
         if seen.seconds < Self.roughSeconds {
-            text += self.style.yellow("  so short a time gives rough rates and peaks\n")
+            text += self.style.yellow(
+                "  the observation is short, so rates and peaks are approximate\n"
+            )
         }
         return text + self.gaps
     }
 
     private var gaps: String {
-        self.bill.observation.gaps.map { self.style.yellow("  not counted whole: ") + $0 + "\n" }
+        self.bill.observation.gaps.map { self.style.yellow("  incomplete data: ") + $0 + "\n" }
             .joined()
     }
 
@@ -109,22 +114,22 @@ struct CostView {
     private func verdict(_ table: TableBill) -> String {
         guard let point = table.breakEvens.last else { return "" }
         let capacity =
-            point.plan == .provisionedAsSet ? "its capacity" : "a capacity for its peak"
+            point.plan == .provisionedAsSet ? "its capacity" : "the capacity for its peak"
         var text = "\(self.title(of: table)): \(point.isCheaper ? "provisioned" : "on demand")"
         text += " is cheaper. It uses \(Self.percent(point.utilisation)) of \(capacity), "
-        text += "which pays from \(Self.percent(point.threshold)) on"
+        text += "and provisioned breaks even at \(Self.percent(point.threshold))"
         if let rate = point.rate {
-            text += ":\n  from \(rate.reads.figure) read and \(rate.writes.figure) write units "
-            text += "a second, all replicas and indexes together"
+            text += ":\n  at \(rate.reads.figure) read and \(rate.writes.figure) write units "
+            text += "per second, across all replicas and indexes"
         }
         text += ".\n"
         if point.isExceeded {
             text += self.style.yellow(
-                "  Its peak is above its capacity: the service may throttle it.\n"
+                "  Its peak is above its capacity: DynamoDB may throttle it.\n"
             )
         }
         if let gigabytes = table.infrequentAccessFrom, gigabytes > 0 {
-            text += "  Standard-IA is cheaper from \(gigabytes.figure) GB in each region on.\n"
+            text += "  Standard-IA is cheaper above \(gigabytes.figure) GB per region.\n"
         }
         return text
     }
@@ -148,22 +153,24 @@ struct CostView {
         guard cache.readUnits > 0 else { return "DAX in \(cache.region): \(cost), and no reads.\n" }
         var text = "DAX in \(cache.region)"
         if (cache.cost + cache.saved).isWhole {
-            text += cache.saved.dollars > cache.cost.dollars ? " pays" : " does not pay"
+            text +=
+                cache.saved.dollars > cache.cost.dollars ? " saves money" : " does not save money"
         }
-        text += ": \(cost), in the total; its hits save \(cache.saved.text).\n"
+        text += ": \(cost), included in the total; its hits save \(cache.saved.text).\n"
         guard let from = cache.paysFrom else { return text }
-        return text + "  They answer \(cache.hitUnits.figure) of \(cache.readUnits.figure) "
-            + "read units a second, and pay from \(from.figure) on.\n"
+        return text
+            + "  Hits serve \(cache.hitUnits.figure) of \(cache.readUnits.figure) read units per "
+            + "second; break-even is \(from.figure).\n"
     }
 
     private func prospect(_ cache: CacheBill) -> String {
         guard let from = cache.paysFrom, let share = cache.paysFromShare else { return "" }
-        let verdict = share <= 1 ? "could pay" : "would not pay"
+        let verdict = share <= 1 ? "could save money" : "would not save money"
         let rate = share <= 1 ? ": a hit rate of \(Self.percent(share)) or more" : ""
-        return "DAX in \(cache.region) \(verdict): \(cache.cost.text) for \(cache.nodes) nodes; "
-            + "it would save \(cache.savedAtMost.text) at most, if every read were eventual and a "
-            + "hit.\n  Hits pay from \(from.figure) read units a second on, "
-            + "of \(cache.readUnits.figure) that were read\(rate).\n"
+        return "DAX in \(cache.region) \(verdict): \(cache.cost.text) for \(cache.nodes) nodes; it "
+            + "would save \(cache.savedAtMost.text) at most, if every read were an "
+            + "eventually consistent hit.\n  To break even, hits must serve \(from.figure) "
+            + "of the \(cache.readUnits.figure) read units per second\(rate).\n"
     }
 
     // MARK: Notes
@@ -172,7 +179,7 @@ struct CostView {
         let all = self.bill.tables.flatMap { [$0.total] + $0.alternatives.map(\.total) }
             .reduce(self.shownCaches.map(\.cost).reduce(Amount.zero, +), +)
         var lines = self.bill.origins.enumerated().map { place, origin in
-            (place == 0 ? "Prices of " : "Where those lack, prices of ")
+            (place == 0 ? "Prices as of " : "Fallback prices as of ")
                 + "\(origin.date): \(origin.source)."
         }
         lines.append(
@@ -181,18 +188,18 @@ struct CostView {
         )
         if !self.shownCaches.isEmpty {
             lines.append(
-                "DAX is priced as \(CacheBill.nodeType), the smallest, whatever the load; "
-                    + "what it saves, as reads on demand."
+                "DAX is priced as \(CacheBill.nodeType), the smallest, at any load; its savings "
+                    + "are priced as on-demand reads."
             )
         }
-        if all.isUnchecked { lines.append("~ has a price in it that is from memory, or undated.") }
+        if all.isUnchecked { lines.append("~ includes a price that is unverified or undated.") }
         if all.isUncounted {
-            lines.append("≥ and ? lack the size of a partition without a leader.")
+            lines.append("≥ and ? exclude the size of a partition that has no leader.")
         }
         let text = lines.map { self.style.dim($0) + "\n" }.joined()
         guard !all.unpriced.isEmpty else { return text }
-        return text + self.style.yellow("≥ and ? lack prices of ")
-            + all.unpriced.sorted().joined(separator: ", ") + ": name a file with --prices\n"
+        return text + self.style.yellow("≥ and ? exclude missing prices for ")
+            + all.unpriced.sorted().joined(separator: ", ") + ": supply them with --prices\n"
     }
 
     private static func time(_ seconds: Double) -> String {

@@ -23,7 +23,8 @@ extension DaxService {
         guard self.orders.count + self.sight.elsewhere.count < DaxQuotas.clusters else {
             throw ServiceFailure(
                 "ClusterQuotaForCustomerExceededFault",
-                "Atoll makes at most \(DaxQuotas.clusters) clusters in all regions; delete one."
+                "Atoll supports at most \(DaxQuotas.clusters) clusters in all regions; delete "
+                    + "one."
             )
         }
         let count = try input.need("ReplicationFactor", try input.integer("ReplicationFactor"))
@@ -70,7 +71,7 @@ extension DaxService {
         guard let name = try input.text("ParameterGroupName") else { return }
         let group = self.parameterGroups[try self.parameterGroup(name)]
         guard group.name != ParameterGroup.declaredName else {
-            throw .groupState("\(group.name) is for the topology's cluster alone.")
+            throw .groupState("\(group.name) is reserved for the topology's cluster.")
         }
         cluster.parameterGroup = group.name
     }
@@ -114,7 +115,7 @@ extension DaxService {
             let zone = name.dropFirst(self.region.count)
             guard name.hasPrefix(self.region), (1...8).contains(zone.count),
                 zone.allSatisfy({ $0.isASCII && $0.isLowercase })
-            else { throw .value("\(name) is no availability zone of \(self.region).") }
+            else { throw .value("\(name) is not an availability zone of \(self.region).") }
             zones.append(String(zone))
         }
         return zones

@@ -57,7 +57,7 @@ import HTTP
             let reason = json.list("throttlingReasons").first?["reason"]?.string
         else {
             throw ClusterError(
-                "\(self.region) did not add: \(answer?.text ?? "no answer")",
+                "the update failed in \(self.region): \(answer?.text ?? "no response")",
                 hint: ""
             )
         }
@@ -84,8 +84,8 @@ import HTTP
     private func change(_ operation: String, _ body: JSONValue) async throws(ClusterError) {
         let answer = await self.http.dynamoDB(operation, body, port: self.port)
         guard case .success(let answer) = answer, answer.status == 200 else {
-            let reason = (try? answer.get()).map(\.text) ?? "no answer"
-            throw ClusterError("\(self.region) did not do \(operation): \(reason)", hint: "")
+            let reason = (try? answer.get()).map(\.text) ?? "no response"
+            throw ClusterError("\(operation) failed in \(self.region): \(reason)", hint: "")
         }
     }
 

@@ -7,12 +7,12 @@ import Topology
 public enum DemoCommand {
     public static let all = CommandSpec.all(
         in: """
-            demo: show colleagues what happens between regions, on a cluster of its own
+            demo: run a guided demo of multi-region behaviour on a temporary cluster
             [DEMO]: the name of a demonstration (default: list them)
-            --auto: go on without keys, in time to read, as for a video
-            (--pace PERCENT): of the time that a reader gets
-            $ atoll demo # what there is to see
-            $ atoll demo lost-update # acknowledged, and gone
+            --auto: advance at reading speed, without waiting for a key
+            (--pace PERCENT): length of pauses, as a percentage of the default
+            $ atoll demo # list the demos
+            $ atoll demo lost-update # watch a conflict discard acknowledged writes
             """
     )
 
@@ -24,11 +24,11 @@ public enum DemoCommand {
         let found = Playbill.demonstrations.first { $0.playbill.name == name }
         guard let demonstration = found else {
             let names = Playbill.all.map(\.name)
-            let all = "; there are " + names.joined(separator: ", ")
+            let all = "; available: " + names.joined(separator: ", ")
             throw UsageError(
                 "there is no demonstration \(name)"
                     + Suggestion.clause(for: name, among: names, otherwise: all),
-                hint: "\"atoll demo\" tells what each one shows."
+                hint: "\"atoll demo\" describes each one."
             )
         }
         raiseFileDescriptorLimit()
@@ -54,7 +54,7 @@ public enum DemoCommand {
         guard width >= Screen.width else {
             throw ClusterError(
                 "two regions side by side need \(Screen.width) columns; this terminal has \(width)",
-                hint: "Make the window wider, or its letters smaller."
+                hint: "Make the window wider, or the font smaller."
             )
         }
         return true
@@ -65,9 +65,11 @@ public enum DemoCommand {
         for playbill in Playbill.all {
             table.row([.plain(playbill.name), .plain(playbill.summary)])
         }
-        return "What happens between two regions, shown on a cluster that it starts and ends:\n\n"
+        return "Demos of multi-region behaviour. Each runs on its own temporary cluster:\n\n"
             + table.rendered(style)
-            + "\nBegin with one: atoll demo \(Playbill.all[0].name)\n"
-            + style.dim("Each takes less than a minute; a key begins each scene, or --auto.\n")
+            + "\nStart with: atoll demo \(Playbill.all[0].name)\n"
+            + style.dim(
+                "Each takes less than a minute. Press a key for each scene, or use --auto.\n"
+            )
     }
 }

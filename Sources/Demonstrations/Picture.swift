@@ -106,7 +106,7 @@ public struct Picture: Equatable, Sendable {
     // MARK: Parts
 
     private func queue(_ count: Int, _ before: String, _ behind: String) -> String {
-        count > 0 ? "\(before)\(count) wait\(behind)" : ""
+        count > 0 ? "\(before)\(count) queued\(behind)" : ""
     }
 
     private func drawnLine(_ style: TextStyle) -> String {

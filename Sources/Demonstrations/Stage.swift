@@ -49,8 +49,7 @@ import Topology
         await reading
         if let count = self.cluster?.state.nodes.count {
             self.screen.aside(
-                "This happens in a real cluster of \(count) nodes, started on this machine just "
-                    + "now."
+                "This demo runs on a real cluster of \(count) nodes on this machine."
             )
         }
         // It ends with this function.
@@ -76,7 +75,7 @@ import Topology
             topology = try Topology(yaml: text, path: self.directory.topology)
             try Files.write(text, to: self.directory.topology)
         } catch {
-            throw ClusterError("cannot make a cluster: \(error)", hint: "")
+            throw ClusterError("cannot create a cluster: \(error)", hint: "")
         }
         self.screen.prompt("starting two regions on this machine …")
         self.isOpening = true
@@ -132,13 +131,17 @@ import Topology
     }
 
     func ask(_ page: String) async throws(ClusterError) -> JSONValue {
-        guard let cluster = self.cluster else { throw ClusterError("no cluster runs", hint: "") }
+        guard let cluster = self.cluster else {
+            throw ClusterError("no cluster is running", hint: "")
+        }
         return try await cluster.ask("GET", page)
     }
 
     /// An operator in Virginia.
     func work() throws(ClusterError) -> TableWork {
-        guard let cluster = self.cluster else { throw ClusterError("no cluster runs", hint: "") }
+        guard let cluster = self.cluster else {
+            throw ClusterError("no cluster is running", hint: "")
+        }
         return TableWork(cluster, in: self.virginia.region, on: self.loop)
     }
 
@@ -202,7 +205,7 @@ import Topology
         try ReportFiles.write(report, to: place)
         let table = SideBySide.table(of: report, self.screen.style)
         self.screen.print([""] + table.split(separator: "\n").map(String.init) + [""])
-        self.screen.print(["The picture of both: \(place.page)", ""])
+        self.screen.print(["Comparison report: \(place.page)", ""])
         await self.audience.hasRead(table)
     }
 
@@ -233,7 +236,7 @@ import Topology
         while !(await isTrue()) {
             guard self.loop.now < deadline else {
                 throw ClusterError(
-                    "after \(Figures.duration(Self.patience)) it still is not so that \(what)",
+                    "timed out after \(Figures.duration(Self.patience)) waiting until \(what)",
                     hint: "This machine may be busy: try again."
                 )
             }

@@ -33,7 +33,7 @@ final class Explainer {
         func refuse(_ text: String) { reply(400, ["error": .string(text)]) }
         guard let name = question["as"]?.string else {
             guard let (hearing, identity) = self.latest else {
-                return refuse("no policy has refused a request since the gateway's start")
+                return refuse("no policy has denied a request since the gateway started")
             }
             return reply(200, hearing.explanation(for: identity))
         }
@@ -56,11 +56,11 @@ final class Explainer {
         do throws(ServiceError) {
             call = try Call(operation, body: body.indices, in: body, region: region)
         } catch {
-            return refuse("the request is refused before any policy is asked: \(error.message)")
+            return refuse("the request is rejected before policy evaluation: \(error.message)")
         }
         self.tables.facts(of: call.places, regions) { tables, isKnown in
             guard isKnown else {
-                return reply(503, ["error": "no node of the table's region answers"])
+                return reply(503, ["error": "no node of the table's region is responding"])
             }
             let now = WallTime(nanoseconds: readClock(CLOCK_REALTIME))
             let circumstances = Circumstances(

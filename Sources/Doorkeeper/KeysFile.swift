@@ -57,7 +57,7 @@ final class KeysFile {
         self.version = version
         self.fault = isThere ? self.read(status) : nil
         if !isThere { self.take(Keyring()) }
-        if let fault = self.fault { log("\(self.path) is not taken: \(fault)") }
+        if let fault = self.fault { log("\(self.path) was not loaded: \(fault)") }
     }
 
     func close() { self.timer?.cancel() }

@@ -41,7 +41,7 @@ func portInUseMessage(_ port: UInt16) -> String {
         return "port \(port) is in use ("
             + (isHeld(port: port)
                 ? "by a process of another user)"
-                : "by nobody who listens on it: a connection, or a process that has just ended)")
+                : "with no listener: by a connection, or by a process that has just exited)")
     }
     let isLong = holder.command.count > commandLengthMax
     let command = isLong ? holder.command.prefix(commandLengthMax) + "…" : holder.command

@@ -116,7 +116,7 @@ public final class TCPConnection: LoopHandle {
 
     private func queueFlush() {
         if self.pendingBytes > self.outboundBytesMax {
-            let text = "the peer does not read: \(self.pendingBytes) bytes wait for it"
+            let text = "the peer is not reading: \(self.pendingBytes) bytes are queued"
             return self.fail(LoopError(code: UV_ENOBUFS.rawValue, description: text))
         }
         if self.isQueued || self.inflight != nil { return }

@@ -10,8 +10,8 @@ public struct JSONError: Error, Equatable, Sendable {
         case badUTF8 = "bad UTF-8"
         case badNumber = "bad number"
         case tooDeep = "too deep"
-        case duplicateName = "an object has a member twice"
-        case trailingBytes = "something follows the value"
+        case duplicateName = "an object has a duplicate key"
+        case trailingBytes = "unexpected data after the value"
     }
 
     public var reason: Reason

@@ -8,7 +8,7 @@ public enum JobCommand {
     public static let all = CommandSpec.all(
         in: """
             (job): copy, restore, export or import a table ("atoll up" starts it)
-            FILE: what is to be done, as JSON
+            FILE: the job description, as JSON
             $ atoll job order.json # prints its progress and its result as lines of JSON
             """
     )

@@ -104,7 +104,7 @@ final class JobContext {
             throw JobFailure(code, answer.json.errorMessage ?? code)
         }
         guard let answer else {
-            let text = "\(region) has not carried out \(operation) for 30 s; see: atoll status"
+            let text = "\(region) did not complete \(operation) within 30 s; see: atoll status"
             throw JobFailure("Unavailable", text, isPassing: true)
         }
         return answer
@@ -156,7 +156,7 @@ extension JSONValue {
         -> Value
     {
         guard let value = self[name]?[keyPath: kind] else {
-            throw JobFailure("BadOrder", "the order lacks '\(name)'")
+            throw JobFailure("BadOrder", "the job description lacks '\(name)'")
         }
         return value
     }

@@ -21,11 +21,12 @@ struct JobFailure: Error, Equatable, Sendable {
     init(_ error: ArchiveError) {
         switch error {
         case .tooEarly(let earliest):
-            self.init("TooEarly", "the oldest copy is of \(Timestamp.label(earliest))Z")
+            self.init("TooEarly", "the oldest base copy is from \(Timestamp.label(earliest))Z")
         case .unreached(let latest):
-            let end = latest.map { "ends at \(Timestamp.label($0))Z" } ?? "has no whole copy"
+            let end =
+                latest.map { "ends at \(Timestamp.label($0))Z" } ?? "has no complete base copy"
             self.init("Unreached", "the archive \(end)", isPassing: true)
-        case .damaged(let text): self.init("Damaged", "the vault is damaged: \(text)")
+        case .damaged(let text): self.init("Damaged", "the backup store is damaged: \(text)")
         case .io(let text): self.init("FileError", text)
         }
     }

@@ -96,7 +96,7 @@ public struct RegionKeys: Equatable, Sendable {
         default:
             throw .unsupported(
                 "Atoll's KMS has no \(operation.prefix(100)): its keys have no material, grants "
-                    + "or policies, and only show what tables do without them. "
+                    + "or policies, and only model how tables behave when a key is unavailable. "
                     + "See docs/how-to/long-timeouts.md."
             )
         }
@@ -145,7 +145,7 @@ public struct RegionKeys: Equatable, Sendable {
     {
         let key = try self.key(name)
         guard let place = self.keys.firstIndex(where: { $0.id == key.id }) else {
-            let text = "\(self.arn(key.id)) is managed by AWS, and nobody else may change it."
+            let text = "\(self.arn(key.id)) is managed by AWS and cannot be modified."
             throw ServiceFailure("AccessDeniedException", text)
         }
         if let loss = key.loss, let cause = key.cause, refused.contains(cause) {

@@ -16,7 +16,7 @@ struct AuditCommand {
         let text = self.command.value("--limit")
         guard let last = Int(text ?? String(isJSON ? Int.max : 50)), last > 0 else {
             throw ClusterError(
-                "--limit \(text ?? "") is no number above 0",
+                "--limit \(text ?? "") is not a positive number",
                 hint: "For example: --limit 200"
             )
         }
@@ -32,11 +32,11 @@ struct AuditCommand {
             return
         }
         guard !lines.isEmpty else {
-            self.console.print("no such call is in the trail\n")
+            self.console.print("no matching calls in the audit trail\n")
             return
         }
         var table = ReportTable(headings: [
-            "time (UTC)", "who", "region", "operation", "table", "outcome",
+            "time (UTC)", "principal", "region", "operation", "table", "outcome",
         ])
         for record in lines.suffix(last).compactMap(TrailRecord.init) {
             let field = { (name: String) -> String in record.json[name]?.string ?? "" }
@@ -65,20 +65,23 @@ struct AuditCommand {
         }
         guard policy.calls > 0 else {
             throw ClusterError(
-                "the trail has no such call of a client",
-                hint: "See what it has: atoll audit\(self.command.choice)"
+                "the audit trail has no matching client calls",
+                hint: "List the calls: atoll audit\(self.command.choice)"
             )
         }
         self.console.print(policy.document)
         if callers.count > 1 {
             self.console.error(
-                "this allows the calls of all these: "
+                "this policy covers the calls of several principals: "
                     + callers.sorted().prefix(10).joined(separator: ", "),
-                hint: "Of one alone: --as WHO"
+                hint: "To select one: --as PRINCIPAL"
             )
         }
         if self.house.settings?.audit == .control {
-            self.console.error("the trail has no calls on items", hint: House.hint("audit: all"))
+            self.console.error(
+                "the audit trail does not record item-level calls",
+                hint: House.hint("audit: all")
+            )
         }
     }
 
@@ -121,7 +124,10 @@ struct AuditCommand {
     private func since() throws(ClusterError) -> String {
         guard let text = self.command.value("--since") else { return "" }
         guard let span = try? Quantity.duration(text) else {
-            throw ClusterError("--since \(text) is no duration", hint: "For example: --since 10m")
+            throw ClusterError(
+                "--since \(text) is not a duration",
+                hint: "For example: --since 10m"
+            )
         }
         let now = TimeText.now
         return String(Timestamp.label(WallTime(nanoseconds: now - min(now, span))).dropLast(4))
@@ -129,7 +135,7 @@ struct AuditCommand {
 
     private func tellOfGaps(spoilt: Int) {
         let path = self.house.directory.auditFile
-        if spoilt > 0 { self.console.error("lines of \(path) that are no records: \(spoilt)") }
+        if spoilt > 0 { self.console.error("skipped invalid records in \(path): \(spoilt)") }
         if Files.exists(path + ".1") {
             self.console.error("the trail keeps its latest 64 to 128 MB: earlier calls may be gone")
         }
@@ -139,7 +145,8 @@ struct AuditCommand {
         }
         if let count = trail["strangersLeftOut"]?.int, count > 0 {
             self.console.error(
-                "\(count) more calls of strangers were turned away; ten a second are kept"
+                "\(count) more unauthenticated calls were rejected; only ten per second are "
+                    + "recorded"
             )
         }
     }

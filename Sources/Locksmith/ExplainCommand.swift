@@ -30,9 +30,9 @@ struct ExplainCommand {
         guard operation != nil || name != nil else { return question }
         guard let operation, let name else {
             throw ClusterError(
-                "a request that is not sent needs an operation and --as",
+                "simulating a request requires an operation and --as",
                 hint:
-                    #"As in: atoll policy explain Scan '{"TableName": "orders"}' --as alice"#
+                    #"For example: atoll policy explain Scan '{"TableName": "orders"}' --as alice"#
             )
         }
         question["as"] = .string(name)
@@ -46,7 +46,7 @@ struct ExplainCommand {
         guard let json = try? JSONValue(parsing: Array(request.utf8)) else {
             throw ClusterError(
                 "the request is not JSON",
-                hint: "Write it as DynamoDB's API takes it."
+                hint: "Use the request format of the DynamoDB API."
             )
         }
         question["request"] = json
@@ -55,7 +55,7 @@ struct ExplainCommand {
 
     private func text(_ told: JSONValue) -> String {
         let style = self.console.style
-        let verdict = told["allowed"]?.bool == true ? style.green("allowed") : style.red("refused")
+        let verdict = told["allowed"]?.bool == true ? style.green("allowed") : style.red("denied")
         var lines = [
             "\(verdict): \(told.line("operation")) in \(told.line("region")) by "
                 + told.line("principal")
@@ -92,9 +92,11 @@ struct ExplainCommand {
                     + Self.name(statement)
             )
         } else if need["overBudget"]?.bool == true {
-            lines.append("    \(style.red("not allowed")): the policies take too much work")
+            lines.append(
+                "    \(style.red("not allowed")): the policies exceed the evaluation limit"
+            )
         } else if isAllowed {
-            lines.append("    \(style.green("allowed")): the root needs no policy")
+            lines.append("    \(style.green("allowed")): the root user needs no policy")
         } else {
             lines.append(
                 "    \(style.red("not allowed")) by any \(need.line("nothingAllowsIn")) policy"

@@ -38,23 +38,23 @@ struct House {
 
     func ask(_ question: JSONValue) throws(ClusterError) -> JSONValue {
         guard let port = self.state?.gatewayPort else {
-            throw ClusterError("the cluster does not run", hint: "Start it: atoll up")
+            throw ClusterError("the cluster is not running", hint: "Start it: atoll up")
         }
         let request = HTTPRequestBuilder.control("POST", "/_atoll/door", host: "127.0.0.1")
         let answer = try? BlockingConnection(port: port)
             .exchange(request.bytes(body: question.serialized()), 10_000)
         guard let answer else {
-            throw ClusterError("the gateway does not answer", hint: "See why: atoll status")
+            throw ClusterError("the gateway is not responding", hint: "See why: atoll status")
         }
         guard answer.status != 200 else { return answer.json }
         throw ClusterError(
-            answer.json["error"]?.string ?? "the gateway answers \(answer.status)",
+            answer.json["error"]?.string ?? "the gateway returned status \(answer.status)",
             hint: answer.status == 409 ? Self.hint("policies: enforced") : ""
         )
     }
 
     static func hint(_ setting: String) -> String {
-        "Write \"security: {\(setting)}\" in the topology; then: atoll down; atoll up FILE"
+        "Set \"security: {\(setting)}\" in the topology; then: atoll down; atoll up FILE"
     }
 }
 
@@ -72,7 +72,7 @@ extension JSONValue {
         }
         guard let json = try? JSONValue(parsing: bytes) else {
             throw ClusterError(
-                "\(path) is not JSON, or has a member twice",
+                "\(path) is not JSON, or has a duplicate key",
                 hint: "See where: python3 -m json.tool \(path)"
             )
         }

@@ -38,7 +38,7 @@ struct KeyStore {
         guard bytes.count <= Keyring.bytesMax else {
             throw ClusterError(
                 "\(self.path) would have more than \(Keyring.bytesMax >> 20) MB",
-                hint: "Take some away: atoll key remove NAME"
+                hint: "Remove some users or roles: atoll key remove NAME"
             )
         }
         try self.write(bytes)

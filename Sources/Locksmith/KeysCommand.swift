@@ -23,7 +23,8 @@ struct KeysCommand {
     func list() throws(ClusterError) {
         let keyring = try KeyStore.keyring(
             of: try self.store.read(),
-            hint: "Mend \(self.store.path); a gateway that runs goes by what it has read before."
+            hint: "Fix \(self.store.path). A running gateway keeps using the keys that it last "
+                + "loaded."
         )
         try self.tellGateway()
         let rows =
@@ -45,8 +46,8 @@ struct KeysCommand {
         }
         self.console.print(
             rows.isEmpty
-                ? "nobody has a key yet; the root's: "
-                    + "eval \"$(atoll key env\(self.command.choice))\"\n"
+                ? "No keys yet. Create the root key: eval \"$(atoll key "
+                    + "env\(self.command.choice))\"\n"
                 : table.rendered(self.console.style)
                     + self.console.style.dim("in \(self.store.path)") + "\n"
         )
@@ -96,14 +97,15 @@ struct KeysCommand {
         try self.tellGateway()
         if !dropped.isEmpty {
             self.console.error(
-                "\(name) has lost what was not named again: \(dropped.joined(separator: ", "))"
+                "removed from \(name), because this command did not specify them: "
+                    + "\(dropped.joined(separator: ", "))"
             )
         }
         let count = grants["policies"]?.members?.count ?? 0
         self.console.print(
-            "\(isNew ? "made" : "changed") the \(isRole ? "role" : "user") \(name), with "
-                + "\(count == 0 ? "no policy" : count == 1 ? "one policy" : "\(count) policies")\n"
-                + "  ask as \(name): eval \"$(atoll key env \(name)\(self.command.choice))\"\n"
+            "\(isNew ? "created" : "updated") the \(isRole ? "role" : "user") \(name), with "
+                + "\(count == 0 ? "no policy" : count == 1 ? "one policy" : "\(count) policies")\n  "
+                + "act as \(name): eval \"$(atoll key env \(name)\(self.command.choice))\"\n"
         )
     }
 
@@ -117,13 +119,13 @@ struct KeysCommand {
             file["sessions"] = .array(file.list("sessions").filter { $0["role"]?.string != name })
         }
         try self.tellGateway()
-        self.console.print("took away \(name == Keyring.root ? "the root's key" : name)\n")
+        self.console.print("removed \(name == Keyring.root ? "the root key" : name)\n")
     }
 
     func rotate() throws(ClusterError) {
         guard self.house.settings?.atRest == .encrypted else {
             throw ClusterError(
-                "the data are not encrypted",
+                "encryption at rest is not enabled",
                 hint: House.hint("at-rest: encrypted") + " --fresh, which empties all tables"
             )
         }
@@ -134,8 +136,8 @@ struct KeysCommand {
             try Keychain.addKey(to: path)
             let id = String(try Keychain(path: path).current.id, radix: 16)
             self.console.print(
-                "new files are encrypted under key \(id), and from then on new items\n"
-                    + "  what was written before needs the earlier keys: keep all of \(path)\n"
+                "new files, and the items written to them, are encrypted with key \(id)\n  "
+                    + "existing data needs the earlier keys: keep all of \(path)\n"
             )
         } catch {
             throw ClusterError(error.message, hint: "")
@@ -171,8 +173,8 @@ struct KeysCommand {
             )
             if let option = ofRoles, id != nil {
                 throw ClusterError(
-                    "\(option) is for the session of a role, and \(name) is no role",
-                    hint: "Make one: atoll key add NAME --role --policy FILE"
+                    "\(option) applies to role sessions, and \(name) is not a role",
+                    hint: "Create one: atoll key add NAME --role --policy FILE"
                 )
             }
         }
@@ -206,7 +208,7 @@ struct KeysCommand {
         let text = self.command.value("--for") ?? "1h"
         guard let span = try? Quantity.duration(text), span <= .seconds(30 * 86_400) else {
             throw ClusterError(
-                "--for \(text) is no duration of up to 30d",
+                "--for \(text) is not a duration of up to 30d",
                 hint: "For example: --for 15m"
             )
         }
@@ -250,7 +252,7 @@ struct KeysCommand {
             guard let sign = pair.firstIndex(of: "=") else {
                 throw ClusterError(
                     "\(option) \(pair) has no value",
-                    hint: "Write \(option) KEY=VALUE"
+                    hint: "Use \(option) KEY=VALUE"
                 )
             }
             pairs[String(pair[..<sign])] = .string(String(pair[sign...].dropFirst()))
@@ -261,17 +263,17 @@ struct KeysCommand {
     /// When it returns, the file is in force; says so where nothing goes by it.
     private func tellGateway() throws(ClusterError) {
         if let fault = try self.house.knock()?["keysFault"]?.string {
-            throw ClusterError("the gateway does not take \(self.store.path): \(fault)", hint: "")
+            throw ClusterError("the gateway rejected \(self.store.path): \(fault)", hint: "")
         }
         guard let settings = self.house.settings else { return }
         if settings.signatures == .ignored {
             self.console.error(
-                "this cluster checks no signatures: any key will do",
+                "this cluster checks no signatures: any key is accepted",
                 hint: House.hint("policies: enforced")
             )
         } else if settings.policies == .ignored, self.command.has("--policy") {
             self.console.error(
-                "this cluster enforces no policies: whoever has a key may do all",
+                "this cluster enforces no policies: every valid key has full access",
                 hint: House.hint("policies: enforced")
             )
         }
@@ -280,7 +282,7 @@ struct KeysCommand {
     private func nobody(_ name: String) -> ClusterError {
         ClusterError(
             "there is no user or role \(name)",
-            hint: "See who there is: atoll keys\(self.command.choice)"
+            hint: "List them: atoll keys\(self.command.choice)"
         )
     }
 }

@@ -7,89 +7,89 @@ public enum LocksmithCommands {
     private static let common = CommonOptions.clusterAndJSON
     private static let cluster = CommonOptions.cluster
     private static let context =
-        "--context KEY=VALUE: a key for conditions, such as a web identity's; may be repeated"
+        "--context KEY=VALUE: a condition key, such as a web identity claim; may be repeated"
     private static let filters = """
-        --as WHO: only the calls of this user, role or access key
-        --since DURATION: only those within this time, such as 10m
+        --as PRINCIPAL: only the calls of this user, role or access key
+        --since DURATION: only calls within this period, such as 10m
         """
 
     private static let keys = """
-        keys: who may ask a cluster that checks signatures, and under which policies
+        keys: list users, roles and access keys with their policies
         \(common)
-        $ atoll keys # users, roles and sessions; never their secrets
+        $ atoll keys # includes sessions; never prints secrets
 
-        key add: make a user or a role, or say anew all that one has; a user's key stays
+        key add: create a user or role, or replace its settings; a user keeps its key
         ~ keys add
-        NAME: of the user or the role
+        NAME: user or role name
         --policy FILE: an IAM policy; may be repeated (without one nothing is allowed)
         --boundary FILE: a permissions boundary
-        --role: a role, whose sessions "atoll key env" begins
+        --role: create a role; "atoll key env" starts its sessions
         --tag KEY=VALUE: for aws:PrincipalTag; may be repeated
         \(context)
-        --account ID: of another account, which a table's own policy must let in too
+        --account ID: another AWS account; the table's resource policy must also allow access
         \(cluster)
         $ atoll key add alice --policy own-items.json # a user
         $ atoll key add reader --role --policy read.json # a role
 
-        key env: print credentials for a shell: a user's, or those of a new session of a role
+        key env: print shell credentials for a user or for a new role session
         ~ keys env
-        [NAME]: a user or a role (default: root, who needs no policy)
-        --session NAME: what the session is called (default atoll)
+        [NAME]: a user or a role (default: root, which needs no policy)
+        --session NAME: session name (default atoll)
         --for DURATION: how long the session lasts (default 1h)
         --policy FILE: a session policy, which narrows the role's; may be repeated
         \(context)
         \(cluster)
-        --json: print JSON, as credential_process of an AWS profile takes it
+        --json: print JSON for an AWS profile's credential_process
         $ atoll key env alice # for eval
         $ atoll key env reader --for 15m --json # a session
 
-        key remove: take away a user, or a role with its sessions; of root, its key
+        key remove: remove a user, a role and its sessions, or the root key
         ~ keys remove
-        NAME: whom
+        NAME: a user, a role or root
         \(cluster)
-        $ atoll key remove alice # her next request is refused
+        $ atoll key remove alice # later requests with this key are rejected
 
-        key load: put a file of keys, users and roles in place of all that there are
+        key load: replace all keys, users and roles with those in a file
         ~ keys load
-        FILE: as docs/how-to/security.md describes it
+        FILE: a key file; see docs/how-to/security.md
         \(cluster)
-        $ atoll key load team.json # the same people in every run
+        $ atoll key load team.json # the same principals in every run
 
-        key rotate: have all files that are made from now on encrypted under a new key
+        key rotate: rotate the encryption key; new files use the new key
         ~ keys rotate
         \(cluster)
-        $ atoll key rotate # where the topology says at-rest: encrypted
+        $ atoll key rotate # requires at-rest: encrypted in the topology
         """
 
     private static let policies = """
-        policy explain: name the statement that has decided, and why each other one has not
-        [CALL]: an operation that is judged and not sent (default: the latest refused call)
-        [JSON]: its request, or a file that has it
-        --as WHO: a user, a role or an access key; needed with an operation
-        --region REGION: where (default: the cluster's default region)
+        policy explain: show which policy statement allowed or denied a call, and why
+        [CALL]: an operation to evaluate without sending it (default: the latest denied call)
+        [JSON]: the request body, or a file that contains it
+        --as PRINCIPAL: a user, a role or an access key; needed with an operation
+        --region REGION: region of the call (default: the cluster's default region)
         \(common)
-        = it is allowed
-        = it is refused, or nothing could be explained
-        $ atoll policy explain # why the latest AccessDeniedException came
-        $ atoll policy explain Scan scan.json --as alice # whether she could
+        = the call is allowed
+        = the call is denied, or could not be explained
+        $ atoll policy explain # explain the latest AccessDeniedException
+        $ atoll policy explain Scan scan.json --as alice # check whether alice may scan
 
-        policy suggest: write the least policy that allows the calls of the audit trail
+        policy suggest: generate a least-privilege policy from the audit trail
         \(filters)
         \(cluster)
-        $ atoll policy suggest --as alice # of what she has called
+        $ atoll policy suggest --as alice # from alice's calls
         """
 
     private static let audit = """
-        audit: who has called what, from the cluster's trail of CloudTrail records
+        audit: list API calls from the audit trail (CloudTrail records)
         \(filters)
         --table TABLE: only the calls on this table
-        --operation NAME: only these, such as DeleteTable
-        --errors: only those that were refused or have failed
-        --limit N: so many of the latest (default 50; with --json all)
+        --operation NAME: only this operation, such as DeleteTable
+        --errors: only denied or failed calls
+        --limit N: show the latest N calls (default 50; with --json all)
         ~ --last
         \(cluster)
-        --json: print the records themselves, a line each
-        $ atoll audit --errors # who was turned away, and why
+        --json: print the full records, one per line
+        $ atoll audit --errors # which calls failed, and why
         $ atoll audit --table orders --since 10m --json # for jq
         """
 

@@ -26,7 +26,7 @@ struct ComposeManifest {
 
             x-every: &every
               image: "\(self.image)"
-              # Another topology makes other containers.
+              # Changing the topology recreates the containers.
               labels: {atoll.topology: "\(self.source.digest)"}
               restart: unless-stopped
               stop_grace_period: 30s
@@ -35,7 +35,7 @@ struct ComposeManifest {
               cap_drop: [ALL]
               security_opt: [no-new-privileges]
               environment:
-                ATOLL_HOSTS_KEY: ${ATOLL_HOSTS_KEY:?the head of compose.yaml says how to make it}
+                ATOLL_HOSTS_KEY: ${ATOLL_HOSTS_KEY:?see the top of compose.yaml to create it}
 
             x-ready: &ready
               test: [CMD, test, -e, \(Container.readyFile)]

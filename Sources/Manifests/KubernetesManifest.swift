@@ -81,7 +81,7 @@ struct KubernetesManifest {
               exec: {command: [test, -e, \(Container.readyFile)]}
               periodSeconds: 2
               timeoutSeconds: 5
-            # Of the agent, so that a fault can keep its node dead. Each has another port.
+            # Probes the agent, so that a fault can keep the node down. Ports differ by pod.
             livenessProbe:
               exec:
                 command: [bash, -c, ': </dev/tcp/127.0.0.1/$((\(agents) + ${POD_NAME##*-}))']

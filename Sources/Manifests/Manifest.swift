@@ -7,9 +7,13 @@ struct Manifest {
         var text: String { String(decoding: self.bytes, as: UTF8.self) }
     }
 
-    /// The line by which a later export knows that it may replace the files.
-    static let mark =
-        "# Written by \"atoll topology export\"; Atoll's docs/how-to/hosts.md says more."
+    /// Identifies a file that a later export may replace.
+    ///
+    /// Every release writes this prefix, so it must not change. The rest of the line may.
+    static let markPrefix = "# Written by \"atoll topology export\";"
+
+    /// The header line of generated files.
+    static let mark = "\(Self.markPrefix) see Atoll's docs/how-to/hosts.md."
 
     /// Has the mark, and says how to use it.
     var main: File

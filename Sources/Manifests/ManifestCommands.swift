@@ -7,13 +7,13 @@ import Topology
 public enum ManifestCommands {
     public static let all = CommandSpec.all(
         in: """
-            topology export: write what Kubernetes, Compose or systemd need to run its nodes
+            topology export: generate Kubernetes, Compose or systemd files for a topology
             [TOPOLOGY]: a file, or a name (default three-regions)
-            --kubernetes: a StatefulSet a region, and one for the endpoints
-            --compose: a service a node, and one for the endpoints
+            --kubernetes: one StatefulSet per region, and one for the endpoints
+            --compose: one service per node, and one for the endpoints
             --systemd: a unit, and a script that installs it on the topology's hosts over ssh
-            --output FOLDER: where the files go; without it the one of Kubernetes is printed
-            --image IMAGE: of the containers, as scripts/container/build makes it (default atoll)
+            --output FOLDER: output folder; without it, --kubernetes prints to standard output
+            --image IMAGE: container image, built by scripts/container/build (default atoll)
             $ atoll topology export --kubernetes # for kubectl apply -f -
             $ atoll topology export two-small --compose --output small # for docker compose up
             $ atoll topology export three-hosts --systemd --output units # then units/deploy
@@ -49,11 +49,12 @@ public enum ManifestCommands {
     private static func warn(of topology: Topology, for kind: Kind, _ console: Console) {
         let warnings = [
             topology.regions.allSatisfy { $0.dax == nil }
-                ? nil : "DAX listens only within the container of the endpoints",
+                ? nil : "DAX listens only inside the gateway's container",
             topology.routing == nil
-                ? nil : "the global endpoint listens only within the container of the endpoints",
+                ? nil : "the global endpoint listens only inside the gateway's container",
             kind == .kubernetes && topology.security.tls != .off
-                ? "the certificate is not for the Service's name: use kubectl port-forward" : nil,
+                ? "the certificate does not cover the Service's name: use kubectl port-forward"
+                : nil,
         ]
         for case let text? in warnings { console.error("warning: \(text)") }
     }
@@ -82,7 +83,7 @@ public enum ManifestCommands {
         }
         guard (1...512).contains(image.utf8.count), PlainName.isPlain(image, marks: "._-/:@") else {
             throw UsageError(
-                "--image is not the name of an image",
+                "--image is not a valid image name",
                 hint: "For example: --image registry.example.com/atoll:1"
             )
         }
@@ -98,12 +99,13 @@ public enum ManifestCommands {
         }
         // The topology beside `deploy` is its author's own text, and has no mark.
         for file in manifest.files
-        where Files.exists("\(folder)/\(file.name)") && !head(of: file).contains(Manifest.mark[...])
+        where Files.exists("\(folder)/\(file.name)")
+            && !head(of: file).contains(where: { $0.hasPrefix(Manifest.markPrefix) })
             && !head(of: manifest.main).contains("topology=\(file.name)")
         {
             throw ClusterError(
-                "\(folder)/\(file.name) is there, and not from an earlier export",
-                hint: "Name another folder with --output."
+                "\(folder)/\(file.name) already exists and is not from an earlier export",
+                hint: "Choose another folder with --output."
             )
         }
         do throws(FileError) {
@@ -116,7 +118,7 @@ public enum ManifestCommands {
                 console.print(path + "\n")
             }
         } catch {
-            throw ClusterError(error.description, hint: "Name another folder with --output.")
+            throw ClusterError(error.description, hint: "Choose another folder with --output.")
         }
     }
 }

@@ -18,7 +18,7 @@ struct SystemdManifest {
         guard source.topology.hasHosts else {
             throw ClusterError(
                 "\(source.topology.path) names no hosts",
-                hint: "Say under 'hosts' where regions run, as topologies/three-hosts.yaml does."
+                hint: "Assign regions to machines under 'hosts'; see topologies/three-hosts.yaml."
             )
         }
         self.source = source
@@ -51,7 +51,7 @@ struct SystemdManifest {
         StateDirectory=\(self.label)/%i
         Restart=on-failure
         RestartSec=2
-        # The agent stops its node, also one that a fault has frozen.
+        # The agent stops its node, even if a fault has frozen it.
         KillMode=mixed
 
         DynamicUser=yes
@@ -91,12 +91,12 @@ struct SystemdManifest {
             #
             #   export ATOLL_HOSTS_KEY=$(openssl rand -hex 32)   # once; keep it, to attach
             #   ./deploy install PROGRAM   copies that binary, the topology, the key and the unit,
-            #                              and restarts the nodes that run, one by one
+            #                              and restarts running nodes one at a time
             #   ./deploy start             all nodes, now and whenever their host starts
-            #   ./deploy stop              all nodes, until the next "start"; their data stay
+            #   ./deploy stop              all nodes, until the next "start"; data is kept
             #   ./deploy status
             #
-            # On each host ssh must lead to root, or to a user of sudo without a password.
+            # ssh must log in to each host as root or as a user with passwordless sudo.
             set -euo pipefail
             label=\(self.label)
             topology=\(self.topologyName)
@@ -115,7 +115,7 @@ struct SystemdManifest {
 
         on_install() {
           local key="ATOLL_HOSTS_KEY=$ATOLL_HOSTS_KEY" new=/opt/$label.new patience=${PATIENCE:-90}
-          # Under another key no node serves before its peers have it too.
+          # After a key change, a node is ready only once its peers have the new key.
           remote "cmp -s - /etc/$label/key" <<<"$key" || patience=0
           tar -C "$stage" -c . | remote "rm -rf $new; mkdir -p $new /opt/$label /etc/$label
               tar -C $new -xmo; $new/atoll version; mv $new/* /opt/$label; rmdir $new" &&
@@ -125,7 +125,7 @@ struct SystemdManifest {
             remote "systemctl daemon-reload" </dev/null && stop_strays || return
           for node; do
             restart "$node" "$patience" && continue
-            echo "deploy: $node does not serve again, so no other is restarted: $0 status" >&2
+            echo "deploy: $node did not become ready; stopping the rollout. See: $0 status" >&2
             exit 1
           done
         }
@@ -138,7 +138,7 @@ struct SystemdManifest {
             done" </dev/null
         }
 
-        # One that has served is given so many seconds to serve again.
+        # If the node was ready, waits up to $2 seconds for it to become ready again.
         restart() {
           remote "ready=/var/lib/$label/$1/ready; [ -e \$ready ] && left=$2 || left=0
             systemctl try-restart $label@$1
@@ -150,7 +150,7 @@ struct SystemdManifest {
         on_stop() { remote "systemctl --quiet disable --now $units" </dev/null; }
         on_status() { remote "systemctl --no-pager --lines 3 status $units" </dev/null; }
 
-        # A host that is down keeps no other from its turn.
+        # A failure on one host does not skip the other hosts.
         visit() {
           host=$1
           shift
@@ -167,7 +167,7 @@ struct SystemdManifest {
           "install 2")
             [[ ${ATOLL_HOSTS_KEY:-} =~ ^[0-9a-fA-F]{64}$ ]] ||
               refuse "ATOLL_HOSTS_KEY must be 64 hexadecimal digits: openssl rand -hex 32"
-            [ -f "$2" ] && [ -x "$2" ] || refuse "$2 is no binary, such as .build/release/atoll"
+            [ -f "$2" ] && [ -x "$2" ] || refuse "$2 is not an executable, such as .build/release/atoll"
             libraries=$(ldd -- "$2" 2>/dev/null) || true  # A static one has none.
             stage=$(mktemp -d)
             trap 'rm -rf "$stage"' EXIT
@@ -178,9 +178,9 @@ struct SystemdManifest {
               xargs -r install -t "$stage"
             ;;
           "start 1" | "stop 1" | "status 1") ;;
-          *) refuse "say install PROGRAM, start, stop or status" ;;
+          *) refuse "expected install PROGRAM, start, stop or status" ;;
         esac
         everywhere
-        [ -z "$failed" ] || { echo "deploy: $verb has failed on$failed" >&2; exit 1; }
+        [ -z "$failed" ] || { echo "deploy: $verb failed on$failed" >&2; exit 1; }
         """#
 }

@@ -27,7 +27,7 @@ struct Audience: Sendable {
             return
         }
         guard element.value.members?.isEmpty == false else {
-            throw element.fault("must be \"*\" or an object, as {\"AWS\": \"111122223333\"}")
+            throw element.fault("must be \"*\" or an object, such as {\"AWS\": \"111122223333\"}")
         }
         try element.expectMembers(among: ["AWS", "Service", "Federated", "CanonicalUser"])
         for (kind, names) in try element.members() {

@@ -18,7 +18,7 @@ final class Condition: Sendable {
         values: Element,
         hasVariables: Bool
     ) throws(PolicyFault) {
-        guard !key.isEmpty else { throw values.fault("needs a key, as dynamodb:LeadingKeys") }
+        guard !key.isEmpty else { throw values.fault("needs a key, such as dynamodb:LeadingKeys") }
         let elements = try values.oneOrMore()
         self.test = test
         self.key = ContextKey(key)

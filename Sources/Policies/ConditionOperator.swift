@@ -79,8 +79,8 @@ struct ConditionOperator: Sendable {
         else {
             let known = Self.entries.flatMap { [$0.name, $0.negation] }.compactMap { $0 }.sorted()
             throw element.fault(
-                "unknown operator; known are \(known.joined(separator: ", ")), "
-                    + "with ForAllValues: or ForAnyValue: before and IfExists behind"
+                "unknown operator; expected one of \(known.joined(separator: ", ")), optionally "
+                    + "with the prefix ForAllValues: or ForAnyValue: and the suffix IfExists"
             )
         }
         guard entry.comparison != .absence || name == base else {

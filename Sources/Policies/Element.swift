@@ -46,7 +46,7 @@ struct Element {
 
     func expectMembers(among known: [String]) throws(PolicyFault) {
         for (name, element) in try self.members() where !known.contains(where: name.hasBytes) {
-            throw element.fault("unknown element; known are \(known.joined(separator: ", "))")
+            throw element.fault("unknown element; expected one of \(known.joined(separator: ", "))")
         }
     }
 

@@ -32,14 +32,14 @@ enum Operand: Sendable {
         case .bool, .absence:
             self = .truth(try expect(Bool(text.lowercased()), "true or false"))
         case .number(let order):
-            self = .number(try expect(ExactNumber(text), "a number, as 10 or 2.5"), order)
+            self = .number(try expect(ExactNumber(text), "a number, such as 10 or 2.5"), order)
         case .date(let order):
-            let wanted = "a date, as 2020-01-01T00:00:00Z, or seconds since 1970"
+            let wanted = "a date, such as 2020-01-01T00:00:00Z, or seconds since 1970"
             self = .date(try expect(ExactNumber(date: text), wanted), order)
         case .binary:
             self = .binary(try expect(Self.bytes(base64: text), "Base64"))
         case .address:
-            let wanted = "an address or a range, as 203.0.113.0/24 or 2001:db8::/32"
+            let wanted = "an address or a range, such as 203.0.113.0/24 or 2001:db8::/32"
             self = .network(try expect(Network(text), wanted))
         }
     }

@@ -74,7 +74,9 @@ extension Statement {
             && parts[0].allSatisfy { $0.isAlphanumeric || $0 == UInt8(ascii: "-") }
             && parts[1].allSatisfy { $0.isAlphanumeric || "*?-_".utf8.contains($0) }
         guard isAction || text == "*" else {
-            throw element.fault("must be \"*\" or a service and an action, as \"dynamodb:Get*\"")
+            throw element.fault(
+                "must be \"*\" or a service and an action, such as \"dynamodb:Get*\""
+            )
         }
         return Pattern(tokens: text.utf8.map { Pattern.token(of: $0.lowercased) })
     }
@@ -86,7 +88,7 @@ extension Statement {
         var text = try element.text()
         guard text == "*" || text.utf8.starts(with: "arn:".utf8) else {
             throw element.fault(
-                "must be \"*\" or an ARN, as \"arn:aws:dynamodb:*:*:table/Orders\""
+                "must be \"*\" or an ARN, such as \"arn:aws:dynamodb:*:*:table/Orders\""
             )
         }
         // IAM completes an ARN that ends early with wildcards.
@@ -99,7 +101,7 @@ extension Statement {
         guard
             !template.hasVariables
                 || head.count(where: { $0 == Pattern.colon }) >= Pattern.arnColons
-        else { throw element.fault("a variable may stand only behind the fifth colon of an ARN") }
+        else { throw element.fault("a variable may appear only after the fifth colon of an ARN") }
         return template
     }
 }

@@ -8,96 +8,99 @@ public enum PorterCommands {
     private static let common = CommonOptions.clusterAndJSON
 
     private static let backups = """
-        backup create: keep a table as it is now, outside its nodes
+        backup create: create an on-demand backup of a table
         TABLE: the table
-        --name NAME: of the backup (default: the table's, and the time)
-        --region REGION: whose items (default: the first that has the table)
+        --name NAME: backup name (default: the table name and the time)
+        --region REGION: region to back up (default: the first that has the table)
         \(common)
         $ atoll backup create orders --name before-the-release # for "atoll backup restore --from"
-        $ atoll backup create orders --region eu-west-1 # as that region has it
+        $ atoll backup create orders --region eu-west-1 # back up that region's replica
 
-        backup on: begin continuous backups, so that a table can be restored to any moment
+        backup on: enable point-in-time recovery (PITR) for a table
         TABLE: the table
-        --days N: how far back, 1 to 35 (default 35)
-        --region REGION: only there (default: in every region that has it)
+        --days N: retention period, 1 to 35 (default 35)
+        --region REGION: only this region (default: every region that has the table)
         \(common)
-        $ atoll backup on orders # from now on, in every region
-        $ atoll backup on orders --days 7 --region eu-west-1 # also changes the days
+        $ atoll backup on orders # enable PITR in every region
+        $ atoll backup on orders --days 7 --region eu-west-1 # also changes the retention period
 
-        backup off: end continuous backups; what they have kept is deleted
+        backup off: disable point-in-time recovery (PITR) and delete its recovery data
         TABLE: the table
-        --region REGION: only there (default: in every region that has it)
+        --region REGION: only this region (default: every region that has the table)
         \(common)
-        $ atoll backup off orders # backups on demand stay
+        $ atoll backup off orders # on-demand backups are kept
 
         backup delete: delete a backup
-        BACKUP: its name, its id or its ARN
+        BACKUP: its name, ID or ARN
         \(common)
         $ atoll backup delete before-the-release # "atoll backups" lists them
 
-        backups: what can be restored, what that takes of the disk, and work under way or failed
+        backups: list PITR windows, backups, their disk usage, and recent jobs
         [TABLE]: one table (default: all)
-        --region REGION: only there (default: every region)
+        --region REGION: only this region (default: every region)
         \(common)
-        $ atoll backups # windows, backups, and the latest restores, exports and imports
-        $ atoll backups orders --json # for programs
+        $ atoll backups # includes the latest restores, exports and imports
+        $ atoll backups orders --json # for scripts
 
-        backup restore: make a new table of what a table was at a moment, or of a backup
+        backup restore: restore a table to a point in time, or from a backup, as a new table
         ~ restore
-        [TABLE]: the table; a conflict and a backup know theirs
-        --to TIME: such as 10:42:07, "2026-12-24 18:00", "5m ago" or now
-        --before-conflict ID: to just before both writes of a conflict, such as c17
-        --from BACKUP: a backup's name, id or ARN
-        --as NAME: of the new table (default: TABLE-restored)
-        --region REGION: whose backups (default: the first that has the moment)
-        --into REGION: where the new table is made (default: there)
-        --with-replicas: then give it replicas in all regions that the table has now
-        --replica REGION: then give it one there; may be repeated
+        [TABLE]: the source table; optional with --before-conflict or --from
+        --to TIME: restore time, such as 10:42:07, "2026-12-24 18:00", "5m ago" or now
+        --before-conflict ID: restore to just before both writes of a conflict, such as c17
+        --from BACKUP: a backup's name, ID or ARN
+        --name NAME: name of the new table (default: TABLE-restored)
+        ~ --as
+        --region REGION: source region (default: the first that covers the restore time)
+        --target-region REGION: region of the new table (default: the source region)
+        ~ --into
+        --with-replicas: add replicas in all current regions of the source table
+        --replica REGION: add a replica in this region; may be repeated
         \(common)
-        $ atoll backup restore orders --to 10:42:07 # as orders-restored; orders stays as it is
-        $ atoll backup restore orders --to "5m ago" --as orders-2 --with-replicas # global again
-        $ atoll backup restore --before-conflict c17 # as the first of the two writers found it
-        $ atoll backup restore --from before-the-release --into eu-west-1 # in another region
+        $ atoll backup restore orders --to 10:42:07 # creates orders-restored; orders is unchanged
+        $ atoll backup restore orders --to "5m ago" --name orders-2 --with-replicas # a global table
+        $ atoll backup restore --before-conflict c17 # the table before either write
+        $ atoll backup restore --from before-the-release --target-region eu-west-1 # cross-region
         """
 
     private static let transfers = """
-        table export: write all items, as of one moment, to a file, a folder or a bucket
+        table export: export a table at one point in time to a file, folder or bucket
         ~ export
         TABLE: the table
         [DESTINATION]: FILE, FILE.gz, -, FOLDER/ or s3://BUCKET/PREFIX (default: TABLE.jsonl)
-        --format FORMAT: dynamodb-json or ion; in a file also json or csv (default: by its name)
-        --at TIME: as it was then, written as for "atoll backup restore" (default: now)
-        --since TIME: only what has changed since, with old and new images
-        --where CONDITION: only these items: a filter expression with its values written out
+        --format FORMAT: dynamodb-json or ion; for files also json or csv (default: by extension)
+        --at TIME: export time, in the formats of "atoll backup restore" (default: now)
+        --since TIME: only items changed since this time, with old and new images
+        --where CONDITION: only items that match this filter expression, with inline values
         --select NAME,NAME: only these attributes
-        --region REGION: whose items (default: the first that has the table)
-        --force: replace the file if there is one
+        --region REGION: source region (default: the first that has the table)
+        --force: replace the file if it exists
         \(common)
-        $ atoll table export music # music.jsonl, which "atoll table import" takes back as it was
-        $ atoll table export music songs.csv --where "year < 1970 AND artist = 'Nina Simone'" # some
+        $ atoll table export music # writes music.jsonl, which "atoll table import" reads
+        $ atoll table export music songs.csv --where "year < 1970 AND artist = 'Nina Simone'" # CSV
         $ atoll table export music - --format json --select artist,title # plain JSON, for a pipe
-        $ atoll table export music s3://lake/music --since "1h ago" # as the service lays it out
+        $ atoll table export music s3://lake/music --since "1h ago" # in DynamoDB's export layout
 
-        table import: make a table of JSON lines, CSV, an SQLite database or an SQL dump
+        table import: create a table from JSON lines, CSV, an SQLite database or an SQL dump
         ~ import
-        FILE: perhaps compressed by gzip or zstd; the folder of an export; - for a pipe
-        --as NAME: of the new table (default: the file's)
-        --into TABLE: put the items into this table instead, which is there
+        FILE: a file (plain, gzip or zstd), an export folder, or - for standard input
+        --name NAME: name of the new table (default: the file name)
+        ~ --as
+        --into TABLE: write the items to this existing table instead
         --key COLUMN[,COLUMN]: partition key and sort key (default: the primary key, or a guess)
-        --write-mapping FILE: only write the proposed mapping there, to be edited; - prints it
-        --mapping FILE: go by this mapping; docs/how-to/imports.md
-        --dry-run: read all and tell what would be refused; import nothing
+        --write-mapping FILE: save the proposed mapping for editing and exit; - prints it
+        --mapping FILE: use this mapping; see docs/how-to/imports.md
+        --dry-run: report the rows that would be rejected; import nothing
         --format FORMAT: json, dynamodb-json, csv, sqlite, sqlite-dump, postgres or mysql
-        --delimiter CHARACTER: of CSV, or "tab" (default: as in the first line)
-        --region REGION: where (default: the first)
+        --delimiter CHARACTER: CSV delimiter, or "tab" (default: detected from the header)
+        --region REGION: target region (default: the first)
         \(common)
         $ atoll table import songs.csv --key artist,title # a new table "songs"
         $ atoll table import more.jsonl.gz --into songs # items with the same keys are replaced
-        $ atoll table import shop.sql --write-mapping shop.yaml # from its keys and references
-        $ atoll table import shop.sql --mapping shop.yaml # after it was edited
-        = every row is an item
-        = it failed, or was interrupted
-        = some rows were refused, or had the key of another; the rest is imported
+        $ atoll table import shop.sql --write-mapping shop.yaml # from primary and foreign keys
+        $ atoll table import shop.sql --mapping shop.yaml # use the edited mapping
+        = every row was imported
+        = the import failed or was interrupted
+        = some rows were rejected or had duplicate keys; the rest were imported
         """
 
     public static func run(_ command: ParsedCommand, _ console: Console) -> Int32 {

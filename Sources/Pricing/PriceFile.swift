@@ -14,10 +14,10 @@ extension PriceList {
     /// Reads a file like `Data/prices.json`, or an offer file of the AWS Price List.
     public init(file bytes: [UInt8]) throws(PriceFileError) {
         guard let json = try? JSONValue(parsing: bytes), json.members != nil else {
-            throw PriceFileError("is no JSON object")
+            throw PriceFileError("is not a JSON object")
         }
         if json["products"] != nil { try self.init(offer: json) } else { try self.init(own: json) }
-        if self.prices.isEmpty { throw PriceFileError("has no price of DynamoDB in US dollars") }
+        if self.prices.isEmpty { throw PriceFileError("has no DynamoDB price in US dollars") }
     }
 
     // MARK: Atoll's own
@@ -59,13 +59,13 @@ extension PriceList {
         guard let charge = known.first(where: { $0.rawValue == member.name }) else {
             let classes = tableClass == nil ? StorageClass.allCases.map(\.rawValue) : []
             let names = (classes + known.map(\.rawValue)).joined(separator: ", ")
-            throw PriceFileError("has \"\(member.name)\" in \(region); known there are \(names)")
+            throw PriceFileError("has \"\(member.name)\" in \(region); expected one of \(names)")
         }
         let recalled = member.value.string.flatMap {
             $0.first == "~" ? String($0.dropFirst()) : nil
         }
         guard let dollars = Self.price(recalled ?? member.value.numberText) else {
-            throw PriceFileError("has no price as \"\(member.name)\" in \(region)")
+            throw PriceFileError("has an invalid price for \"\(member.name)\" in \(region)")
         }
         self.prices[Item(charge, tableClass ?? .standard, in: region)] =
             Amount(dollars: dollars, isUnchecked: recalled != nil)
@@ -89,7 +89,7 @@ extension PriceList {
 
     private init(offer json: JSONValue) throws(PriceFileError) {
         guard json["offerCode"]?.string == "AmazonDynamoDB" else {
-            throw PriceFileError("is not the offer AmazonDynamoDB")
+            throw PriceFileError("is not the AmazonDynamoDB offer file")
         }
         let date = json["publicationDate"]?.string?.prefix(10) ?? "an unknown date"
         self.init(origins: [Origin(date: String(date), source: "the AWS Price List")])

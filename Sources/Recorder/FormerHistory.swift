@@ -32,14 +32,14 @@ struct FormerHistory {
             throw Self.foreign(file, error.description)
         }
         guard reader.header.host == .gateway, reader.header.regions == regions else {
-            throw Self.foreign(file, "it is of another cluster")
+            throw Self.foreign(file, "it belongs to another cluster")
         }
         for event in events { self.take(event, reader.names) }
         self.open = [:]
     }
 
     private static func foreign(_ file: AppendFile, _ reason: String) -> LoopError {
-        LoopError(code: 0, description: "the history \(file.path) cannot go on: \(reason)")
+        LoopError(code: 0, description: "the history \(file.path) cannot be continued: \(reason)")
     }
 
     private mutating func take(_ event: HistoryEvent, _ names: HistoryNames) {

@@ -81,7 +81,7 @@ public final class HistoryRecorder: TrafficRecorder {
             )
         )
         self.file.onFailure = {
-            let text = "the history ends here, and requests go on: \($0.description)\n"
+            let text = "history recording stopped; requests are still served: \($0.description)\n"
             _ = Array(text.utf8).withUnsafeBytes { write(2, $0.baseAddress, $0.count) }
         }
         // A file that goes on has its header.
@@ -459,9 +459,8 @@ public final class HistoryRecorder: TrafficRecorder {
         guard !self.hasNotedReuse else { return }
         self.hasNotedReuse = true
         let text =
-            "an update of \(operation.table)/\(operation.key) left the attribute w as an earlier "
-            + "write had set it: a workload that names its writes must name each, or a checker "
-            + "takes one for the other"
+            "an update of \(operation.table)/\(operation.key) left the attribute w unchanged: "
+            + "set a unique w on every write, or the checker cannot tell the writes apart"
         self.append(.note(Remark(self.names.text(text), time: self.loop.now)))
     }
 

@@ -6,17 +6,17 @@ import PartiQL
 public enum SQLCommand {
     public static let all = CommandSpec.all(
         in: """
-            sql: ask tables in PartiQL, one region or all at once
-            [STATEMENT]: done, and that was it (default: a prompt, or what a pipe brings)
-            --region REGION: whom to ask (default: the first)
-            --file FILE: statements and commands, a semicolon between two
-            --watch DURATION: repeat a SELECT every so often, such as 1s
-            --json: items as JSON, one a line
+            sql: query tables with PartiQL, in one region or in all
+            [STATEMENT]: run it and exit (default: interactive prompt, or standard input)
+            --region REGION: region to query (default: the first)
+            --file FILE: run the semicolon-separated statements and commands in this file
+            --watch DURATION: repeat a SELECT at this interval, such as 1s
+            --json: print items as JSON, one per line
             \(CommonOptions.cluster)
             $ atoll sql # a prompt with history and completion; \\? lists its commands
-            $ atoll sql "SELECT * FROM music WHERE artist = 'Nina Simone'" # one question
-            $ atoll sql "\\regions SELECT * FROM music" # every region's answer, side by side
-            $ atoll sql --file seed.sql --region eu-west-1 # what a file says
+            $ atoll sql "SELECT * FROM music WHERE artist = 'Nina Simone'" # run one query
+            $ atoll sql "\\regions SELECT * FROM music" # every region's result, side by side
+            $ atoll sql --file seed.sql --region eu-west-1 # run a script
             """
     )
 
@@ -41,7 +41,7 @@ public enum SQLCommand {
         if let time = command.value("--watch") {
             guard let question = try steps?.next(), try steps?.next() == nil else {
                 throw ClusterError(
-                    "--watch repeats one question",
+                    "--watch requires exactly one query",
                     hint: "For example: atoll sql --watch 1s \"SELECT * FROM music\""
                 )
             }
@@ -57,8 +57,8 @@ public enum SQLCommand {
         if let statement = command.positional(0) {
             guard !command.has("--file") else {
                 throw ClusterError(
-                    "a statement or --file, not both",
-                    hint: "Nothing was done. Ask for one after the other."
+                    "use a statement or --file, not both",
+                    hint: "Nothing was run. Run them as separate commands."
                 )
             }
             return StepReader(Array(statement.utf8))
@@ -94,9 +94,9 @@ public enum SQLCommand {
             let name = ItemText.echo(step.trimmed.prefix { !$0.isNewline }.prefix(60))
             if done > 0 {
                 session.console.error(
-                    "this was statement \(done + 1): \(name)",
-                    hint: "\(done == 1 ? "The one" : "The \(done)") before it "
-                        + "\(done == 1 ? "is" : "are") done; what follows it was not begun."
+                    "stopped at statement \(done + 1): \(name)",
+                    hint: "\(done == 1 ? "The one" : "The \(done)") before it completed; later "
+                        + "statements were not run."
                 )
             }
             return false

@@ -5,13 +5,16 @@ extension ClusterError {
 
     static func foreign(_ name: String) -> ClusterError {
         ClusterError(
-            "\(name) is no snapshot of Atoll, or its beginning is damaged",
-            hint: "Snapshots are made by: atoll snapshot save FILE"
+            "\(name) is not an Atoll snapshot, or its header is damaged",
+            hint: "Create a snapshot with: atoll snapshot save FILE"
         )
     }
 
     static func damaged(_ name: String, _ reason: String) -> ClusterError {
-        ClusterError("\(name) is damaged: \(reason)", hint: "Nothing was loaded; get it anew.")
+        ClusterError(
+            "\(name) is damaged: \(reason)",
+            hint: "Nothing was loaded. Copy or save the snapshot again."
+        )
     }
 }
 

@@ -88,8 +88,9 @@ public struct Manifest {
         else { throw .foreign(name) }
         guard layout == Self.layout else {
             throw ClusterError(
-                "\(name) is of another Atoll (layout \(layout), this one reads \(Self.layout))",
-                hint: "Load it with the Atoll that has saved it."
+                "\(name) was saved by another Atoll version (layout \(layout), this one reads "
+                    + "\(Self.layout))",
+                hint: "Load it with the Atoll version that saved it."
             )
         }
         self.json = json
@@ -104,12 +105,12 @@ public struct Manifest {
         }
         if let path = self.paths.first(where: { !Self.isOfCluster($0) }) {
             let shown = CellText.line(String(path.prefix(200)))
-            throw .damaged(name, "it names \"\(shown)\", which is no part of a cluster")
+            throw .damaged(name, "it lists \"\(shown)\", which is not a cluster file")
         }
         guard self.files.allSatisfy({ (0...Self.fileBytesMax).contains($0.bytes) }),
             self.faults.count <= Self.faultsMax, PlainName.isOne(self.cluster),
             self.savedAt < 1 << 62
-        else { throw .damaged(name, "it says what cannot be") }
+        else { throw .damaged(name, "its manifest has invalid values") }
     }
 
     /// Refuses data that the nodes of this binary would refuse.
@@ -119,9 +120,9 @@ public struct Manifest {
         let other = format > Int(Formats.own.newest) ? "a newer" : "an older"
         let build = CellText.line(self.json["build"]?.string ?? "?")
         throw ClusterError(
-            "\(name) is of \(other) Atoll (format \(format), this one reads "
+            "\(name) was saved by \(other) Atoll (format \(format), this one reads "
                 + "\(Formats.own.readText))",
-            hint: "Load it with the Atoll that has saved it: build \(build)."
+            hint: "Load it with the Atoll version that saved it: build \(build)."
         )
     }
 
@@ -136,7 +137,10 @@ public struct Manifest {
 
     static func charter(in root: String) throws(ClusterError) -> Charter {
         guard let charter = try? Charter.load(path: ClusterDirectory(path: root).charterFile) else {
-            throw ClusterError("the snapshot has no charter that can be read", hint: "")
+            throw ClusterError(
+                "the snapshot's membership file (charter) is missing or unreadable",
+                hint: ""
+            )
         }
         return charter
     }

@@ -20,26 +20,26 @@ public struct SnapshotCommands {
 
     public static let all = CommandSpec.all(
         in: """
-            snapshots: the snapshots that have names here
+            snapshots: list named snapshots
             ~ snapshot list
             \(CommonOptions.json)
-            $ atoll snapshots # when, of which cluster, and their files
+            $ atoll snapshots # show the time, cluster and file of each
 
-            snapshot save: keep the whole cluster as it is now, in one file; it serves on
-            SNAPSHOT: a name; or a file, which has a dot or a slash
+            snapshot save: save the whole running cluster to one file
+            SNAPSHOT: a name, or a file path (contains a dot or a slash)
             \(CommonOptions.clusterAndJSON)
-            $ atoll snapshot save seeded # to come back to
-            $ atoll snapshot save bug-4711.tar.zst # for a colleague
+            $ atoll snapshot save seeded # save under a name
+            $ atoll snapshot save bug-4711.tar.zst # save to a file that you can share
 
-            snapshot load: put the running cluster back to a snapshot; what it holds now is lost
+            snapshot load: restore the running cluster from a snapshot, replacing its data
             SNAPSHOT: a name or a file
-            --trust: let its triggers run the commands that it names, although saved elsewhere
+            --trust: allow the trigger commands of a snapshot that was saved elsewhere
             \(CommonOptions.clusterAndJSON)
-            $ atoll snapshot load seeded # between two tests; the endpoints stay
+            $ atoll snapshot load seeded # reset between tests; endpoints do not change
 
             snapshot delete: delete a snapshot
             SNAPSHOT: a name or a file
-            $ atoll snapshot delete seeded # with its unpacked copy
+            $ atoll snapshot delete seeded # also deletes its unpacked copy
             """
     )
 
@@ -86,8 +86,8 @@ public struct SnapshotCommands {
         }
         guard !Files.exists(file.path) || (try? file.manifest()) != nil else {
             throw ClusterError(
-                "\(file.path) is there, and is no snapshot",
-                hint: "Name another file, or delete that one."
+                "\(file.path) already exists and is not a snapshot",
+                hint: "Choose another file, or delete that one."
             )
         }
         let scratch = try Scratch(in: Replacement(in: .init(cluster: cluster.name)).staging)
@@ -102,11 +102,11 @@ public struct SnapshotCommands {
         guard !self.command.has("--json") else { return self.console.print(json) }
         let still = Figures.duration(answer["stoodStillNs"]?.uint64 ?? 0)
         self.console.print(
-            "saved \(cluster.name) in \(Figures.duration(self.elapsed)); its nodes stood still for "
+            "saved \(cluster.name) in \(Figures.duration(self.elapsed)); nodes were paused for "
                 + "\(still)\n  \(file.path), \(Figures.bytes(UInt64(Files.size(file.path))))\n"
-                + Self.titles(manifest).map { "  with the fault \($0)\n" }.joined()
-                + "  come back to it: atoll snapshot load \(StartCommand.quoted(word))"
-                + "\(self.command.choice)\n"
+                + Self.titles(manifest).map { "  includes the fault \($0)\n" }.joined()
+                + "  to restore it: atoll snapshot load "
+                + "\(StartCommand.quoted(word))\(self.command.choice)\n"
         )
     }
 
@@ -126,7 +126,7 @@ public struct SnapshotCommands {
         let ports = try ClusterPorts.checked(stage.topology, offset: cluster.portOffset)
         guard ports.gateway == cluster.gatewayPort else {
             throw ClusterError(
-                "\(word) has its endpoint at port \(ports.gateway), and \(cluster.name) at "
+                "\(word) uses endpoint port \(ports.gateway), but \(cluster.name) uses port "
                     + "\(cluster.gatewayPort)",
                 hint: "Start a cluster from it: \(start)"
             )
@@ -142,7 +142,7 @@ public struct SnapshotCommands {
                 "\(cluster.name) did not start from \(word)"
                     + (end?.failure.map { ": \($0)" } ?? ""),
                 hint:
-                    "\"atoll up\" has printed why. What it held before is in "
+                    "See the output of \"atoll up\" for the cause. The previous data is in "
                     + "\(directory.path)/former"
             )
         }
@@ -157,15 +157,18 @@ public struct SnapshotCommands {
         }
         json["faults"] = .array(faults.compactMap { $0["title"] })
         if faults.count < copy.manifest.faults.count {
-            self.console.error("not all its faults are in force", hint: "See why: atoll status")
+            self.console.error(
+                "some of the snapshot's faults could not be restored",
+                hint: "See why: atoll status"
+            )
         }
         guard !self.command.has("--json") else { return self.console.print(json) }
         var text = "loaded \(word) in \(Figures.duration(self.elapsed)): \(cluster.name) is as it "
         text += "was at \(Self.time(copy.manifest))\n"
         for fault in faults {
-            text += "  in force: \(fault["id"]?.string ?? "") \(fault["title"]?.string ?? "")\n"
+            text += "  active fault: \(fault["id"]?.string ?? "") \(fault["title"]?.string ?? "")\n"
         }
-        if let past = answer["recording"]?.string { text += "  recorded until now: \(past)\n" }
+        if let past = answer["recording"]?.string { text += "  previous recording: \(past)\n" }
         self.console.print(text)
     }
 
@@ -179,8 +182,9 @@ public struct SnapshotCommands {
         guard let security = running?.security, !security.isOff, security != topology.security
         else { return }
         throw ClusterError(
-            "\(word) has security: \(topology.security.text), and the cluster: \(security.text)",
-            hint: "Start a cluster of its own from it: atoll up --snapshot "
+            "\(word) has security: \(topology.security.text), but the cluster has: "
+                + "\(security.text)",
+            hint: "Start a separate cluster from it: atoll up --snapshot "
                 + "\(StartCommand.quoted(word)) --cluster NAME --port-offset 1000"
         )
     }
@@ -201,7 +205,7 @@ public struct SnapshotCommands {
         guard held.isEmpty || asked.isFresh else {
             throw ClusterError(
                 "\(directory.path) holds data, which \(word) would replace",
-                hint: "Let it: \(asked.beginningAnew); or keep them: \(beside)"
+                hint: "Replace the data: \(asked.beginningAnew); or keep it: \(beside)"
             )
         }
         let stage = try self.stage(copy, word, in: directory, asking: 0)
@@ -241,7 +245,7 @@ public struct SnapshotCommands {
         if self.command.has("--json") {
             return self.console.print(["snapshots": .array(entries)] as JSONValue)
         }
-        let none = "no snapshot has a name here; save one: atoll snapshot save NAME\n"
+        let none = "No named snapshots. Save one: atoll snapshot save NAME\n"
         self.console.print(entries.isEmpty ? none : table.rendered(self.console.style))
     }
 
@@ -282,9 +286,9 @@ public struct SnapshotCommands {
         let stage = try Stage(copy, in: directory, arrival, trusts: trusts, self.reader)
         if !stage.withheld.isEmpty {
             self.console.error(
-                "\(word) was not saved here, so its triggers wait without these functions:"
-                    + stage.withheld.map { "\n  one that " + $0 }.joined(),
-                hint: "If you want them: atoll snapshot load \(StartCommand.quoted(word)) --trust"
+                "\(word) was saved elsewhere, so these trigger functions are disabled:"
+                    + stage.withheld.map { "\n  a function that " + $0 }.joined(),
+                hint: "To enable them: atoll snapshot load \(StartCommand.quoted(word)) --trust"
                     + self.command.choice
             )
         }

@@ -51,8 +51,10 @@ struct SnapshotFile {
         var disk = statvfs()
         if statvfs(root, &disk) == 0, UInt(manifest.bytes) > disk.f_bavail * disk.f_frsize {
             throw ClusterError(
-                "\(self.path) holds \(Figures.bytes(UInt64(manifest.bytes))): more than is free",
-                hint: "Make room in \(ClusterDirectory.root); or set ATOLL_DIR to another place."
+                "not enough disk space to unpack \(self.path): it needs "
+                    + "\(Figures.bytes(UInt64(manifest.bytes)))",
+                hint: "Free some space in \(ClusterDirectory.root), or set ATOLL_DIR to another "
+                    + "directory."
             )
         }
         tell(manifest)
@@ -67,17 +69,19 @@ struct SnapshotFile {
                 let isWhole = try FileTree.make(path, bytes: file.bytes) {
                     Int(fread($0, 1, $1, tar.output))
                 }
-                guard isWhole else { throw ClusterError.damaged(self.path, "it ends too early") }
+                guard isWhole else {
+                    throw ClusterError.damaged(self.path, "the file is truncated")
+                }
             }
             let line = manifest.json.serialized()
             try Files.write(line, to: root + "/" + Manifest.fileName)
         }
         guard fgetc(tar.output) == EOF else {
-            throw .damaged(self.path, "it holds more than it lists")
+            throw .damaged(self.path, "it contains more data than its manifest lists")
         }
         if let complaint = try tar.end() { throw .damaged(self.path, complaint) }
         if let flaw = manifest.flaw(in: root, byChecksums: true) {
-            throw .damaged(self.path, "\(CellText.line(flaw)) is not as it was saved")
+            throw .damaged(self.path, "\(CellText.line(flaw)) does not match its checksum")
         }
         return manifest
     }

@@ -39,8 +39,9 @@ struct SnapshotStore {
         }
         guard PlainName.isOne(word) else {
             throw ClusterError(
-                "\"\(word)\" cannot name a snapshot",
-                hint: "Use letters, digits, - and _, at most 64; a file has a dot or a slash."
+                "\"\(word)\" is not a valid snapshot name",
+                hint: "Use up to 64 letters, digits, - and _. A file path must contain a dot or a "
+                    + "slash."
             )
         }
         return SnapshotFile(path: "\(self.path)/\(word)\(Self.ending)")
@@ -53,7 +54,8 @@ struct SnapshotStore {
             throw ClusterError(
                 "there is no snapshot \(word)"
                     + Suggestion.clause(for: word, among: self.names, otherwise: ""),
-                hint: "\"atoll snapshots\" tells the names; a file has a dot or a slash."
+                hint: "\"atoll snapshots\" lists the names. A file path must contain a dot or a "
+                    + "slash."
             )
         }
         return file

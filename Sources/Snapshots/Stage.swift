@@ -36,7 +36,7 @@ struct Stage {
             throw ClusterError(
                 "this Atoll cannot start the snapshot's topology"
                     + error.faults.map { "\n  " + CellText.line($0.message) }.joined(),
-                hint: "Load it with the Atoll that has saved it."
+                hint: "Load it with the Atoll version that saved it."
             )
         }
         _ = try Manifest.charter(in: staged.path)

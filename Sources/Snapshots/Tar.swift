@@ -58,6 +58,6 @@ final class Tar {
         let text = CellText.line(String(decoding: line, as: UTF8.self))
         guard text.firstRange(of: "Cannot exec") == nil, text.firstRange(of: "not found") == nil
         else { throw ClusterError(text, hint: Self.installation) }
-        return text.isEmpty ? "tar was ended" : text
+        return text.isEmpty ? "tar was terminated" : text
     }
 }

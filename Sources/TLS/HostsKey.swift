@@ -20,8 +20,8 @@ public enum HostsKey {
         guard digits.count == 64, !digits.contains(nil) else {
             let what = text.isEmpty ? "is not set" : "is not 64 hexadecimal digits"
             throw TLSError(
-                message: "\(self.variable) \(what); all hosts of a cluster need the same, made "
-                    + "once by: openssl rand -hex 32"
+                message: "\(self.variable) \(what); all hosts of a cluster need the same key; "
+                    + "generate it once with: openssl rand -hex 32"
             )
         }
         return stride(from: 0, to: 64, by: 2).map {

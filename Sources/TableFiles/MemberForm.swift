@@ -10,7 +10,7 @@ indirect enum MemberForm: Sendable {
     /// For messages.
     var name: String {
         switch self {
-        case .text: "a text"
+        case .text: "a string"
         case .number: "a whole number"
         case .flag: "true or false"
         case .list: "a list"

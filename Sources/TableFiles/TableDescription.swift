@@ -78,13 +78,13 @@ struct TableTraits: Sendable {
         for trait in self.all {
             let found = other.all.first { $0.name == trait.name }?.text
             if let found, found != trait.text {
-                return "\(trait.name) is \(found) there, and \(trait.text) in the file"
+                return "\(trait.name) is \(found) in the cluster, but \(trait.text) in the file"
             }
-            if found == nil { return "\(trait.name) is not there, but in the file" }
+            if found == nil { return "\(trait.name) is in the file, but not in the cluster" }
         }
         // The first replica switched a stream on, and whoever does not read it is not concerned.
         return other.all.first { trait in
             trait.name != Self.stream && !self.all.contains { $0.name == trait.name }
-        }.map { "\($0.name) is there, but not in the file" }
+        }.map { "\($0.name) is in the cluster, but not in the file" }
     }
 }

@@ -34,7 +34,7 @@ public struct TableFile: Sendable {
         } catch {
             throw ClusterError(
                 error.description,
-                hint: "Make one: aws dynamodb describe-table --table-name NAME > \(path)"
+                hint: "Create one: aws dynamodb describe-table --table-name NAME > \(path)"
             )
         }
         var reader = TableFileReader(path: path, settings: settings)
@@ -46,7 +46,7 @@ public struct TableFile: Sendable {
         }
         guard reader.faults.isEmpty else {
             throw ClusterError(
-                "no table is made"
+                "no tables were created"
                     + reader.sortedFaults.map { "\n  \($0.description)" }.joined(),
                 hint: reader.hint
             )

@@ -55,8 +55,9 @@ extension TableFileReader {
     /// For somebody who took the wrong file.
     private static func whyNoTable(_ answer: YAMLNode) -> String {
         if answer["TableNames"] != nil {
-            return "these are names alone; print each with \"aws dynamodb describe-table "
-                + "--table-name NAME\", one behind the other in this file"
+            return
+                "this file has only table names; use the output of \"aws dynamodb describe-table "
+                + "--table-name NAME\" for each table, concatenated"
         }
         return "this describes no table: it has no TableName and KeySchema"
     }

@@ -12,7 +12,7 @@ extension TableFileReader {
         let resources = root["Resources"]?.entries ?? []
         for resource in resources {
             if resource.key.hasPrefix("Fn::ForEach") {
-                self.note("line \(resource.line): what \(resource.key) makes is passed over")
+                self.note("line \(resource.line): skipped the resources of \(resource.key)")
             }
             guard let type = resource.value["Type"]?.text, Self.tableTypes.contains(type),
                 self.isMade(resource)
@@ -26,7 +26,7 @@ extension TableFileReader {
         if hasStacks {
             self.report(
                 root.line,
-                "there is no table here; name the templates of its nested stacks"
+                "this template has no tables; pass the templates of its nested stacks"
             )
         }
     }
@@ -39,7 +39,7 @@ extension TableFileReader {
         do throws(TemplateFunctions.Failure) {
             let isMade = try self.functions.holds(name, line: condition.line)
             if !isMade, Self.tableTypes.contains(resource.value["Type"]?.text ?? "") {
-                self.note("\(resource.key) is not made: condition \(name) does not hold")
+                self.note("skipped \(resource.key): condition \(name) is false")
             }
             return isMade
         } catch {

@@ -55,14 +55,14 @@ struct TableFileReader: FileReader {
             self.readTemplate(root)
             if let first = self.nameless.first {
                 self.notes.append(
-                    "without TableName, so called by id: \(TablesView.some(self.nameless)); "
-                        + "another name: --parameter \(first)=NAME"
+                    "no TableName, so named by logical ID: \(TablesView.some(self.nameless)); to "
+                        + "override: --parameter \(first)=NAME"
                 )
             }
             if let name = self.functions.assumedStack {
                 self.notes.append(
-                    "the stack is taken to be called \(name); else: "
-                        + "--parameter AWS::StackName=NAME"
+                    "assuming the stack name \(name); to override: --parameter "
+                        + "AWS::StackName=NAME"
                 )
             }
         } else {
@@ -85,8 +85,8 @@ struct TableFileReader: FileReader {
         let regions = self.tables[place].regions + (witness.map { [$0] } ?? [])
         guard regions.count == 3, Set(regions).intersection(self.settings.regions).count == 3 else {
             return self.note(
-                "\(self.tables[place].name) is strongly consistent among regions on AWS, and is "
-                    + "not here: that takes its three regions"
+                "\(self.tables[place].name) uses multi-Region strong consistency (MRSC) on AWS "
+                    + "but not here: MRSC requires its three regions"
             )
         }
         (self.tables[place].isStrong, self.tables[place].witness) = (true, witness)
@@ -99,13 +99,13 @@ struct TableFileReader: FileReader {
     var hint: String {
         guard !self.missing.isEmpty else {
             guard self.tables.isEmpty else { return "" }
-            return "Read are: what \"aws dynamodb describe-table\" prints, and templates of "
-                + "CloudFormation, SAM and the CDK."
+            return "Supported files: the output of \"aws dynamodb describe-table\", and "
+                + "CloudFormation, SAM and CDK templates."
         }
         let all = (self.settings.regions + self.missing).joined(separator: ", ")
-        return "Have a cluster with them: \"regions: [\(all)]\" in a file for \"atoll up FILE\", "
-            + "or in an experiment; or put the tables into every region that is here: atoll "
-            + "table create \(self.path) --regions all"
+        return "Add the regions to the topology: \"regions: [\(all)]\" in a file for \"atoll up "
+            + "FILE\", or in an experiment; or create the tables in this cluster's regions: "
+            + "atoll table create \(self.path) --regions all"
     }
 
     // MARK: Tables
@@ -134,14 +134,14 @@ struct TableFileReader: FileReader {
         if self.isWhole {
             if let fault = Self.refusal(of: request) { self.report(line, "\(name): \(fault)") }
             if self.tables.contains(where: { $0.name == name }) {
-                self.report(line, "table \(name) again; once is allowed")
+                self.report(line, "duplicate table \(name)")
             }
         }
         if regions.count > 1, request["BillingMode"]?.string != "PAY_PER_REQUEST" {
             Self.payPerRequest(&request)
             self.note(
-                "\(name) is on demand here: of tables with a capacity the service makes replicas "
-                    + "only with auto scaling, which is not read from files"
+                "\(name) uses on-demand capacity here: replicas of a provisioned table require "
+                    + "auto scaling, which is not read from files"
             )
         }
         self.tables.append(

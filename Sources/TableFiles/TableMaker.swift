@@ -67,9 +67,10 @@ import HTTP
         if let failure {
             let lacking = zip(tables, outcomes).filter { $1 == nil }.map(\.0.name)
             throw ClusterError(
-                "\(failure.message); not made: \(lacking.joined(separator: ", "))",
+                "\(failure.message); not created: \(lacking.joined(separator: ", "))",
                 hint: failure.hint.isEmpty
-                    ? "What was made stays; once that is mended, give the same files again."
+                    ? "Tables already created are kept. Fix the error and run the command "
+                        + "again."
                     : failure.hint
             )
         }
@@ -91,7 +92,7 @@ import HTTP
                 throw self.differs(
                     table.name,
                     region,
-                    "it is \(isStrong ? "" : "not ")strong there"
+                    "the existing table is \(isStrong ? "" : "not ")strongly consistent"
                 )
             }
             if present.isEmpty {
@@ -107,18 +108,18 @@ import HTTP
                 }
             }
             guard present.contains(region) else {
-                throw self.differs(table.name, region, "it is a table of its own there")
+                throw self.differs(table.name, region, "the existing table is not a replica")
             }
         }
         if let more = present.first(where: { !table.regions.contains($0) }) {
-            throw self.differs(table.name, more, "the file does not have it there")
+            throw self.differs(table.name, more, "the file has no replica in that region")
         }
         return present
     }
 
     private func differs(_ table: String, _ region: String, _ text: String) -> ClusterError {
         ClusterError(
-            "table \(table) is in \(region) already, and differs: \(text); nothing was made",
+            "table \(table) already exists in \(region) and differs: \(text); nothing was created",
             hint:
                 "Delete it: aws dynamodb delete-table --region \(region) --table-name \(table); or "
                 + "begin with empty tables: atoll up --fresh"

@@ -5,11 +5,11 @@ import HTTP
 public enum TablesCommand {
     public static let all = CommandSpec.all(
         in: """
-            table create: make your own tables: from "describe-table", CloudFormation, SAM, CDK
+            table create: create tables from describe-table output, CloudFormation, SAM or CDK
             ~ tables create
-            FILE…: what "aws dynamodb describe-table" prints, or a template
+            FILE…: the output of "aws dynamodb describe-table", or a template
             --parameter NAME=VALUE: a parameter of the template; may be repeated
-            --regions REGION,REGION: where they are to be (default: as the files say, or all)
+            --regions REGION,REGION: replica regions (default: those in the files, or all)
             \(CommonOptions.clusterAndJSON)
             $ atoll table create orders.json # as it is on AWS: keys, indexes, replicas
             $ atoll table create template.yaml --parameter Stage=dev # all tables of a stack
@@ -46,8 +46,8 @@ public enum TablesCommand {
             let names = text == "all" ? regions : text.split(separator: ",").map(String.init)
             guard !names.isEmpty, names.allSatisfy(regions.contains) else {
                 throw ClusterError(
-                    "--regions \(text) names what the cluster lacks",
-                    hint: "It has \(regions.joined(separator: ", ")); \"all\" means them all."
+                    "--regions \(text) includes a region that is not in the cluster",
+                    hint: "Use \"all\", or any of \(regions.joined(separator: ", "))."
                 )
             }
             return regions.filter(names.contains)
@@ -66,8 +66,8 @@ public enum TablesCommand {
         let names = files.flatMap(\.tables).map(\.name)
         if let twice = names.indices.first(where: { names[..<$0].contains(names[$0]) }) {
             throw ClusterError(
-                "two files have a table \(names[twice]); nothing was made",
-                hint: "Give one of them."
+                "two files define table \(names[twice]); nothing was created",
+                hint: "Pass only one of them."
             )
         }
         return files
@@ -101,7 +101,7 @@ struct TablesView {
         }
         if !leftOut.isEmpty {
             remarks.row([
-                .dim("without effect here, and left out: " + leftOut.joined(separator: ", "))
+                .dim("ignored (no effect in Atoll): " + leftOut.joined(separator: ", "))
             ])
         }
         return rows.rendered(style) + remarks.rendered(style)
@@ -115,8 +115,8 @@ struct TablesView {
 
     private static func cell(_ outcome: TableMaker.Outcome) -> TableCell {
         switch outcome {
-        case .made: .good("made")
-        case .isThere: .dim("is there")
+        case .made: .good("created")
+        case .isThere: .dim("exists")
         case .extended(let regions): .good("added in " + regions.joined(separator: " "))
         }
     }

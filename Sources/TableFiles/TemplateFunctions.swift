@@ -51,7 +51,10 @@ struct TemplateFunctions {
         self.depth += 1
         defer { self.depth -= 1 }
         guard self.depth <= Self.depthMax else {
-            throw Failure(line: call.line, message: "functions that never come to an end")
+            throw Failure(
+                line: call.line,
+                message: "intrinsic functions are circular or too complex"
+            )
         }
         switch call.key {
         case "Ref": return try self.reference(try self.text(call.value), line: call.line)
@@ -71,7 +74,7 @@ struct TemplateFunctions {
             let parts = try self.arguments(of: call, count: 2...2)
             let list = try self.elements(parts[1])
             guard let index = Int(try self.text(parts[0])), list.indices.contains(index) else {
-                throw Failure(line: call.line, message: "Fn::Select takes what is not in the list")
+                throw Failure(line: call.line, message: "the Fn::Select index is out of range")
             }
             return list[index]
         default:
@@ -103,7 +106,7 @@ struct TemplateFunctions {
         default:
             throw Failure(
                 line: call.line,
-                message: "\(call.key) is not worked out here; write its value in the file"
+                message: "\(call.key) is not supported; write its value in the file"
             )
         }
     }
@@ -111,7 +114,7 @@ struct TemplateFunctions {
     /// The text that a node stands for.
     mutating func text(_ node: YAMLNode) throws(Failure) -> String {
         guard let value = try self.value(node), case .scalar(let text) = value.content else {
-            throw Failure(line: node.line, message: "a text is needed here")
+            throw Failure(line: node.line, message: "expected a string")
         }
         return text
     }
@@ -119,7 +122,7 @@ struct TemplateFunctions {
     /// The elements of the list that a node stands for.
     mutating func elements(_ node: YAMLNode) throws(Failure) -> [YAMLNode] {
         guard let value = try self.value(node), case .sequence(let items) = value.content else {
-            throw Failure(line: node.line, message: "a list is needed here")
+            throw Failure(line: node.line, message: "expected a list")
         }
         var elements: [YAMLNode] = []
         for item in items { if let element = try self.value(item) { elements.append(element) } }
@@ -140,10 +143,13 @@ struct TemplateFunctions {
 
     private func named(_ name: String, line: Int) throws(Failure) -> String {
         if let text = self.given[name] { return text }
-        throw Failure(line: line, message: "only AWS knows \(name); \(Self.wayOut(name))")
+        throw Failure(
+            line: line,
+            message: "\(name) can be resolved only on AWS; \(Self.wayOut(name))"
+        )
     }
 
-    private static func wayOut(_ name: String) -> String { "say it: --parameter \(name)=VALUE" }
+    private static func wayOut(_ name: String) -> String { "set it: --parameter \(name)=VALUE" }
 
     private mutating func reference(_ name: String, line: Int) throws(Failure) -> YAMLNode? {
         if name == "AWS::NoValue" { return nil }
@@ -156,7 +162,8 @@ struct TemplateFunctions {
             guard !type.hasPrefix("AWS::SSM::") else {
                 throw Failure(
                     line: line,
-                    message: "AWS looks up parameter \(name); \(Self.wayOut(name))"
+                    message:
+                        "parameter \(name) comes from SSM Parameter Store; \(Self.wayOut(name))"
                 )
             }
             text = parameter["Default"]?.text
@@ -202,7 +209,7 @@ struct TemplateFunctions {
         var (template, values) = (call.value, [YAMLEntry]())
         if case .sequence(let parts) = call.value.content {
             guard parts.count == 2 else {
-                throw Failure(line: call.line, message: "Fn::Sub takes a text and its values")
+                throw Failure(line: call.line, message: "Fn::Sub takes a string and its values")
             }
             (template, values) = (parts[0], parts[1].entries)
         }
@@ -244,7 +251,7 @@ struct TemplateFunctions {
         self.depth += 1
         defer { self.depth -= 1 }
         guard self.depth <= Self.depthMax else {
-            throw Failure(line: node.line, message: "conditions that never come to an end")
+            throw Failure(line: node.line, message: "conditions are circular or too complex")
         }
         guard let call = node.call else { return try self.text(node) == "true" }
         switch call.key {

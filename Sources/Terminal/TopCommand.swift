@@ -8,14 +8,14 @@ import Views
 public enum TopCommand {
     public static let all = CommandSpec.all(
         in: """
-            top: the whole cluster live in this terminal, to be watched and broken by single keys
-            --once: print it once, as text; also where there is no terminal
+            top: monitor the cluster in the terminal, and inject faults with single keys
+            --once: print one screen as text and exit (the default without a terminal)
             \(CommonOptions.cluster)
             $ atoll top # regions, replication, faults and events; ? shows the keys
-            $ atoll top --once # one look, as for a ticket
+            $ atoll top --once # plain text, for a bug report
 
-            (terminal-guardian): give a terminal back when "atoll top" was killed
-            --modes DIGITS: how it was found
+            (terminal-guardian): restore the terminal after "atoll top" was killed
+            --modes DIGITS: the original terminal modes
             $ atoll terminal-guardian --modes 00 # "atoll top" starts one
             """
     )
@@ -63,7 +63,10 @@ public enum TopCommand {
     ) throws(ClusterError) -> String {
         let json = try ControlClient(cluster: cluster).ask("GET", "/v1/film?last=600")
         guard let film = FilmCopy(json) else {
-            throw ClusterError("the supervisor told no film", hint: "Start the cluster anew.")
+            throw ClusterError(
+                "the supervisor returned no valid timeline",
+                hint: "Restart the cluster."
+            )
         }
         let columns = min(max(width ?? 100, TopScreen.sizeMin.columns), TopScreen.columnsWide - 1)
         return TopScreen.still(film, columns: columns, charset: Self.charset).frame.text

@@ -50,7 +50,7 @@ extension Charter {
     public static func load(path: String) throws(TopologyError) -> Charter {
         let bytes = try TopologyFiles.bytes(of: path)
         guard let charter = Charter(text: String(decoding: bytes, as: UTF8.self)) else {
-            throw TopologyError(path: path, "is not the charter of a cluster")
+            throw TopologyError(path: path, "is not a valid cluster membership file")
         }
         return charter
     }

@@ -65,7 +65,7 @@ extension FileReader {
             if node.content == .scalar("on") { return settings }
             if node.content != .scalar("off") {
                 let allowed = "on, off, or a mapping such as {nodes: 3}"
-                self.report(node.line, "dax is \(Self.kind(node)); allowed is \(allowed)")
+                self.report(node.line, "dax is \(Self.kind(node)); expected \(allowed)")
             }
             return nil
         }

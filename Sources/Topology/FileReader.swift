@@ -97,7 +97,7 @@ extension FileReader {
                 let key = Self.quoted(entry.key)
                 self.report(
                     entry.line,
-                    "key \(key)\(place) again, first on line \(first); once is allowed"
+                    "duplicate key \(key)\(place), first on line \(first)"
                 )
             } else {
                 lines[entry.key] = entry.line
@@ -124,7 +124,7 @@ extension FileReader {
     public mutating func text(_ node: YAMLNode?, of name: String, allowed: String) -> String? {
         guard let node else { return nil }
         guard case .scalar(let text) = node.content, !text.isEmpty else {
-            self.report(node.line, "\(name) is \(Self.kind(node)); allowed is \(allowed)")
+            self.report(node.line, "\(name) is \(Self.kind(node)); expected \(allowed)")
             return nil
         }
         return text
@@ -139,7 +139,7 @@ extension FileReader {
     ) -> Value? {
         guard let node, let text = self.text(node, of: name, allowed: allowed) else { return nil }
         if let value = parse(text) { return value }
-        self.report(node.line, "\(name) is \(Self.quoted(text)); allowed is \(allowed)")
+        self.report(node.line, "\(name) is \(Self.quoted(text)); expected \(allowed)")
         return nil
     }
 
@@ -165,7 +165,7 @@ extension FileReader {
         guard let node, let text = self.text(node, of: name, allowed: allowed) else { return nil }
         if let value = Choice(rawValue: text) { return value }
         let hint = self.clause(for: text, among: words, otherwise: "")
-        self.report(node.line, "\(name) is \(Self.quoted(text)); allowed are \(allowed)\(hint)")
+        self.report(node.line, "\(name) is \(Self.quoted(text)); expected one of \(allowed)\(hint)")
         return nil
     }
 
@@ -194,11 +194,11 @@ extension FileReader {
                 case .tooFine: "\(found), finer than the smallest unit"
                 case .tooLarge: "\(found), too large"
                 }
-            self.report(node.line, "\(fault); allowed is \(form.allowed)")
+            self.report(node.line, "\(fault); expected \(form.allowed)")
             return nil
         }
         guard range.contains(value) else {
-            self.report(node.line, "\(found), out of range; allowed is \(rangeText)")
+            self.report(node.line, "\(found), out of range; expected \(rangeText)")
             return nil
         }
         return value

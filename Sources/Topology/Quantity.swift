@@ -46,10 +46,11 @@ public enum Quantity {
             switch self {
             case .duration: "a duration such as 70ms or 1.5s (units ns, us, ms, s, m, h, d)"
             case .signedDuration: "a duration such as +120ms or -2s (units ns, us, ms, s, m, h, d)"
-            case .ratio: "a share such as 0.1% or 500ppm (units %, ppm)"
-            case .drift: "a drift such as 40ppm or -40ppm (unit ppm, whole)"
+            case .ratio: "a ratio such as 0.1% or 500ppm (units %, ppm)"
+            case .drift: "a drift such as 40ppm or -40ppm (unit ppm, whole numbers)"
             case .bandwidth:
-                "a rate a second such as 50Mbit or 10MB (units bit, kbit, Mbit, Gbit, kB, MB, GB)"
+                "a rate per second such as 50Mbit or 10MB (units bit, kbit, Mbit, Gbit, kB, MB, "
+                    + "GB)"
             case .size: "bytes, or a size such as 100MB or 10GiB (units kB, MB, GB, KiB, MiB, GiB)"
             }
         }

@@ -89,8 +89,8 @@ extension TopologyReader {
         if isEnforced, settings.signatures == .ignored {
             self.report(
                 fields["signatures"]?.line,
-                "policies are enforced and signatures ignored: only a signature says who asks; "
-                    + "write 'signatures: checked'"
+                "policies cannot be enforced while signatures are ignored, because the signature "
+                    + "identifies the caller; set 'signatures: checked'"
             )
         }
         settings.audit = self.choice(fields["audit"], of: "audit", Settings.Audit.self) ?? .off

@@ -55,21 +55,21 @@ extension TopologyReader {
         }
         let lacking = names.joined().filter { hosts[$0] == nil }
         if let first = lacking.first, self.faults.count == faultsBefore {
-            let more = lacking.count > 1 ? ", nor have \(lacking.count - 1) more nodes" : ""
+            let more = lacking.count > 1 ? ", nor do \(lacking.count - 1) more nodes" : ""
             self.report(
                 node.line,
-                "\(first) has no host\(more); allowed is one for every node, by its own name or "
-                    + "its region's"
+                "\(first) has no host\(more); assign a host to every node, by node name or "
+                    + "region name"
             )
         }
         return hosts
     }
 
     private mutating func host(_ entry: YAMLEntry) -> String? {
-        let (what, allowed) = ("the host of \(entry.key)", "a host's name or an IPv4 address")
+        let (what, allowed) = ("the host of \(entry.key)", "a host name or an IPv4 address")
         guard let text = self.text(entry.value, of: what, allowed: allowed) else { return nil }
         if NameRule.isHost(text) { return text }
-        self.report(entry.line, "\(what) is \(Self.quoted(text)); allowed is \(allowed)")
+        self.report(entry.line, "\(what) is \(Self.quoted(text)); expected \(allowed)")
         return nil
     }
 
@@ -77,8 +77,8 @@ extension TopologyReader {
         guard let node, security.atRest == .encrypted else { return }
         self.report(
             node.line,
-            "hosts cannot go with at-rest: encrypted, whose keys are on one machine; leave that "
-                + "out, and encrypt the hosts' disks"
+            "hosts cannot be combined with at-rest: encrypted, whose keys stay on one machine; "
+                + "remove at-rest and encrypt the hosts' disks instead"
         )
     }
 }

@@ -80,7 +80,7 @@ extension FileReader {
         }.map(\.element)
         if self.isFull {
             sorted.append(
-                TopologyFault(path: self.path, message: "more faults follow; mend these first")
+                TopologyFault(path: self.path, message: "more errors follow; fix these first")
             )
         }
         return sorted
@@ -103,7 +103,7 @@ extension TopologyReader {
             of: "partitions-per-table",
             in: 1...TopologyLimits.partitionsPerTableMax
         )
-        let durability = self.choice(fields["durability"], of: "durability", Durability.self)
+        let durability = self.durability(fields["durability"])
         let stamps = self.choice(fields["stamps"], of: "stamps", StampKind.self)
         self.network(fields["network"])
         let clocks = self.clocks(fields["clocks"])
@@ -156,17 +156,23 @@ extension TopologyReader {
             if !NameRule.isName(name, bytesMax: max) {
                 self.report(
                     1,
-                    "the file's name \(Self.quoted(name)) cannot name the cluster; write 'name:', "
-                        + "of \(allowed)"
+                    "the file name \(Self.quoted(name)) is not a valid cluster name; set 'name:' "
+                        + "using \(allowed)"
                 )
             }
             return name
         }
         guard let text = self.text(node, of: "name", allowed: allowed) else { return "" }
         if !NameRule.isName(text, bytesMax: max) {
-            self.report(node.line, "name is \(Self.quoted(text)); allowed are \(allowed)")
+            self.report(node.line, "name is \(Self.quoted(text)); expected \(allowed)")
         }
         return text
+    }
+
+    private mutating func durability(_ node: YAMLNode?) -> Durability? {
+        // The first release accepted `memory` and treated it as `process`.
+        if node?.content == .scalar("memory") { return .process }
+        return self.choice(node, of: "durability", Durability.self)
     }
 
     private mutating func defaultRegion(_ node: YAMLNode?) -> RegionID {
@@ -180,7 +186,7 @@ extension TopologyReader {
             let hint = self.regionClause(for: text)
             self.report(
                 node.line,
-                "default-region is \(Self.quoted(text)); allowed is \(allowed)\(hint)"
+                "default-region is \(Self.quoted(text)); expected \(allowed)\(hint)"
             )
             return RegionID(0)
         }
@@ -284,13 +290,13 @@ extension TopologyReader {
     }
 
     private mutating func capacity(_ node: YAMLNode?) -> CapacityScale? {
-        let allowed = "off, real, or a part of the service's limits from x0.0001 to x1"
+        let allowed = "off, real, or a fraction of DynamoDB's limits from x0.0001 to x1"
         guard node?.content != .scalar("off") else { return nil }
         return self.parsed(node, of: "capacity", allowed: allowed) { CapacityScale($0) }
     }
 
     private mutating func localPort(_ node: YAMLNode?, of key: String) -> UInt16? {
-        let allowed = "an address of this machine, such as http://localhost:4566"
+        let allowed = "an address on this machine, such as http://localhost:4566"
         return self.parsed(node, of: key, allowed: allowed) { text in
             let starts = ["http://localhost:", "http://127.0.0.1:"]
             guard let start = starts.first(where: { text.hasPrefix($0) }) else { return nil }

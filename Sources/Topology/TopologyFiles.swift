@@ -29,7 +29,7 @@ public struct TopologyFiles: Sendable {
         if nameOrPath.contains("/") || nameOrPath.hasSuffix(".yaml") || nameOrPath.hasSuffix(".yml")
         {
             let reason = Self.isFolder(nameOrPath) == true ? "is a folder" : "no such file"
-            throw TopologyError(path: nameOrPath, reason + "; allowed is a topology's name or file")
+            throw TopologyError(path: nameOrPath, reason + "; expected a topology name or file")
         }
         for folder in self.folders {
             let path = "\(folder)/\(nameOrPath).yaml"
@@ -64,8 +64,8 @@ public struct TopologyFiles: Sendable {
         return TopologyError(
             path: "topology \(TopologyReader.quoted(name))",
             names.isEmpty
-                ? "unknown: there is no topology in \(folders); name a file"
-                : "unknown; there are \(known), or name a file\(hint)"
+                ? "not found: there are no topologies in \(folders); specify a file"
+                : "not found; specify a file or one of \(known)\(hint)"
         )
     }
 

@@ -56,25 +56,25 @@ extension TopologyReader {
 
     mutating func regions(_ node: YAMLNode?, line: Int) -> [RegionDraft] {
         guard let node else {
-            self.report(line, "no regions; allowed is \(Self.regionsForm)")
+            self.report(line, "no regions; expected \(Self.regionsForm)")
             return []
         }
         guard case .sequence(let items) = node.content, !items.isEmpty else {
             let found = node.content == .sequence([]) ? "an empty list" : Self.kind(node)
-            self.report(node.line, "regions is \(found); allowed is \(Self.regionsForm)")
+            self.report(node.line, "regions is \(found); expected \(Self.regionsForm)")
             return []
         }
         var regions: [RegionDraft] = []
         let max = TopologyLimits.regionsMax
         if items.count > max {
-            self.report(node.line, "\(items.count) regions; allowed are at most \(max)")
+            self.report(node.line, "\(items.count) regions; expected at most \(max)")
         }
         for item in items.prefix(max) {
             guard let region = self.region(item) else { continue }
             if let first = regions.first(where: { $0.name == region.name }) {
                 self.report(
                     region.line,
-                    "region '\(region.name)' again, first on line \(first.line); names must differ"
+                    "duplicate region '\(region.name)', first on line \(first.line)"
                 )
             } else {
                 regions.append(region)
@@ -100,7 +100,7 @@ extension TopologyReader {
             return nil
         }
         guard let nameNode = fields["name"] else {
-            self.report(node.line, "a region without 'name'; allowed is \(Self.nameForm)")
+            self.report(node.line, "a region without 'name'; expected \(Self.nameForm)")
             return nil
         }
         let name = self.regionName(nameNode)
@@ -117,7 +117,7 @@ extension TopologyReader {
             self.report(
                 node.line,
                 "zone '\(empty)' of \(label) gets no node, as the region has \(nodeCount); "
-                    + "allowed are at most as many zones as nodes"
+                    + "expected at most as many zones as nodes"
             )
         }
         let dax = self.dax(fields["dax"], over: self.commonDax)
@@ -153,7 +153,7 @@ extension TopologyReader {
             } else {
                 found = Self.kind(node)
             }
-            self.report(node.line, "\(name) is \(found); allowed is \(allowed)")
+            self.report(node.line, "\(name) is \(found); expected \(allowed)")
             return nil
         }
         var zones: [String] = []
@@ -163,7 +163,7 @@ extension TopologyReader {
             }
             guard let text else { continue }
             if zones.contains(text) {
-                self.report(item.line, "zone '\(text)' of \(region) again; names must differ")
+                self.report(item.line, "duplicate zone '\(text)' in \(region)")
             } else {
                 zones.append(text)
             }
@@ -174,7 +174,7 @@ extension TopologyReader {
     private mutating func checkCounts(_ regions: [RegionDraft], line: Int) {
         let nodes = regions.reduce(0) { $0 + $1.nodeCount }
         if nodes > TopologyLimits.nodesMax {
-            self.report(line, "\(nodes) nodes; allowed are at most \(TopologyLimits.nodesMax)")
+            self.report(line, "\(nodes) nodes; expected at most \(TopologyLimits.nodesMax)")
         }
     }
 
@@ -185,8 +185,8 @@ extension TopologyReader {
             for name in region.nodeNames where names.contains(name) {
                 self.report(
                     region.line,
-                    "a node of region '\(region.name)' is named '\(name)', as a region is; names "
-                        + "must differ"
+                    "node '\(name)' of region '\(region.name)' has the same name as a region; "
+                        + "rename one of the regions"
                 )
             }
         }
@@ -209,7 +209,7 @@ extension TopologyReader {
             self.report(
                 node?.line ?? region.line,
                 "replication-factor is \(factor)\(source) and region '\(region.name)' has "
-                    + "\(nodes); allowed is at most the nodes of the smallest region"
+                    + "\(nodes); expected at most the node count of the smallest region"
             )
         }
         return factor

@@ -71,7 +71,7 @@ extension TopologyReader {
         if text == "none" { return .none }
         guard text.utf8.first.map({ $0 >= 0x30 && $0 <= 0x39 }) == true else {
             let hint = self.clause(for: text, among: ["aws", "none"], otherwise: "")
-            self.report(node.line, "latency is \(Self.quoted(text)); allowed is \(allowed)\(hint)")
+            self.report(node.line, "latency is \(Self.quoted(text)); expected \(allowed)\(hint)")
             return .none
         }
         return self.duration(node, of: "latency").map { .uniform($0) } ?? .none
@@ -89,8 +89,8 @@ extension TopologyReader {
             self.report(
                 region.line,
                 "no round trip from '\(region.name)' to '\(other.name)' is known (latency: aws); "
-                    + "allowed are AWS regions, or under network 'round-trip' for every such pair, "
-                    + "or another 'latency'\(hint)"
+                    + "use AWS region names, or under network set 'round-trip' for each such "
+                    + "pair or a different 'latency'\(hint)"
             )
         }
         for (source, from) in self.regions.enumerated() {
@@ -115,8 +115,8 @@ extension TopologyReader {
     private mutating func reportLacking(_ from: RegionDraft, _ to: RegionDraft, line: Int?) {
         self.report(
             line,
-            "round-trip lacks \(from.name) to \(to.name); allowed is every pair, or a 'latency' "
-                + "for those that are not named"
+            "round-trip lacks \(from.name) to \(to.name); list every pair, or set 'latency' as "
+                + "the default"
         )
     }
 
@@ -136,15 +136,15 @@ extension TopologyReader {
                 guard source != target else {
                     self.report(
                         cell.line,
-                        "\(name) is of a region to itself; allowed are two regions"
+                        "\(name) connects a region to itself; expected two different regions"
                     )
                     continue
                 }
                 if let first = lines[[min(source, target), max(source, target)]] {
                     self.report(
                         cell.line,
-                        "\(name) again, first on line \(first); a round trip counts for both "
-                            + "directions ('links' sets one)"
+                        "duplicate \(name), first on line \(first); a round trip covers both "
+                            + "directions (use 'links' for one direction)"
                     )
                     continue
                 }
@@ -210,7 +210,7 @@ extension TopologyReader {
         guard case .sequence(let items) = node.content else {
             self.report(
                 node.line,
-                "links is \(Self.kind(node)); allowed is a list such as "
+                "links is \(Self.kind(node)); expected a list such as "
                     + "[{from: us-east-1, to: eu-west-1, loss: 1%}]"
             )
             return
@@ -227,19 +227,23 @@ extension TopologyReader {
             if !fields.entries.contains(where: { $0.key != "from" && $0.key != "to" }) {
                 self.report(
                     item.line,
-                    "a link that changes nothing; allowed are latency, jitter, loss, bandwidth"
+                    "a link that changes nothing; set at least one of latency, jitter, loss, "
+                        + "bandwidth"
                 )
             }
             guard let source, let target else { continue }
             guard source != target else {
-                self.report(item.line, "a link from a region to itself; allowed are two regions")
+                self.report(
+                    item.line,
+                    "a link from a region to itself; expected two different regions"
+                )
                 continue
             }
             if let first = lines[[source, target]] {
                 let pair = "\(self.regions[source].name) to \(self.regions[target].name)"
                 self.report(
                     item.line,
-                    "the link \(pair) again, first on line \(first); once is allowed"
+                    "duplicate link \(pair), first on line \(first)"
                 )
                 continue
             }
@@ -250,7 +254,7 @@ extension TopologyReader {
 
     private mutating func end(_ key: String, _ fields: FileFields, _ link: YAMLNode) -> Int? {
         guard let node = fields[key] else {
-            self.report(link.line, "a link without '\(key)'; allowed is a region of this file")
+            self.report(link.line, "a link without '\(key)'; expected a region of this file")
             return nil
         }
         let name = self.text(node, of: "'\(key)' of a link", allowed: "a region of this file")

@@ -91,15 +91,18 @@ extension TopologyReader {
     private mutating func checkRuns(_ runs: [PortsDraft.Run], line: Int) {
         let highest = TopologyLimits.ports.upperBound
         for run in runs where run.last > highest {
-            self.report(run.line ?? line, "ports of \(run.text) end beyond \(highest); begin lower")
+            self.report(
+                run.line ?? line,
+                "ports of \(run.text) exceed \(highest); use a lower first port"
+            )
         }
         for (index, run) in runs.enumerated() {
             for other in runs[..<index] where run.overlaps(other) {
                 let place = max(run.line ?? 0, other.line ?? 0)
                 self.report(
                     place == 0 ? line : place,
-                    "ports of \(other.text) and of \(run.text) overlap; "
-                        + "allowed are runs apart, set 'ports' so"
+                    "ports of \(other.text) and of \(run.text) overlap; set 'ports' to separate "
+                        + "ranges"
                 )
             }
         }

@@ -50,7 +50,7 @@ extension TopologyReader {
             if text == "none" { return .none }
             self.report(
                 node.line,
-                "replication is \(Self.kind(node)); allowed are aws, none, or a mapping such as "
+                "replication is \(Self.kind(node)); expected aws, none, or a mapping such as "
                     + "{delay: 400ms, jitter: 300ms}"
             )
             return .none

@@ -81,7 +81,7 @@ extension FileReader {
             if node.content != .scalar("off") {
                 let allowed = "on, off, latency, failover, weighted, or a mapping such as {ttl: 5s}"
                 let found = Self.kind(node)
-                self.report(node.line, "global-endpoint is \(found); allowed is \(allowed)")
+                self.report(node.line, "global-endpoint is \(found); expected \(allowed)")
             }
             return nil
         }
@@ -121,14 +121,14 @@ extension FileReader {
     private mutating func timeToLive(_ fields: FileFields, _ key: String) -> Nanoseconds? {
         let span = self.duration(fields[key], of: key, max: TopologyLimits.timeToLiveMax)
         if span?.isMultiple(of: .seconds(1)) == false {
-            self.report(fields[key]?.line, "\(key) is finer than DNS; allowed are whole seconds")
+            self.report(fields[key]?.line, "\(key) must be whole seconds, as DNS requires")
         }
         return span
     }
 
     private mutating func order(_ node: YAMLNode, among regions: [String]?) -> [String] {
         guard case .sequence(let items) = node.content else {
-            self.report(node.line, "order is \(Self.kind(node)); allowed is a list of regions")
+            self.report(node.line, "order is \(Self.kind(node)); expected a list of regions")
             return []
         }
         return items.compactMap { item in
@@ -156,6 +156,6 @@ extension FileReader {
         guard let regions, !regions.contains(name) else { return }
         let list = "; regions are " + regions.joined(separator: ", ")
         let hint = self.clause(for: name, among: regions, otherwise: list)
-        self.report(line, "\(Self.quoted(name)) under \(key) is no region\(hint)")
+        self.report(line, "\(Self.quoted(name)) under \(key) is not a region\(hint)")
     }
 }

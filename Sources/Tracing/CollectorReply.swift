@@ -29,11 +29,11 @@ struct CollectorReply {
     func fault(_ failure: QuestionFailure?) -> String? {
         if let status = self.status {
             guard self.lost > 0 else { return nil }
-            return self.lost == .max ? "it answers \(status)" : "it rejects spans"
+            return self.lost == .max ? "it returned status \(status)" : "it rejects spans"
         }
-        if case .unreachable = failure { return "nobody listens there" }
-        if case .timedOut = failure { return "it does not answer" }
-        let what = self.isGarbled ? "its answer is not HTTP/1.1" : "it hangs up"
+        if case .unreachable = failure { return "the connection failed" }
+        if case .timedOut = failure { return "it is not responding" }
+        let what = self.isGarbled ? "its response is not HTTP/1.1" : "it closed the connection"
         return what + "; OTLP over HTTP is usually at port 4318, and 4317 is gRPC"
     }
 }

@@ -144,7 +144,7 @@ public final class Tracer {
             self.queue.settle(lost: reply?.lost ?? .max)
         }
         guard self.queue.dropped > 0 else { return }
-        let line = "\(self.queue.dropped) spans are not known to be at \(self.settings.address)\n"
+        let line = "\(self.queue.dropped) spans may not have reached \(self.settings.address)\n"
         _ = write(STDERR_FILENO, line, line.utf8.count)
     }
 

@@ -21,7 +21,7 @@ public struct YAMLParser: ~Copyable {
     ) throws(YAMLError) -> YAMLNode? {
         guard bytes.count <= rules.bytesMax else {
             let size = "the file is larger than \(rules.bytesMax / 1024) KiB"
-            throw YAMLError(message: "\(size); no \(rules.subject) needs that")
+            throw YAMLError(message: "\(size), the \(rules.subject) limit")
         }
         guard !bytes.isEmpty else { return nil }
         return try bytes.withUnsafeBufferPointer { (buffer) throws(YAMLError) -> YAMLNode? in
@@ -59,7 +59,8 @@ public struct YAMLParser: ~Copyable {
             throw YAMLError(
                 line: after.line,
                 column: after.column,
-                message: "a second YAML document begins; a \(self.rules.subject) is one document"
+                message: "found a second YAML document; the \(self.rules.subject) must be a single "
+                    + "document"
             )
         }
         return root
@@ -69,7 +70,7 @@ public struct YAMLParser: ~Copyable {
         self.nodes += 1
         guard self.nodes <= self.rules.nodesMax else {
             let allowed = self.rules.nodesMax
-            throw event.error("more than \(allowed) values; no \(self.rules.subject) needs that")
+            throw event.error("more than \(allowed) values, the \(self.rules.subject) limit")
         }
         let content: YAMLNode.Content
         switch event.kind {
@@ -106,7 +107,7 @@ public struct YAMLParser: ~Copyable {
             let event = try self.next()
             if case .mappingEnd = event.kind { break }
             guard case .scalar(let key) = event.kind else {
-                throw event.error("a key that is a list or mapping; keys are words")
+                throw event.error("a key must be a string, not a list or mapping")
             }
             var value = try self.node(try self.next())
             // libyaml puts a block collection where its first child is; people look at its key.
@@ -121,7 +122,7 @@ public struct YAMLParser: ~Copyable {
         self.depth += 1
         guard self.depth <= self.rules.depthMax else {
             let depth = "values nest deeper than \(self.rules.depthMax) levels"
-            throw event.error("\(depth); no \(self.rules.subject) needs that")
+            throw event.error("\(depth), the \(self.rules.subject) limit")
         }
     }
 
@@ -151,12 +152,13 @@ public struct YAMLParser: ~Copyable {
         ) throws(YAMLError) {
             if anchor != nil {
                 throw self.error(
-                    "an anchor (&name); anchors and aliases are not read, write the value out"
+                    "an anchor (&name); anchors and aliases are not supported, write the value "
+                        + "out"
                 )
             }
             guard let tag else { return }
             guard rules.hasFunctions else {
-                throw self.error("a tag (!name); tags are not read, write the plain value")
+                throw self.error("a tag (!name); tags are not supported, write the plain value")
             }
             self.tag = String(cString: tag)
         }
@@ -193,17 +195,17 @@ public struct YAMLParser: ~Copyable {
             event.kind = .mappingStart
         case YAML_ALIAS_EVENT:
             throw event.error(
-                "an alias (*name); anchors and aliases are not read, write the value out"
+                "an alias (*name); anchors and aliases are not supported, write the value out"
             )
         // libyaml has no other events; a newer one might.
-        default: throw event.error("a YAML construct that is not read")
+        default: throw event.error("unsupported YAML construct")
         }
         return event
     }
 
     /// What stopped libyaml, in its own words.
     private func syntaxError() -> YAMLError {
-        let problem = self.parser.pointee.problem.map { String(cString: $0) } ?? "not YAML"
+        let problem = self.parser.pointee.problem.map { String(cString: $0) } ?? "syntax error"
         if self.parser.pointee.error == YAML_READER_ERROR {
             // The reader knows an offset only: bytes that are no text have no line of their own.
             let offset = min(Int(self.parser.pointee.problem_offset), self.bytes.count)
@@ -213,14 +215,14 @@ public struct YAMLParser: ~Copyable {
             return YAMLError(
                 line: line,
                 column: offset - start + 1,
-                message: "not text that YAML allows: \(problem)"
+                message: "invalid character in YAML: \(problem)"
             )
         }
         let mark = self.parser.pointee.problem_mark
         return YAMLError(
             line: Int(mark.line) + 1,
             column: Int(mark.column) + 1,
-            message: "not YAML: \(problem)"
+            message: "invalid YAML: \(problem)"
         )
     }
 }

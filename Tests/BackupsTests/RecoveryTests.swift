@@ -90,7 +90,7 @@ import Testing
         #expect(world.status("again", in: World.eu) == "ACTIVE")
         let source = world.orders.last { $0["kind"] == "restore" }?["source"]
         #expect(source?["moment"]?.uint64.map { $0 / .seconds(1) - World.start } == 20)
-        #expect(world.reported("windows", "trouble") == ["us-east-1 does not answer"])
+        #expect(world.reported("windows", "trouble") == ["us-east-1 is not responding"])
     }
 
     @Test("nothing is dropped of an archive while it is read, even when recovery is off")
@@ -177,7 +177,7 @@ import Testing
         world.pass(.seconds(20))
         #expect(![nil, first].contains(world.tables["us-east-1/orders"]?.archive))
         #expect(self.window(world).first ?? 0 >= 10)
-        #expect(world.notes.contains { $0.hasSuffix("their window begins anew") })
+        #expect(world.notes.contains { $0.hasSuffix("the PITR window restarts") })
         #expect(world.folders.count == 1)
     }
 }

@@ -95,8 +95,8 @@ private final class StoppedCluster {
         cluster.tables = ["us": [Self.music], "eu": [Self.music]]
         let error = try cluster.refusal("replication-factor: 1\nregions: [{name: ap, nodes: 1}]")
         for part in [
-            "replication-factor is 3 and cannot become 1", "us has table music, and no region",
-            "eu has table music, and no region", "atoll up t.yaml --cluster NAME", "--fresh",
+            "replication-factor cannot change from 3 to 1", "us has table music, and no remaining",
+            "eu has table music, and no remaining", "atoll up t.yaml --cluster NAME", "--fresh",
         ] { #expect(error.message.contains(part), "\(error.message)") }
     }
 
@@ -149,7 +149,7 @@ private final class StoppedCluster {
     func lostData() throws {
         let cluster = try StoppedCluster(Self.file)
         try FileManager.default.removeItem(atPath: cluster.path("ap-c"))
-        #expect(try cluster.refusal("regions: [us, eu]").message.contains("can say what ap holds"))
+        #expect(try cluster.refusal("regions: [us, eu]").message.contains("list the tables of ap"))
     }
 
     @Test("a copy under another name is refused")

@@ -31,14 +31,14 @@ import Topology
     @Test(
         "what is wrong is told with what is allowed",
         arguments: [
-            ("dax: 3", "dax is '3'; allowed is on, off, or a mapping such as {nodes: 3}"),
-            ("dax: {nodes: 12}", "nodes of dax is '12'; allowed is a whole number from 1 to 11"),
+            ("dax: 3", "dax is '3'; expected on, off, or a mapping such as {nodes: 3}"),
+            ("dax: {nodes: 12}", "nodes of dax is '12'; expected a whole number from 1 to 11"),
             ("dax: {itemttl: 1s}", "unknown key 'itemttl' under dax; did you mean 'item-ttl'?"),
-            ("dax: {memory: 1kB}", "memory is '1kB', out of range; allowed is 1MB to 64GB"),
+            ("dax: {memory: 1kB}", "memory is '1kB', out of range; expected 1MB to 64GB"),
             (
                 "dax: on\nports: {control: 8305}",
-                "ports of control (8305) and of dax (8300 to 8311) overlap; allowed are runs "
-                    + "apart, set 'ports' so"
+                "ports of control (8305) and of dax (8300 to 8311) overlap; "
+                    + "set 'ports' to separate ranges"
             ),
         ]
     )

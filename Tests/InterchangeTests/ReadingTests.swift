@@ -74,8 +74,8 @@ import Testing
             ["1: refused: \(invalid)An string set  may not be empty", "1: \(one)"]
         ),
         ("{Item:{a:1.}", ["1: ends: Unexpected end of item"]),
-        ("{Item:{a:\"x\ny\"}}", ["1: ends: A string goes on over the end of its line"]),
-        (#"{Item:{a:"\ud83d"}}"#, ["1: ends: An escape in a string is no character"]),
+        ("{Item:{a:\"x\ny\"}}", ["1: ends: Unterminated string at the end of a line"]),
+        (#"{Item:{a:"\ud83d"}}"#, ["1: ends: An escape in a string is not a valid character"]),
         ("{Item:{a:1. b:2.}}", ["1: ends: Expected character }"]),
     ]
 
@@ -93,12 +93,12 @@ import Testing
             [
                 "2: refused: The parameter cannot be converted to a numeric value. Key: n",
                 "3: refused: Expected a binary value in base64. Key: b",
-                "4: refused: The row has 1 columns, and the header 2", #"5: {"n":{"N":"1"}}"#,
+                "4: refused: The row has 1 columns, but the header has 2", #"5: {"n":{"N":"1"}}"#,
             ]
         ),
         ("a\nx\"y\n", ["2: ends: A quote in a field must be doubled, and the field be in quotes"]),
         ("a\n\"x\ny\n", ["2: ends: A quoted field has no closing quote"]),
-        ("a,a\n", ["1: ends: The header has a name twice"]),
+        ("a,a\n", ["1: ends: The header has a duplicate name"]),
         ("a,\n", ["1: ends: A name in the header is empty or too long"]),
     ]
 

@@ -30,9 +30,9 @@ import Testing
         picture.show(lag: try JSONValue(parsing: Array(Self.lag.utf8)))
         let lines = """
             ╭─ us-east-1 · Virginia ───────╮            ╭─ eu-west-1 · Ireland ────────╮
-            │ counter    10                │ 12 wait ▶  │ counter     –                │
+            │ counter    10                │12 queued ▶ │ counter     –                │
             │ came here  10                ├─── cut ────┤ came here   7  lost          │
-            ╰────────────────── clock +2s ─╯  ◀ 8 wait  ╰───────────────────── silent ─╯
+            ╰────────────────── clock +2s ─╯ ◀ 8 queued ╰───────────────────── silent ─╯
             """
         #expect(picture.lines(.plain).joined(separator: "\n") == lines)
     }

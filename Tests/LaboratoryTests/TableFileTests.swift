@@ -146,13 +146,14 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
     @Test(
         "what describes no table is told so, with what is read",
         arguments: [
-            (#"{"TableNames": ["a"]}"#, "these are names alone"), ("a b", "describes no table"),
-            ("", "describes no table"), ("{", "not YAML"), (#"{"Resources": {}}"#, "no table in"),
+            (#"{"TableNames": ["a"]}"#, "has only table names"), ("a b", "describes no table"),
+            ("", "describes no table"), ("{", "invalid YAML"),
+            (#"{"Resources": {}}"#, "no table in"),
         ]
     )
     func others(text: String, message: String) {
         let found = faults(in: text)
-        #expect(found.contains(message) && found.contains("Read are"), "\(found)")
+        #expect(found.contains(message) && found.contains("Supported files"), "\(found)")
     }
 
     @Test("what the service would refuse is refused before anything is made")

@@ -129,29 +129,29 @@ private let shop = """
         let audit = file.tables[2]
         #expect(audit.regions.count == 3, "it names no region")
         #expect(audit.request["BillingMode"] == "PAY_PER_REQUEST")
-        #expect(file.notes.contains { $0.hasPrefix("Audit is on demand here") })
+        #expect(file.notes.contains { $0.hasPrefix("Audit uses on-demand capacity here") })
     }
 
     @Test("what the file does not say is told: names, and what a condition leaves out")
     func notes() throws {
         let notes = try TemplateFolder().read(shop, ["Stage": "dev"]).notes.joined(separator: "\n")
-        #expect(notes.contains("Audit is not made: condition IsProd does not hold"))
-        #expect(notes.contains("the stack is taken to be called shop"))
+        #expect(notes.contains("skipped Audit: condition IsProd is false"))
+        #expect(notes.contains("assuming the stack name shop"))
         let named = try TemplateFolder().read(
             shop,
             ["Stage": "prod", "Audit": "log", "AWS::StackName": "s", "AWS::Region": "ap-south-1"]
         )
         #expect(named.tables.map(\.name) == ["shop-orders-prod", "s-sessions", "log"])
         #expect(named.tables[0].regions == ["eu-west-1", "ap-south-1"])
-        #expect(named.notes.map { $0.prefix(16) } == ["log is on demand"])
+        #expect(named.notes.map { $0.prefix(18) } == ["log uses on-demand"])
     }
 
     @Test("a parameter without a value is told once, with the way to give it one")
     func parameters() throws {
         #expect(
             try TemplateFolder().fault(in: shop) == """
-                no table is made
-                  template.yaml:25: parameter Stage has no default; say it: \
+                no tables were created
+                  template.yaml:25: parameter Stage has no default; set it: \
                 --parameter Stage=VALUE (dev, prod)
                 """
         )
@@ -196,12 +196,15 @@ private let shop = """
     @Test(
         "what cannot be known is refused where it stands",
         arguments: [
-            ("!GetAtt Other.Name", "only AWS knows Other.Name; say it: --parameter Other.Name="),
-            ("!Sub '${Nobody}'", "only AWS knows Nobody"),
-            ("!Base64 x", "Fn::Base64 is not worked"),
+            (
+                "!GetAtt Other.Name",
+                "Other.Name can be resolved only on AWS; set it: --parameter Other.Name="
+            ),
+            ("!Sub '${Nobody}'", "Nobody can be resolved only on AWS"),
+            ("!Base64 x", "Fn::Base64 is not supported"),
             ("!If [Nowhere, a, b]", "the template has no condition Nowhere"),
-            ("!Ref Path", "AWS looks up parameter Path"), ("[a]", "TableName is a list"),
-            ("!If [Round, a, b]", "never come to an end"), ("!If [Round, a]", "takes 3 values"),
+            ("!Ref Path", "parameter Path comes from SSM"), ("[a]", "TableName is a list"),
+            ("!If [Round, a, b]", "are circular"), ("!If [Round, a]", "takes 3 values"),
         ]
     )
     func unknown(text: String, message: String) throws {

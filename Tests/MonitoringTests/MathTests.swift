@@ -62,7 +62,7 @@ import Testing
 
     static let refused = [
         ("m1 +", "Invalid syntax: it ends too soon"), ("m1 m2", "Invalid syntax at 'm2'"),
-        ("SUM(m1)", "its result is no time series"), ("FILL(m1)", "Invalid number of arguments"),
+        ("SUM(m1)", "its result is not a time series"), ("FILL(m1)", "Invalid number of arguments"),
         ("ANOMALY_DETECTION_BAND(m1)", "Atoll has no function ANOMALY_DETECTION_BAND"),
         ("METRICS() + METRICS()", "Unsupported operand"), ("SEARCH('x', 'Sum', 0)", "SEARCH takes"),
         (String(repeating: "(", count: 2_000), "it is nested more than"),

@@ -83,6 +83,6 @@ import Testing
     {
         let (cluster, sample) = try Self.cluster()
         #expect(try Self.backfill(deleting: [[1, 2, 3]], cluster, like: sample) == [])
-        #expect(cluster.broken.contains { $0.hasSuffix("region-0 sent cannot be taken in") })
+        #expect(cluster.broken.contains { $0.hasSuffix("region-0 sent cannot be applied") })
     }
 }

@@ -11,7 +11,7 @@ const cache = (more = {}) => ({ region: 1, nodes: ["eu-west-1-dax-a"], states: [
 
 test("unknown is neither fresh nor idle", () => {
   assert.equal(staleState(cache({ stale: null, compared: null })).tone, "unknown");
-  assert.equal(staleState(cache()).word, "0 of the 40 last used are stale");
+  assert.equal(staleState(cache()).word, "0 of the 40 recently used are stale");
   assert.equal(hitText({ hits: null, misses: null }), "hits unknown");
   assert.equal(hitText({ hits: 0, misses: 0 }), "no reads");
   assert.equal(hitText({ hits: 999, misses: 1 }), "99\u00a0% hits");

@@ -14,14 +14,14 @@ test("unknown is not up to date", () => {
   assert.equal(wordOf({ oldest: null }), "unknown");
   assert.equal(wordOf({ oldest: 0 }), "up to date");
   assert.equal(wordOf({ oldest: 0.3e6 }), "300 ms behind");
-  assert.equal(wordOf({ enabled: false }), "switched off");
+  assert.equal(wordOf({ enabled: false }), "disabled");
 });
 
 test("a function that fails is in trouble, also where some partition is unknown", () => {
   const failing = trigger({ oldest: null, error: "KeyError: 'price'" });
-  assert.deepEqual(triggerState(failing), { word: "waits: KeyError: 'price'", tone: "broken" });
-  assert.equal(troubleOf({ triggers: [trigger(), failing] }), "mailer fails at changes of orders");
-  assert.equal(troubleOf({ triggers: [failing, failing] }), "2 functions fail");
+  assert.deepEqual(triggerState(failing), { word: "blocked: KeyError: 'price'", tone: "broken" });
+  assert.equal(troubleOf({ triggers: [trigger(), failing] }), "mailer failing on changes to orders");
+  assert.equal(troubleOf({ triggers: [failing, failing] }), "2 functions failing");
   assert.equal(troubleOf({}), null);
 });
 

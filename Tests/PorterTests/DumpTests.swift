@@ -83,7 +83,7 @@ import Testing
             "CREATE TABLE t(a);\nCREATE TRIGGER r AFTER INSERT ON t BEGIN SELECT 1;",
         ]
     )
-    func cutOff(dump: String) { #expect(Imported.failure(dump, as: "sql").contains("cut off")) }
+    func cutOff(dump: String) { #expect(Imported.failure(dump, as: "sql").contains("truncated")) }
 
     @Test("partitions are rows of their table; what is no literal is refused") func postgres()
         throws
@@ -102,8 +102,8 @@ import Testing
         #expect(imported.items == [["id": -1, "key": "éA", "at": "2026-01-01"]])
         #expect(
             imported.refusals == [
-                "8: a value is an expression", "8: id: no number",
-                "8: not as many values as columns",
+                "8: a value is an expression", "8: id: not a number",
+                "8: the numbers of values and columns differ",
             ]
         )
     }
@@ -122,7 +122,7 @@ import Testing
             """
         let imported = try Imported(mysql, as: "sql")
         #expect(imported.items == [["a": 1], ["a": 2]])
-        #expect(imported.refusals == ["9: an INSERT without VALUES (…) is not carried out"])
+        #expect(imported.refusals == ["9: an INSERT without VALUES (…) is not supported"])
         let sqlite = "CREATE TABLE trigger(a INT PRIMARY KEY); INSERT INTO trigger VALUES (1);"
         #expect(try Imported(sqlite, as: "sql").items == [["a": 1]])
     }

@@ -31,7 +31,7 @@ import Testing
         #expect(imported.items == [first, ["id": 2, "code": "7", "ok": false, "column5": "x"]])
         #expect(
             imported.refusals == [
-                "4: not 5 fields, as the first line has", "5: id of the key is missing",
+                "4: expected 5 fields, as in the header", "5: id of the key is missing",
             ]
         )
     }
@@ -60,8 +60,9 @@ import Testing
         #expect(
             imported.refusals == [
                 "2: not JSON", "3: not an object", "4: id of the key is empty",
-                "5: a number that DynamoDB cannot keep", "7: nested deeper than DynamoDB allows",
-                "8: id of the key is no string", "9: an attribute's name is empty or too long",
+                "5: a number that DynamoDB cannot store", "7: nested deeper than DynamoDB allows",
+                "8: id of the key is not of type string",
+                "9: an attribute's name is empty or too long",
                 "10: larger than 400 KB",
             ]
         )
@@ -111,7 +112,7 @@ import Testing
             "tags": .stringSet([[0x61], [0x62]]),
         ]
         #expect(imported.items == [item])
-        #expect(imported.refusals == ["3: year of birth: no number"])
+        #expect(imported.refusals == ["3: year of birth: not a number"])
     }
 
     @Test(
@@ -123,12 +124,12 @@ import Testing
                 #"no column "nane" / Did you mean "name"?"#
             ),
             ("from: {rows: {columns: {name: strnig}}}", #"Did you mean "string"?"#),
-            ("from: {rows: {add: {a: {id}}}}", "A template stands in quotes"),
+            ("from: {rows: {add: {a: {id}}}}", "Put a template in quotes"),
             (#"from: {rows: {add: {a: "{id"}}}"#, "a brace of a is not closed"),
             (#"from: {rows: {add: {a: "{nane}"}}}"#, #"no column "nane""#),
-            ("indexes: {by: {a: boolean}}", "there is no type of key"),
-            ("indexes: {by: {}}", "a key has one attribute or two"),
-            ("table: again", "is there twice"), ("", "a mapping needs table, key and from"),
+            ("indexes: {by: {a: boolean}}", "there is no key type"),
+            ("indexes: {by: {}}", "a key must have one or two attributes"),
+            ("table: again", "is a duplicate"), ("", "a mapping needs table, key and from"),
         ]
     )
     func mistakes(rest: String, message: String) {

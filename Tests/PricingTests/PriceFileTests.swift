@@ -24,11 +24,11 @@ import Testing
     }
 
     @Test(arguments: [
-        ("1", "has no object"), ("{}", "has no price of"),
-        (#"{"millionWrites": 1}"#, "known there"),
-        (#"{"millionGetRecords": -1}"#, "has no price as"),
-        (#"{"millionGetRecords": 1e999}"#, "has no price as"),
-        (#"{"millionGetRecords": "~nan"}"#, "has no price as"), ("{", "is no JSON"),
+        ("1", "has no object"), ("{}", "has no DynamoDB price"),
+        (#"{"millionWrites": 1}"#, "expected one of"),
+        (#"{"millionGetRecords": -1}"#, "has an invalid price for"),
+        (#"{"millionGetRecords": 1e999}"#, "has an invalid price for"),
+        (#"{"millionGetRecords": "~nan"}"#, "has an invalid price for"), ("{", "is not a JSON"),
     ])
     func isRefused(region: String, words: String) {
         let error = #expect(throws: PriceFileError.self) { try PriceList(file: self.own(region)) }

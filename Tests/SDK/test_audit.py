@@ -180,7 +180,7 @@ def test_the_command_chooses_records(cluster, table):
     assert names("--errors") == names("--operation", "Scan") == ["Scan"]
     told = cluster.atoll("audit", "--as", user.name).stdout
     assert re.search(rf"{user.name} +{US} +GetItem +{table} +ok\n.* Scan +{table} +AccessDenied\n", told)
-    assert cluster.atoll("audit", "--as", "nobody").stdout == "no such call is in the trail\n"
+    assert cluster.atoll("audit", "--as", "nobody").stdout == "no matching calls in the audit trail\n"
 
 
 def test_a_client_cannot_forge_records_or_reach_the_terminal(cluster):
@@ -191,7 +191,7 @@ def test_a_client_cannot_forge_records_or_reach_the_terminal(cluster):
     error_of(cluster.root.db.describe_table, TableName=f"{stranger}\n")
     assert all(json.loads(line)["eventID"] for line in path(cluster).read_text().splitlines())
     done = cluster.atoll("audit", "--errors")
-    assert "\x1b" not in done.stdout and "no records" not in done.stderr
+    assert "\x1b" not in done.stdout and "invalid records" not in done.stderr
 
 
 def test_what_was_answered_is_in_the_trail_when_the_gateway_is_killed(cluster, table):
@@ -213,7 +213,7 @@ def test_control_leaves_out_the_calls_on_items_and_needs_no_signatures():
         anybody.db.put_item(TableName=table, Item=typed({"pk": "a"}))
         anybody.db.execute_statement(Statement=f'SELECT * FROM "{table}"')
         anybody.db.delete_table(TableName=table)
-        assert "no calls on items" in cluster.atoll("policy", "suggest").stderr
+        assert "does not record item-level calls" in cluster.atoll("policy", "suggest").stderr
         # The trail can be read while the cluster is down.
         cluster.stop()
         (record,) = records(cluster, "--as", "local")

@@ -47,11 +47,11 @@ def test_a_backup_comes_back_in_another_region(cluster):
     cluster.put(table, US, "a", n=2)
     assert re.search(rf"^{name} +{table} +{US} .* 1 ", cluster.atoll("backups").stdout, re.M)
 
-    told = cluster.atoll("backup", "restore", "--from", name, "--into", EU).stdout
+    told = cluster.atoll("backup", "restore", "--from", name, "--target-region", EU).stdout
     assert cluster.items(f"{table}-restored", EU) == {"a": {"pk": "a", "n": 1}}
     assert re.search(r"its time to live +aws dynamodb update-time-to-live .*=until", told)
-    assert f"has a table {table}" in failure(cluster, "backup", "restore", "--from", name, "--as", table)
-    assert "has no continuous backups" in failure(cluster, "backup", "restore", table, "--to", "1s ago")
+    assert f"table {table} already exists" in failure(cluster, "backup", "restore", "--from", name, "--name", table)
+    assert "(PITR) is not enabled" in failure(cluster, "backup", "restore", table, "--to", "1s ago")
 
     second = cluster.json("backup", "create", table, "--name", name)
     assert "2 backups are called" in failure(cluster, "backup", "delete", name)
@@ -79,8 +79,8 @@ def test_a_table_goes_back_to_a_printed_time_and_gets_its_replicas(cluster):
     latest = cluster.json("backup", "restore", table, "--to", "now", "--region", EU)
     assert cluster.get(latest["table"], EU, "a")["state"] == "bad"
 
-    assert f"{EU} has it since" in failure(cluster, "backup", "restore", table, "--to", "2 days ago")
-    assert "still to come" in failure(cluster, "backup", "restore", table, "--to", "2100-01-01")
+    assert f"{EU} can restore from" in failure(cluster, "backup", "restore", table, "--to", "2 days ago")
+    assert "in the future" in failure(cluster, "backup", "restore", table, "--to", "2100-01-01")
     assert cluster.json("backup", "off", table)["windows"] == []
 
 
@@ -115,10 +115,10 @@ def test_exports_need_no_preparation_and_come_back_as_they_were(cluster):
     cluster.put(table, US, "b", year=1980, name="x")
     for place, copy in (("all.jsonl.gz", "file"), ("folder/", "folder"), ("s3://lake/a", "bucket")):
         report = cluster.json("table", "export", table, place)
-        cluster.atoll("table", "import", report["path"], "--key", "pk", "--as", f"{table}-{copy}")
+        cluster.atoll("table", "import", report["path"], "--key", "pk", "--name", f"{table}-{copy}")
         assert scan(cluster, f"{table}-{copy}") == scan(cluster, table)
     next((cluster.directory / "folder").rglob("*.json.gz")).unlink()
-    assert "is not whole" in failure(cluster, "table", "import", "folder", "--dry-run")
+    assert "is incomplete" in failure(cluster, "table", "import", "folder", "--dry-run")
     assert len(gzip.decompress((cluster.directory / "all.jsonl.gz").read_bytes()).splitlines()) == 2
     assert "--force" in failure(cluster, "table", "export", table, "all.jsonl.gz")
 
@@ -150,7 +150,7 @@ def test_a_database_becomes_one_table_by_an_edited_mapping(cluster):
     cluster.atoll("table", "import", "shop.db", "--write-mapping", "shop.yaml")
     mapping = cluster.directory / "shop.yaml"
     mapping.write_text(mapping.read_text().replace("password: string", "password: skip"))
-    assert "there is a file" in failure(cluster, "table", "import", "shop.db", "--write-mapping", "shop.yaml")
+    assert "shop.yaml already exists" in failure(cluster, "table", "import", "shop.db", "--write-mapping", "shop.yaml")
     assert cluster.json("table", "import", "shop.db", "--mapping", "shop.yaml")["items"] == 5
 
     def query(name, value, **more):
@@ -174,8 +174,8 @@ def test_rows_are_put_into_a_table_and_what_is_refused_is_told(cluster):
     (cluster.directory / "people.csv").write_text("pk,name\n1,Ada\n,Nobody\n2,Bo,x\n3,Cy\n3,Cy\n")
     done = cluster.atoll("table", "import", "people.csv", "--into", table, check=False)
     assert done.returncode == 2, done
-    for line in ("3 of 5 rows became no item", r"pk of the key is missing +line 3",
-                 r"not 2 fields.* line 4", r"the key of an earlier row.* line 6", "2 items put"):
+    for line in ("3 of 5 rows not imported", r"pk of the key is missing +line 3",
+                 r"expected 2 fields.* line 4", r"duplicate key.* line 6", "2 items written"):
         assert re.search(line, done.stdout), done.stdout
     assert cluster.items(table, US) == {
         "1": {"pk": "1", "name": "Ada"}, "3": {"pk": "3", "name": "Cy"}, "stays": {"pk": "stays"}}
@@ -200,5 +200,5 @@ def test_ctrl_c_tells_what_goes_on(cluster):
     finally:
         cluster.heal()
     assert process.returncode == 1
-    assert f"is restored, and its replica in {EU} is not ready: interrupted" in told
+    assert f"is restored, but its replica in {EU} is not ready: interrupted" in told
     cluster.wait_for_replica(f"{table}-restored", US, EU)

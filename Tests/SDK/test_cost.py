@@ -75,8 +75,8 @@ def test_each_replica_and_index_pays_for_what_it_took(cluster):
 def test_people_are_told_how_far_to_believe_it(cluster):
     text = cluster.atoll("cost").stdout
     for words in (
-        "if all its 730 hours were like the", "each request stands for 10", "scratch (deleted)", "now: $41.25",
-        "archive: on demand is cheaper. It uses 0 % of its capacity", "Prices of 2026-", "~ has a price in it",
+        "extrapolated to 730 hours from the", "each request stands for 10", "scratch (deleted)", "now: $41.25",
+        "archive: on demand is cheaper. It uses 0 % of its capacity", "Prices as of 2026-", "~ includes a price",
     ):
         assert words in text
 
@@ -96,7 +96,7 @@ def test_prices_of_ones_own(cluster):
 
     path.write_text("[]")
     done = cluster.atoll("cost", "--prices", path, check=False)
-    assert done.returncode == 1 and "prices.json is no JSON object" in done.stderr
+    assert done.returncode == 1 and "prices.json is not a JSON object" in done.stderr
 
 
 def test_a_run_keeps_its_traffic_and_a_region_without_prices_is_not_free(cluster):
@@ -106,7 +106,7 @@ def test_a_run_keeps_its_traffic_and_a_region_without_prices_is_not_free(cluster
     bill = cluster.json("cost", "short")
     assert bill["total"] == {"dollars": None, "atLeast": 0, "unpriced": ["moon-north-1"]}
     assert all(min(used) > 0 for used in units(bill).values()) and len(units(bill)) == 1
-    assert "lack prices of moon-north-1" in cluster.atoll("cost", "short-1").stdout
+    assert "missing prices for moon-north-1" in cluster.atoll("cost", "short-1").stdout
     assert "There are short" in cluster.atoll("cost", "other", check=False).stderr
 
 

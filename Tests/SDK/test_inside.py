@@ -153,7 +153,7 @@ def test_no_file_tells_an_item_and_all_come_back(closed):
     client.update_continuous_backups(
         TableName="hidden", PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
     put(closed, "hidden", 1)
-    assert "new files are encrypted" in closed.atoll("key", "rotate").stdout
+    assert "are encrypted with key" in closed.atoll("key", "rotate").stdout
     put(closed, "hidden", 2)
     backup = client.create_backup(TableName="hidden", BackupName="kept")["BackupDetails"]["BackupArn"]
     wait_until(lambda: client.describe_backup(BackupArn=backup)["BackupDescription"][
@@ -213,7 +213,7 @@ def test_a_snapshot_whose_keys_are_missing_leaves_the_cluster_as_it_is(closed):
     keys.write_text("ab" * 32)
     refused = closed.atoll("snapshot", "load", "locked", check=False)
     keys.write_text(right)
-    assert refused.returncode != 0 and "the snapshot does not open" in refused.stderr
+    assert refused.returncode != 0 and "cannot decrypt the snapshot" in refused.stderr
     assert count(closed, table) == 1
 
 

@@ -223,7 +223,7 @@ def test_systemd(odd, sandbox, tmp_path):
     )
     assert "64 hexadecimal" in deploy("install", BINARY, key="short").stderr
     done = deploy("install", BINARY, down="one.example")
-    assert done.returncode == 1 and done.stderr == "deploy: install has failed on one.example\n"
+    assert done.returncode == 1 and done.stderr == "deploy: install failed on one.example\n"
     assert deploy("start").returncode == 0
     assert KEY not in (tmp_path / "argv").read_text()
     calls = [line.split() for line in (tmp_path / "calls").read_text().splitlines()]
@@ -232,7 +232,7 @@ def test_systemd(odd, sandbox, tmp_path):
         "one.example": ["atoll-yes@no-a", "atoll-yes@no-b"], "two.example": ["atoll-yes@on-a"],
     }
 
-    assert "has failed" in deploy("install", "/usr/bin/false").stderr
+    assert "install failed" in deploy("install", "/usr/bin/false").stderr
     assert sandbox.run("/opt/atoll-yes/atoll", "version").returncode == 0
     (tmp_path / "calls").write_text("")
     sandbox.run("sh", "-ec", """install -D /dev/null /var/lib/atoll-yes/no-a/ready
@@ -240,7 +240,7 @@ def test_systemd(odd, sandbox, tmp_path):
         for node in no-b on-a; do ln -s ../atoll-yes@.service multi-user.target.wants/atoll-yes@$node.service; done
         """, check=True)
     done = deploy("install", BINARY)
-    assert done.returncode == 1 and "no-a does not serve again" in done.stderr
+    assert done.returncode == 1 and "no-a did not become ready" in done.stderr
     assert (tmp_path / "calls").read_text().splitlines() == [
         f"one.example {call}"
         for call in ("daemon-reload", "disable --now atoll-yes@on-a", "try-restart atoll-yes@no-a")
@@ -264,6 +264,20 @@ def test_systemd(odd, sandbox, tmp_path):
     sandbox.start([BINARY, "up", odd, "--attach"], environment | {"ATOLL_DIR": str(tmp_path / "own")})
     sandbox.serves(tmp_path / "own", [7000])
     assert sandbox.stop() == {0}
+
+
+@pytest.mark.parametrize("kind, topology", [
+    ("kubernetes", "two-small"), ("compose", "two-small"), ("systemd", "three-hosts"),
+])
+def test_an_export_replaces_files_with_the_header_of_an_earlier_release(kind, topology, tmp_path):
+    released = '# Written by "atoll topology export"; Atoll\'s docs/HOSTS.md says more.'
+    export(topology, f"--{kind}", "--output", tmp_path)
+    current = {path: path.read_text() for path in tmp_path.iterdir()}
+    for path, text in current.items():
+        path.write_text(re.sub("# Written by .*", released, text))
+    assert any(released in path.read_text() for path in current)
+    export(topology, f"--{kind}", "--output", tmp_path)
+    assert {path: path.read_text() for path in tmp_path.iterdir()} == current
 
 
 def test_what_cannot_be_exported_is_refused(tmp_path):

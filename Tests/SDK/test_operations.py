@@ -44,8 +44,8 @@ def test_an_operation_that_is_not_here_says_so(client):
         client.search_vectors, TableName="nowhere", IndexName="near", SearchVector=[{"N": "1"}],
         TopK=1)
     assert code == "UnknownOperationException"
-    assert message == 'SearchVectors is not in Atoll yet; "atoll operations" lists all, and what ' \
-        "each does here"
+    assert message == 'SearchVectors is not in Atoll yet; "atoll operations" lists the ' \
+        "supported operations"
     # And it does.
     done = subprocess.run([BINARY, "operations"], capture_output=True, text=True, check=True)
     assert "SearchVectors" in done.stdout

@@ -106,5 +106,5 @@ def test_a_table_that_differs_is_told_before_any_is_made(cluster):
     failed = cluster.atoll(
         "table", "create", "changed.yaml", "--parameter", "Stage=dev", check=False)
     assert failed.returncode == 1
-    assert "index by-date is placed (N) with KEYS_ONLY there, and placed (S)" in failed.stderr
+    assert "index by-date is placed (N) with KEYS_ONLY in the cluster, but placed (S)" in failed.stderr
     assert "another" not in cluster.client(US).list_tables()["TableNames"]

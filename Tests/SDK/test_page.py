@@ -99,9 +99,9 @@ def test_the_first_ten_seconds(cluster, page):
     for field, value in zip(fields, ("bonjour", "moin")):
         field.fill(value)
         field.press("Enter")
-        wait_until(lambda: "told 200" in field.locator("xpath=ancestor::form").inner_text(), 10)
+        wait_until(lambda: "returned 200" in field.locator("xpath=ancestor::form").inner_text(), 10)
     page.button(f"{LINE}: heal").click()
-    page.shows(f"{US} was told 200; {EU} wrote", "later and won")
+    page.shows(f"{US} returned 200; {EU} wrote", "later and won")
     wait_until(lambda: [field.input_value() for field in fields] == ["moin"] * 2, 10, "one value")
     assert page.tab.locator("s", has_text="bonjour").count() > 0
     page.check()
@@ -147,8 +147,8 @@ OFFERS = {
         "Cut": f"partition {LINE}", "Slow": f"slow {LINE} +200ms",
         "Lossy": f"slow {LINE} loss 10%", "Pause replication": f"pause-replication {LINE}"},
     "region": {
-        "Power off": f"region-down {EU} dead", "Cut off": f"region-down {EU} cut",
-        "Hang": f"region-down {EU} silent", "Refuse clients": f"endpoint {EU} errors",
+        "Dead": f"region-down {EU} dead", "Cut": f"region-down {EU} cut",
+        "Silent": f"region-down {EU} silent", "Errors": f"endpoint {EU} errors",
         "Skew clocks": f"clock {EU} -2s"},
     "node": {
         "Kill": f"kill {EU}-a", "Freeze": f"freeze {EU}-a", "Restart": f"restart {EU}-a",
@@ -215,10 +215,10 @@ def test_a_region_shows_the_functions_that_its_tables_call(cluster, page, tmp_pa
     line = page.button(f"{table} → mailer", page.tab.get_by_role("region", name=US, exact=True))
     wait_until(lambda: "up to date" in line.inner_text(), 20, "a trigger that has all")
     cluster.put(table, US, "a")
-    wait_until(lambda: "waits: no price" in line.inner_text(), 20, "a trigger that waits")
-    page.shows("mailer fails at changes of", f"{table} → mailer waits in {US}: no price")
+    wait_until(lambda: "blocked: no price" in line.inner_text(), 20, "a trigger that waits")
+    page.shows("mailer failing on changes to", f"{table} → mailer is blocked in {US}: no price")
     line.click()
-    page.shows(f"Functions called in {US}", "Changes taken a second")
+    page.shows(f"Functions called in {US}", "Changes processed per second")
     page.check()
     page.tab.keyboard.press("Escape")
     cluster.fault("freeze", f"{US}-a")
@@ -226,7 +226,7 @@ def test_a_region_shows_the_functions_that_its_tables_call(cluster, page, tmp_pa
     cluster.heal()
     function.write_text("exit 0")
     wait_until(lambda: "up to date" in line.inner_text(), 30, "a trigger that goes on")
-    page.shows(f"{table} → mailer goes on in {US} after")
+    page.shows(f"{table} → mailer resumed in {US} after")
     cluster.atoll("trigger", "remove", "mailer")
     wait_until(lambda: not page.tab.locator(".trigger").count(), 10, "a box without triggers")
 

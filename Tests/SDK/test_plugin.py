@@ -63,7 +63,7 @@ def test_a_verdict_of_its_own_traffic(atoll, atoll_table):
     atoll.converged()
     report = atoll.verdict("lost = 1", "unavailable = 0")
     assert len(report["steps"]) == 1 and report["writes"]["overwritten"] == 1
-    with pytest.raises(AssertionError, match="lost = 0 was expected, and it was 1"):
+    with pytest.raises(AssertionError, match=r"lost was 1 \(expected 0\)"):
         atoll.verdict()
     assert "equal" in atoll.run(f"diff {atoll_table} --wait 30s")
 
@@ -183,8 +183,8 @@ def test_two_runs_of_a_suite_at_once(start, tmp_path):
     for run in runs:
         printed = run.communicate(timeout=60)[0]
         assert "1 failed, 8 passed" in printed, printed
-        assert "the regions do not hold the same" in printed and " pk=lonely " in printed
-        story = printed[printed.index("the cluster, by seconds since the test began"):]
+        assert "the regions have not converged" in printed and " pk=lonely " in printed
+        story = printed[printed.index("Atoll events (seconds since the test started)"):]
         events = ["fault f1: pause", "fault f2: endpoint", "the test failed", "healed f2"]
         places = [story.index(event) for event in events]
         assert places == sorted(places), story

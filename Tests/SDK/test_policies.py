@@ -651,7 +651,7 @@ def test_the_latest_refusal_is_explained(cluster, scores):
     _, message = error_of(user.db.get_item, TableName=scores, Key=key("bob"))
     assert may_read(user, scores, player="ann", game="go")
     done = cluster.atoll("policy", "explain", check=False)
-    assert done.returncode == 1 and done.stdout.startswith(f"refused: GetItem in {US} by {user.arn}\n")
+    assert done.returncode == 1 and done.stdout.startswith(f"denied: GetItem in {US} by {user.arn}\n")
     assert "dynamodb:LeadingKeys = bob\n" in done.stdout
     assert "Allow identity policy granted, Statement[1] (OwnItems) does not apply: " in done.stdout
     told = cluster.json("policy", "explain", check=False)
@@ -679,7 +679,7 @@ def test_a_request_is_judged_and_not_sent(cluster, table):
         (["ListTables", "--as", "nobody"], "there is no user, role or key nobody"),
         (["ListTable", "--as", user.name], "ListTables"),
         (["ListTables"], "--as"),
-        (["PutItem", "{}", "--as", user.name], "before any policy is asked"),
+        (["PutItem", "{}", "--as", user.name], "before policy evaluation"),
     ):
         done = cluster.atoll("policy", "explain", *words, check=False)
         assert (done.returncode, done.stdout) == (1, "") and text in done.stderr, done
@@ -732,7 +732,7 @@ def test_policies_that_take_too_much_work_refuse(cluster, table):
     large = {"pk": "large", **{f"{n:0>200}": 1 for n in range(1000)}}
     code, message = error_of(user.db.put_item, TableName=table, Item=typed(large))
     assert code == DENIED and "steps to evaluate for this request" in message
-    assert "take too much work" in cluster.atoll("policy", "explain", check=False).stdout
+    assert "exceed the evaluation limit" in cluster.atoll("policy", "explain", check=False).stdout
     assert cluster.get(table, US, "large") is None
 
 

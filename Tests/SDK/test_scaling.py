@@ -353,10 +353,10 @@ def test_a_schedule_takes_the_cost_out_of_the_step(tmp_path):
 
 
 @pytest.mark.parametrize("old, new, said", [
-    ("target: 70%", "target: 95%", "allowed is 10% to 90%"),
+    ("target: 70%", "target: 95%", "expected 10% to 90%"),
     ("max: 4000", "max: 4", "Maximum capacity cannot be less than minimum capacity"),
-    ("at: 9h", "at: 0h", "does not begin later"),
-    ("reaction <", "speed <", "figures are refused, throttled"),
+    ("at: 9h", "at: 0h", "must start later"),
+    ("reaction <", "speed <", "metrics are refused, throttled"),
 ])
 def test_a_mistake_in_the_file_is_named(tmp_path, old, new, said):
     done = run(tmp_path, STEP.replace(old, new))

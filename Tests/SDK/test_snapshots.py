@@ -157,7 +157,7 @@ def test_a_colleague_starts_from_the_file_and_runs_no_command_unasked(seeded, cl
     assert f"runs touch {mark}" in theirs.output()
     is_as_seeded(theirs, seeded)
     theirs.put("music", HOME, "new")
-    wait_until(lambda: "nothing is known of a function" in theirs.atoll("triggers").stdout, 60)
+    wait_until(lambda: "unknown function" in theirs.atoll("triggers").stdout, 60)
     assert not mark.exists()
     theirs.atoll("snapshot", "load", file, "--trust")
     theirs.put("music", HOME, "new")
@@ -230,17 +230,17 @@ def test_a_bad_file_is_refused_and_changes_nothing(seeded):
         whole = file.read()
     late = len(whole) - 40
     changes = {
-        "no part of a cluster": lambda m, _: m["folders"].append("nodes/../../../escaped"),
-        "\"own\", which is no part": lambda m, _: m["files"][0].update(path="own"),
+        "not a cluster file": lambda m, _: m["folders"].append("nodes/../../../escaped"),
+        "\"own\", which is not a cluster file": lambda m, _: m["files"][0].update(path="own"),
         "\"/etc/passwd\", which": lambda m, _: m["files"][0].update(sameAs="/etc/passwd"),
         "a newer Atoll (format 999,": lambda m, _: m.update(format=999),
-        "more than is free": lambda m, _: m["files"].extend(
+        "not enough disk space": lambda m, _: m["files"].extend(
             {"path": f"vault/{number}", "bytes": 1 << 36} for number in range(10_000)),
-        "more than it lists": lambda _, members: members.update(escaped=b"x"),
-        "charter is not as it was saved":
+        "more data than its manifest lists": lambda _, members: members.update(escaped=b"x"),
+        "charter does not match its checksum":
             lambda _, members: members.update(charter=members["charter"].upper())}
     cases = [
-        (b"", "no snapshot"), (b"hello\n", "no snapshot"), (whole[:late], "damaged"),
+        (b"", "not an Atoll snapshot"), (b"hello\n", "not an Atoll snapshot"), (whole[:late], "damaged"),
         (whole[:late] + bytes([whole[late] ^ 1]) + whole[late + 1:], "damaged"),
         *((repacked(seeded.file, change), text) for text, change in changes.items())]
     processes, bad = seeded.processes(), seeded.directory / "bad.tar.zst"
@@ -250,4 +250,4 @@ def test_a_bad_file_is_refused_and_changes_nothing(seeded):
         assert done.returncode == 1 and text in done.stderr, (text, done.stderr)
     assert seeded.processes() == processes and not list(seeded.directory.rglob("escaped"))
     refusal = seeded.atoll("snapshot", "save", seeded.topology, check=False)
-    assert "is no snapshot" in refusal.stderr
+    assert "is not a snapshot" in refusal.stderr

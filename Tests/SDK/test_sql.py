@@ -50,8 +50,8 @@ SELECT title FROM music WHERE pk = 'file';
     done = sql(cluster, "--file", str(file))
     assert done.returncode == 1
     assert "* us-east-1" in done.stdout and "So What; and more" in done.stdout
-    assert "An INSERT never replaces" in done.stderr
-    assert "this was statement 5: INSERT" in done.stderr
+    assert "INSERT never replaces" in done.stderr
+    assert "stopped at statement 5: INSERT" in done.stderr
     assert "The 4 before it are done" in done.stderr
     found = sql(cluster, "--json", "SELECT * FROM music WHERE pk = 'file'")
     assert [json.loads(line)["sk"] for line in found.stdout.splitlines()] == ["001", "002"]
@@ -104,7 +104,7 @@ def test_what_others_wrote_does_not_command_the_terminal(cluster):
 
 def test_only_questions_are_repeated(cluster):
     done = sql(cluster, "--watch", "100ms", song("again", 1))
-    assert done.returncode == 1 and "only what changes nothing is repeated" in done.stderr
+    assert done.returncode == 1 and "can be repeated" in done.stderr
     # Whoever reads no more ends it.
     command = shlex.join([str(BINARY), "sql", "--watch", "100ms", "SELECT * FROM music"])
     subprocess.run(["sh", "-c", f"{command} | head -1"], cwd=cluster.directory, check=True,
@@ -116,7 +116,7 @@ def test_a_write_without_an_answer_is_not_called_refused(cluster):
     cluster.fault("endpoint", US, "--shape", "errors")
     try:
         done = sql(cluster, "UPDATE music SET a = 1 WHERE pk = 'lost' AND sk = '001'")
-        assert done.returncode == 1 and "It may have been done" in done.stderr
+        assert done.returncode == 1 and "may have been applied" in done.stderr
     finally:
         cluster.heal()
 
@@ -134,14 +134,14 @@ def test_regions_are_asked_at_once_and_differences_are_marked(cluster):
     assert sql(cluster, song("cut", 1, plays=1)).returncode == 0
     cluster.converged("music")
     question = "\\regions SELECT * FROM music WHERE pk = 'cut'"
-    assert "all 2 regions say the same" in sql(cluster, question).stdout
+    assert "all 2 regions agree" in sql(cluster, question).stdout
 
     cluster.fault("pause-replication", US)
     change = "UPDATE music SET plays = 2 WHERE pk = 'cut' AND sk = '001'"
     assert sql(cluster, change).returncode == 0
     text = sql(cluster, question).stdout
     assert marked(text) == ["1"]
-    assert "1 of 1 item differs" in text and "to come from us-east-1" in text
+    assert "1 of 1 item differs" in text and "pending from us-east-1" in text
     told = json.loads(sql(cluster, "--json", question).stdout)
     (differing,) = told["differing"]
     assert differing["key"] == {"pk": "cut", "sk": "001"} and differing["newest"] == US
@@ -157,14 +157,14 @@ def test_regions_are_asked_at_once_and_differences_are_marked(cluster):
 
     cluster.heal()
     cluster.converged("music")
-    assert "all 2 regions say the same" in sql(cluster, question).stdout
+    assert "all 2 regions agree" in sql(cluster, question).stdout
 
 
 def test_a_region_that_does_not_answer_is_not_taken_for_empty(cluster):
     cluster.fault("endpoint", EU, "--shape", "refuse")
     try:
         text = sql(cluster, "\\regions SELECT * FROM music WHERE pk = 'nobody'").stdout
-        assert "only us-east-1 has an answer" in text and "connection refused" in text
+        assert "only us-east-1 returned a result" in text and "connection refused" in text
         told = json.loads(sql(cluster, "--json", "\\regions SELECT * FROM music").stdout)
         assert told["regions"][1]["items"] is None and told["regions"][1]["error"]
         done = sql(cluster, "--region", EU, "SELECT * FROM music")

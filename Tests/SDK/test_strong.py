@@ -456,7 +456,7 @@ def test_bills_metrics_and_plans_know_a_strong_table(cluster):
     assert [each["region"] for each in cluster.converged("two")["tables"][0]["regions"]] == [HOME, NEAR]
     uses = cluster.json("cost")["observation"]["resources"]
     assert {use["region"] for use in uses if use["table"] == "two"} == {HOME, NEAR}
-    assert "strongly consistent, and so without lag" in cluster.atoll("lag").stdout
+    assert "(MRSC), no replication lag" in cluster.atoll("lag").stdout
 
     def metrics(region):
         found = cluster.client(region, service="cloudwatch").list_metrics(
@@ -474,7 +474,7 @@ def test_bills_metrics_and_plans_know_a_strong_table(cluster):
 
     assert "joins without tables" in plan(*REGIONS, "eu-west-1")
     assert re.search(
-        rf"{FAR} is one of the three regions of strong tables (\S+, )*three, two", plan(HOME, NEAR))
+        rf"{FAR} is one of the three regions of MRSC tables (\S+, )*three, two", plan(HOME, NEAR))
 
 
 # Regions that are lost

@@ -28,13 +28,13 @@ def test_clients_leave_a_region_without_a_quorum(cluster_factory, browser):  # n
     wait_for(NEAR, False, True, False)
 
     sentence = f"no quorum for orders in {HOME}"
-    lines = [sentence, f"GLOBAL failover leads to {NEAR} {HOME} unhealthy",
+    lines = [sentence, f"GLOBAL failover routes to {NEAR} {HOME} unhealthy",
              "STRONG orders led by us-", f"{HOME} no quorum"]
     wait_until(lambda: all(line in " ".join(cluster.atoll("top", "--once").stdout.split())
                            for line in lines), 30, f"{lines}")
     page = Page(browser, address(cluster))
     with contextlib.closing(page.context):
-        page.shows(sentence, f"leads to {NEAR}", "led by us-", "unhealthy", "witness")
+        page.shows(sentence, f"routes to {NEAR}", "led by us-", "unhealthy", "witness")
         page.check()
 
     cluster.heal(fault)

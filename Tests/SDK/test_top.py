@@ -37,7 +37,7 @@ def terminal(cluster, tmp_path):
 
 def test_a_cut_is_shown_and_healed_by_a_key(cluster, terminal):
     text = terminal.top()
-    assert len(text.splitlines()) <= 24 and "none in force" in text
+    assert len(text.splitlines()) <= 24 and "none active" in text
     # Tab: from the regions to the ways between them.
     terminal.press("Tab", "c")
     terminal.shows("f1", "partition us-east-1 ⇄ eu-west-1")
@@ -45,7 +45,7 @@ def test_a_cut_is_shown_and_healed_by_a_key(cluster, terminal):
                    "nothing arrives")
     assert [fault["id"] for fault in cluster.json("faults")["faults"]] == ["f1"]
     terminal.press("h")
-    terminal.shows("✓ heal f1", "none in force", "2 regions up, ")
+    terminal.shows("✓ heal f1", "none active", "2 regions up, ")
     assert cluster.json("faults")["faults"] == []
     terminal.press("q")
     terminal.shows("$ ")
@@ -85,7 +85,7 @@ def test_it_can_be_stopped_and_brought_back(terminal):
 def test_it_fits_into_any_size(terminal):
     terminal.top()
     terminal.resize(200, 60)
-    text = terminal.shows("answered, last", "LAG  ")
+    text = terminal.shows("requests, last", "LAG  ")
     assert max(map(len, text.splitlines())) <= 200
     terminal.resize(60, 20)
     terminal.shows("needs 80 × 24", "60 × 20")
@@ -101,10 +101,10 @@ def test_without_a_terminal_it_prints_once(cluster):
 def test_it_tells_when_nobody_answers_and_when_the_cluster_has_ended(cluster, terminal):
     terminal.top()
     os.kill(cluster.state["pid"], signal.SIGSTOP)
-    terminal.shows("The cluster has not answered since")
+    terminal.shows("No response from the cluster since")
     os.kill(cluster.state["pid"], signal.SIGCONT)
     terminal.shows("2 regions up")
     cluster.stop()
-    terminal.shows("The cluster has ended", "q leaves")
+    terminal.shows("The cluster has stopped", "Press q")
     terminal.press("q")
     terminal.shows("$ ")

@@ -33,7 +33,7 @@ import Testing
             }
             #expect(error?.kind == .unknownOperation)
             #expect(error?.message.contains(expected) == true, "\(error?.message ?? "")")
-            #expect(error?.message.contains("\"atoll operations\" lists all") == true)
+            #expect(error?.message.contains("\"atoll operations\" lists the supported") == true)
         }
     }
 

@@ -162,7 +162,7 @@ import Testing
         arguments: [
             Refusal(.getItem, "", "Invalid JSON at byte 0: the text ends too early"),
             Refusal(.getItem, "{", "Invalid JSON at byte 1: the text ends too early"),
-            Refusal(.getItem, "{}{}", "Invalid JSON at byte 2: something follows the value"),
+            Refusal(.getItem, "{}{}", "Invalid JSON at byte 2: unexpected data after the value"),
             Refusal(
                 .getItem,
                 "[]",

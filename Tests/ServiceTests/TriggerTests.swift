@@ -71,7 +71,7 @@ import Testing
                 #"{"errorMessage":"no","errorType":"KeyError"}"#,
                 .failed("KeyError: no")
             ),
-            ("Traceback", .failed("the function's answer is not JSON")),
+            ("Traceback", .failed("the function's response is not JSON")),
         ] as [(String, FunctionAnswer)]
     )
     func answers(text: String, answer: FunctionAnswer) {

@@ -51,7 +51,7 @@ private final class Hands {
             ]
         )
         #expect(self.hands.press("k").isEmpty)
-        #expect(self.hands.screen.deed?.state == .refused("that cannot be done to it"))
+        #expect(self.hands.screen.deed?.state == .refused("not available for this selection"))
     }
 
     @Test("heal what is selected, or all") func heals() {

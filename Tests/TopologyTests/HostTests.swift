@@ -37,10 +37,13 @@ struct HostTests {
     @Test(
         "hosts are refused that leave a node without, name nobody, or meet other keys",
         arguments: [
-            ("hosts: {us-east-1: e}", "eu-west-1-a has no host, nor have 2 more nodes"),
+            ("hosts: {us-east-1: e}", "eu-west-1-a has no host, nor do 2 more nodes"),
             ("hosts: {us-east-1: e, eu-west-2: w}", "is neither a region nor a node"),
             ("hosts: {us-east-1: e, eu-west-1: w}\nports: {agents: 8103}", "overlap"),
-            ("hosts: {us-east-1: e, eu-west-1: w}\nsecurity: {at-rest: encrypted}", "cannot go"),
+            (
+                "hosts: {us-east-1: e, eu-west-1: w}\nsecurity: {at-rest: encrypted}",
+                "cannot be combined"
+            ),
         ]
     )
     func faults(text: String, expected: String) {

@@ -53,7 +53,7 @@ struct TopologyFaultTests {
         let text = (0..<500).map { "key\($0): 1\n" }.joined()
         let faults = Self.faults(text)
         #expect(faults.count == TopologyLimits.faultsMax + 1)
-        #expect(faults.last == " more faults follow; mend these first")
+        #expect(faults.last == " more errors follow; fix these first")
     }
 
     @Test("a hostile file cannot make reading slow or large")
@@ -83,7 +83,7 @@ struct TopologyFaultTests {
     static let cases: [FaultCase] = structure + clusters + networks + others
 
     private static let structure = [
-        FaultCase("", "1: no regions; allowed is \(regionsText)"),
+        FaultCase("", "1: no regions; expected \(regionsText)"),
         FaultCase("hello", "1: the file is 'hello'; it must be a mapping (key: value)"),
         FaultCase("- a", "1: the file is a list; it must be a mapping (key: value)"),
         FaultCase(
@@ -97,15 +97,15 @@ struct TopologyFaultTests {
         ),
         FaultCase(
             head + "stamps: wall\nstamps: wall",
-            "3: key 'stamps' again, first on line 2; once is allowed"
+            "3: duplicate key 'stamps', first on line 2"
         ),
         FaultCase(
             head + "durability: [",
-            "3:1: not YAML: did not find expected node content"
+            "3:1: invalid YAML: did not find expected node content"
         ),
         FaultCase(
             head + "global-endpoint: {table: a/b}",
-            "2: table is 'a/b'; allowed is the name of a table: 3 to 255 letters, digits, '_', "
+            "2: table is 'a/b'; expected the name of a table: 3 to 255 letters, digits, '_', "
                 + "'-' and '.'"
         ),
         FaultCase(head + "network: 5", "2: network is '5'; it must be a mapping (key: value)"),
@@ -115,162 +115,164 @@ struct TopologyFaultTests {
         ),
         FaultCase(
             head + "name: &a x",
-            "2:7: an anchor (&name); anchors and aliases are not read, write the value out"
+            "2:7: an anchor (&name); anchors and aliases are not supported, write the value out"
         ),
     ]
 
     private static let clusters = [
-        FaultCase("regions: []", "1: regions is an empty list; allowed is \(regionsText)"),
-        FaultCase("regions: us-east-1", "1: regions is 'us-east-1'; allowed is \(regionsText)"),
-        FaultCase("regions:", "1: regions is empty; allowed is \(regionsText)"),
+        FaultCase("regions: []", "1: regions is an empty list; expected \(regionsText)"),
+        FaultCase("regions: us-east-1", "1: regions is 'us-east-1'; expected \(regionsText)"),
+        FaultCase("regions:", "1: regions is empty; expected \(regionsText)"),
         FaultCase(
             "regions: [US_East]",
-            "1: a region's name is 'US_East'; allowed is a name of \(nameText), at most 32 bytes"
+            "1: a region's name is 'US_East'; expected a name of \(nameText), at most 32 bytes"
         ),
-        FaultCase("regions:\n  - nodes: 3", "2: a region without 'name'; allowed is \(nameText)"),
+        FaultCase("regions:\n  - nodes: 3", "2: a region without 'name'; expected \(nameText)"),
         FaultCase(
             "regions:\n  - us-east-1\n  - us-east-1",
-            "3: region 'us-east-1' again, first on line 2; names must differ"
+            "3: duplicate region 'us-east-1', first on line 2"
         ),
         FaultCase(
             "regions:\n  - us-est-1\n  - us-west-2",
-            "2: no round trip from 'us-est-1' to 'us-west-2' is known (latency: aws); allowed are "
-                + "AWS regions, or under network 'round-trip' for every such pair, or another "
-                + "'latency'; did you mean 'us-east-1'?"
+            "2: no round trip from 'us-est-1' to 'us-west-2' is known (latency: aws); use AWS "
+                + "region names, or under network set 'round-trip' for each such pair or a "
+                + "different 'latency'; did you mean 'us-east-1'?"
         ),
         FaultCase(
             "regions: [{name: mars, nodes: 0}]",
-            "1: nodes of mars is '0'; allowed is a whole number from 1 to 64"
+            "1: nodes of mars is '0'; expected a whole number from 1 to 64"
         ),
         FaultCase(
             "regions: [{name: mars, zones: 3}]",
-            "1: zones of mars is '3'; allowed is \(zonesText)"
+            "1: zones of mars is '3'; expected \(zonesText)"
         ),
         FaultCase(
             "regions: [{name: mars, zones: [a, a, b]}]\nreplication-factor: 1",
-            "1: zone 'a' of mars again; names must differ"
+            "1: duplicate zone 'a' in mars"
         ),
         FaultCase(
             "regions: [{name: mars, zones: [a, B]}]\nreplication-factor: 1",
-            "1: a zone of mars is 'B'; allowed is \(zonesText)"
+            "1: a zone of mars is 'B'; expected \(zonesText)"
         ),
         FaultCase(
             "regions: [{name: mars, nodes: 3, zones: [a, b, c, d]}]",
-            "1: zone 'd' of mars gets no node, as the region has 3; allowed are at most as many "
+            "1: zone 'd' of mars gets no node, as the region has 3; expected at most as many "
                 + "zones as nodes"
         ),
         FaultCase(
             "regions: [mars, mars-a]\nnetwork: {latency: none}",
-            "1: a node of region 'mars' is named 'mars-a', as a region is; names must differ"
+            "1: node 'mars-a' of region 'mars' has the same name as a region; "
+                + "rename one of the regions"
         ),
         FaultCase(
             "regions: [{name: mars, nodes: 2}]",
-            "1: replication-factor is 3 (the default) and region 'mars' has 2 nodes; allowed is at "
-                + "most the nodes of the smallest region"
+            "1: replication-factor is 3 (the default) and region 'mars' has 2 nodes; expected at "
+                + "most the node count of the smallest region"
         ),
         FaultCase(
             head + "replication-factor: 4",
-            "2: replication-factor is 4 and region 'us-east-1' has 3 nodes; allowed is at most the "
-                + "nodes of the smallest region",
-            "2: replication-factor is 4 and region 'eu-west-1' has 3 nodes; allowed is at most the "
-                + "nodes of the smallest region"
+            "2: replication-factor is 4 and region 'us-east-1' has 3 nodes; expected at most the "
+                + "node count of the smallest region",
+            "2: replication-factor is 4 and region 'eu-west-1' has 3 nodes; expected at most the "
+                + "node count of the smallest region"
         ),
         FaultCase(
             head + "replication-factor: three",
-            "2: replication-factor is 'three'; allowed is a whole number from 1 to 7"
+            "2: replication-factor is 'three'; expected a whole number from 1 to 7"
         ),
         FaultCase(
             head + "partitions-per-table: 0",
-            "2: partitions-per-table is '0'; allowed is a whole number from 1 to 256"
+            "2: partitions-per-table is '0'; expected a whole number from 1 to 256"
         ),
         FaultCase(
             "regions: [{name: mars, nodes: 64}, {name: venus, nodes: 64}, {name: earth, nodes: 64},"
                 + " {name: io, nodes: 64}, {name: moon, nodes: 64}]\n"
                 + "network: {latency: none}\nports: {peers: 9000}",
-            "1: 320 nodes; allowed are at most 256"
+            "1: 320 nodes; expected at most 256"
         ),
     ]
 
     private static let networks = [
         FaultCase(
             head + "network: {jitter: 5}",
-            "2: jitter is '5', without a unit; allowed is \(durationText)"
+            "2: jitter is '5', without a unit; expected \(durationText)"
         ),
         FaultCase(
             head + "network: {zones: 0}",
-            "2: zones is '0', without a unit; allowed is \(durationText)"
+            "2: zones is '0', without a unit; expected \(durationText)"
         ),
         FaultCase(
             head + "network: {jitter: 5sec}",
-            "2: jitter is '5sec', with the unknown unit 'sec'; allowed is \(durationText)"
+            "2: jitter is '5sec', with the unknown unit 'sec'; expected \(durationText)"
         ),
         FaultCase(
             head + "network: {jitter: 61s}",
-            "2: jitter is '61s', out of range; allowed is 0ms to 60s"
+            "2: jitter is '61s', out of range; expected 0ms to 60s"
         ),
         FaultCase(
             head + "network: {jitter: -5ms}",
-            "2: jitter is '-5ms'; allowed is \(durationText)"
+            "2: jitter is '-5ms'; expected \(durationText)"
         ),
         FaultCase(
             head + "network: {jitter: []}",
-            "2: jitter is a list; allowed is \(durationText)"
+            "2: jitter is a list; expected \(durationText)"
         ),
         FaultCase(
             head + "network: {loss: 100%}",
-            "2: loss is '100%', out of range; allowed is 0% to 90%"
+            "2: loss is '100%', out of range; expected 0% to 90%"
         ),
         FaultCase(
             head + "network: {loss: 0.01}",
-            "2: loss is '0.01', without a unit; allowed is a share such as 0.1% or 500ppm "
+            "2: loss is '0.01', without a unit; expected a ratio such as 0.1% or 500ppm "
                 + "(units %, ppm)"
         ),
         FaultCase(
             head + "network: {bandwidth: 0bit}",
-            "2: bandwidth is '0bit', out of range; allowed is 1kbit to 1000Gbit"
+            "2: bandwidth is '0bit', out of range; expected 1kbit to 1000Gbit"
         ),
         FaultCase(
             head + "network: {latency: awss}",
-            "2: latency is 'awss'; allowed is aws (measured round trips), none, or a one-way delay "
+            "2: latency is 'awss'; expected aws (measured round trips), none, or a one-way delay "
                 + "such as 35ms; did you mean 'aws'?"
         ),
         FaultCase(
             head + "network: {latency: 35}",
-            "2: latency is '35', without a unit; allowed is \(durationText)"
+            "2: latency is '35', without a unit; expected \(durationText)"
         ),
         FaultCase(
             head + "network:\n  round-trip:\n    us-east-1: {eu-west-2: 70ms}",
-            "3: round-trip lacks us-east-1 to eu-west-1; allowed is every pair, or a 'latency' for "
-                + "those that are not named",
+            "3: round-trip lacks us-east-1 to eu-west-1; list every pair, or set 'latency' "
+                + "as the default",
             "4: unknown region 'eu-west-2' under round-trip; did you mean 'eu-west-1'?"
         ),
         FaultCase(
             head + "network:\n  round-trip:\n    us-east-1: {eu-west-1: 70ms}\n"
                 + "    eu-west-1: {us-east-1: 80ms}",
-            "5: round-trip eu-west-1 to us-east-1 again, first on line 4; a round trip counts for "
-                + "both directions ('links' sets one)"
+            "5: duplicate round-trip eu-west-1 to us-east-1, first on line 4; a round trip covers "
+                + "both directions (use 'links' for one direction)"
         ),
         FaultCase(
             head + "network:\n  latency: aws\n  round-trip: {us-east-1: {us-east-1: 1ms}}",
-            "4: round-trip us-east-1 to us-east-1 is of a region to itself; allowed are two regions"
+            "4: round-trip us-east-1 to us-east-1 connects a region to itself; "
+                + "expected two different regions"
         ),
         FaultCase(
             head + "network:\n  links:\n    - {from: us-east-1, too: eu-west-1, loss: 1%}",
             "4: unknown key 'too' in a link; did you mean 'to'?",
-            "4: a link without 'to'; allowed is a region of this file"
+            "4: a link without 'to'; expected a region of this file"
         ),
         FaultCase(
             head + "network:\n  links:\n    - {from: us-east-1, to: eu-west-1}",
-            "4: a link that changes nothing; allowed are latency, jitter, loss, bandwidth"
+            "4: a link that changes nothing; set at least one of latency, jitter, loss, bandwidth"
         ),
         FaultCase(
             head + "network:\n  links:\n    - {from: us-east-1, to: us-east-1, loss: 1%}",
-            "4: a link from a region to itself; allowed are two regions"
+            "4: a link from a region to itself; expected two different regions"
         ),
         FaultCase(
             head + "network:\n  links:\n    - {from: us-east-1, to: eu-west-1, loss: 1%}\n"
                 + "    - {from: us-east-1, to: eu-west-1, loss: 2%}",
-            "5: the link us-east-1 to eu-west-1 again, first on line 4; once is allowed"
+            "5: duplicate link us-east-1 to eu-west-1, first on line 4"
         ),
         FaultCase(
             head + "network:\n  links:\n    - {from: us-east-1, to: mars, loss: 1%}",
@@ -281,11 +283,11 @@ struct TopologyFaultTests {
     private static let others = [
         FaultCase(
             head + "durability: dsk",
-            "2: durability is 'dsk'; allowed are process, disk; did you mean 'disk'?"
+            "2: durability is 'dsk'; expected one of process, disk; did you mean 'disk'?"
         ),
         FaultCase(
             head + "stamps: lamport",
-            "2: stamps is 'lamport'; allowed are hybrid, wall"
+            "2: stamps is 'lamport'; expected one of hybrid, wall"
         ),
         FaultCase(
             head + "clocks:\n  eu-west-1-d: {offset: +1s}",
@@ -294,36 +296,36 @@ struct TopologyFaultTests {
         ),
         FaultCase(
             head + "clocks:\n  eu-west-1: {offset: 5}",
-            "3: offset of eu-west-1 is '5', without a unit; allowed is a duration such as +120ms "
+            "3: offset of eu-west-1 is '5', without a unit; expected a duration such as +120ms "
                 + "or -2s (units ns, us, ms, s, m, h, d)"
         ),
         FaultCase(
             head + "clocks:\n  eu-west-1: {drift: 1.5ppm}",
-            "3: drift of eu-west-1 is '1.5ppm', finer than the smallest unit; allowed is a drift "
-                + "such as 40ppm or -40ppm (unit ppm, whole)"
+            "3: drift of eu-west-1 is '1.5ppm', finer than the smallest unit; expected a drift "
+                + "such as 40ppm or -40ppm (unit ppm, whole numbers)"
         ),
         FaultCase(
             head + "clocks:\n  eu-west-1: {drift: 200000ppm}",
-            "3: drift of eu-west-1 is '200000ppm', out of range; allowed is -100000ppm to "
+            "3: drift of eu-west-1 is '200000ppm', out of range; expected -100000ppm to "
                 + "+100000ppm"
         ),
         FaultCase(
             head + "replication: slow",
-            "2: replication is 'slow'; allowed are aws, none, or a mapping such as "
+            "2: replication is 'slow'; expected aws, none, or a mapping such as "
                 + "{delay: 400ms, jitter: 300ms}"
         ),
         FaultCase(
             head + "replication: {delay: 2m}",
-            "2: delay of replication is '2m', out of range; allowed is 0ms to 60s"
+            "2: delay of replication is '2m', out of range; expected 0ms to 60s"
         ),
         FaultCase(
             head + "default-region: eu-wets-1",
-            "2: default-region is 'eu-wets-1'; allowed is a region of this file; did you mean "
+            "2: default-region is 'eu-wets-1'; expected a region of this file; did you mean "
                 + "'eu-west-1'?"
         ),
         FaultCase(
             head + "ports: {gateway: 80}",
-            "2: port of gateway is '80'; allowed is a whole number from 1024 to 65535"
+            "2: port of gateway is '80'; expected a whole number from 1024 to 65535"
         ),
         FaultCase(
             head + "ports: {gatway: 8080}",
@@ -332,21 +334,21 @@ struct TopologyFaultTests {
         ),
         FaultCase(
             head + "ports:\n  nodes: 8100\n  peers: 8105",
-            "4: ports of nodes (8100 to 8105) and of peers (8105 to 8110) overlap; allowed are "
-                + "runs apart, set 'ports' so"
+            "4: ports of nodes (8100 to 8105) and of peers (8105 to 8110) overlap; "
+                + "set 'ports' to separate ranges"
         ),
         FaultCase(
             head + "ports:\n  control: 8002",
-            "3: ports of regions (8001 to 8002) and of control (8002) overlap; allowed are runs "
-                + "apart, set 'ports' so"
+            "3: ports of regions (8001 to 8002) and of control (8002) overlap; "
+                + "set 'ports' to separate ranges"
         ),
         FaultCase(
             head + "ports:\n  peers: 65532",
-            "3: ports of peers (65532 to 65537) end beyond 65535; begin lower"
+            "3: ports of peers (65532 to 65537) exceed 65535; use a lower first port"
         ),
         FaultCase(
             head + "name: My Cluster",
-            "2: name is 'My Cluster'; allowed are \(nameText), at most 40 bytes"
+            "2: name is 'My Cluster'; expected \(nameText), at most 40 bytes"
         ),
     ]
 }

@@ -91,7 +91,7 @@ struct TopologyPlanTests {
         cluster.strong = [.init(name: "t", regions: all)]
         #expect(
             try cluster.plan("regions: [us, eu]").reasons
-                == "ap is one of the three regions of strong table t"
+                == "ap is one of the three regions of MRSC table t"
         )
         for region in all { cluster.tables[region] = ["t": all] }
         #expect(try cluster.plan("regions: [us, eu, ap, sa]").steps == "joins without tables")
@@ -144,8 +144,10 @@ struct TopologyPlanTests {
         var cluster = try Cluster("regions: [us]")
         #expect(cluster.removing("us-a").reasons.contains("2 nodes, and replication-factor is 3"))
         #expect(cluster.removing("us-x").reasons == "there is no node us-x")
-        #expect(cluster.adding(zone: "A1").reasons.contains("cannot name a zone"))
-        #expect(cluster.adding(TopologyLimits.nodesPerRegionMax - 2).reasons.contains("at most"))
+        #expect(cluster.adding(zone: "A1").reasons.contains("is not a valid zone name"))
+        #expect(
+            cluster.adding(TopologyLimits.nodesPerRegionMax - 2).reasons.contains("the limit is")
+        )
         cluster.begin(cluster.adding())
         #expect(cluster.removing("us-a").refusals.count == 1, "who is still joining holds nothing")
         cluster.charter.set("us-a2", .member)
@@ -180,7 +182,7 @@ struct TopologyPlanTests {
         #expect(cluster.charter.regions[1].standing == .leaving && cluster.charter.isChanging)
         #expect(try !cluster.plan("regions: [us, eu, ap]").charter.isChanging)
         cluster.tables["ap"] = nil
-        #expect(try cluster.plan("regions: [us]").reasons.hasPrefix("nobody can say what ap holds"))
+        #expect(try cluster.plan("regions: [us]").reasons.hasPrefix("cannot list the tables of ap"))
     }
 
     @Test("a region that is still new goes at once only if it is known to have no table")
@@ -189,7 +191,7 @@ struct TopologyPlanTests {
         cluster.begin(try cluster.plan("regions: [us, eu]"))
         #expect(cluster.charter.regions[1].standing == .new)
         let unheard = try cluster.plan("regions: [us]")
-        #expect(unheard.reasons.hasPrefix("nobody can say what eu holds"))
+        #expect(unheard.reasons.hasPrefix("cannot list the tables of eu"))
         cluster.tables["eu"] = ["own": []]
         let holding = try cluster.plan("regions: [us]")
         #expect(holding.reasons.hasPrefix("eu has table own,"))

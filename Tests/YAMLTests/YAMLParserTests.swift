@@ -43,9 +43,9 @@ struct YAMLParserTests {
             ("a: &x 1\n", 1, 4, "an anchor"), ("a: &x 1\nb: *x\n", 1, 4, "an anchor"),
             ("b: *x\n", 1, 4, "an alias"), ("a: !!int 1\n", 1, 4, "a tag"),
             ("a: 1\n---\nb: 2\n", 2, 1, "a second YAML document"),
-            ("[a]: 1\n", 1, 1, "a key that is a list"), ("a: [1, 2\n", 2, 1, "not YAML"),
-            ("a:\n\t- b\n", 2, 1, "not YAML"), ("a: 'x\n", 2, 1, "not YAML"),
-            ("a: b: c\n", 1, 5, "not YAML"), ("ok: 1\nx: \u{1}\n", 2, 4, "not text"),
+            ("[a]: 1\n", 1, 1, "a key must be a string"), ("a: [1, 2\n", 2, 1, "invalid YAML"),
+            ("a:\n\t- b\n", 2, 1, "invalid YAML"), ("a: 'x\n", 2, 1, "invalid YAML"),
+            ("a: b: c\n", 1, 5, "invalid YAML"), ("ok: 1\nx: \u{1}\n", 2, 4, "invalid character"),
         ]
     )
     func refused(text: String, line: Int, column: Int, message: String) {

@@ -192,7 +192,7 @@ struct ArchiveKeeper: Sendable {
         care.surveyedAt = job.beganAt
         guard let result = line?["result"], line?["failure"] == nil else {
             care.failures += 1
-            care.trouble = line?["failure"]?.text("message") ?? "its job ended without a word"
+            care.trouble = line?["failure"]?.text("message") ?? "its job exited without a result"
             let pause = min(BackupLimits.pause << min(care.failures, 10), BackupLimits.tendInterval)
             if job.kind != .look { care.dueAt = now.after(pause) }
             guard care.failures == 1, record.isContinuous else { return nil }

@@ -99,7 +99,7 @@ struct ArchiveOrders: Sendable {
     {
         guard let errand = self.errand.take() else { return [] }
         guard let answer, [nil, "ResourceNotFoundException"].contains(answer.errorName) else {
-            self.trouble = answer?.errorText ?? "\(self.region) does not answer"
+            self.trouble = answer?.errorText ?? "\(self.region) is not responding"
             self.pausedUntil = now.after(BackupLimits.pause)
             // What one table refuses must not hold up the others.
             if let answer, case .order(let id, _) = errand {

@@ -28,7 +28,7 @@ public enum CallStep: Error, Equatable, Sendable {
     }
 
     static func silence(_ region: String) -> CallStep {
-        .internalError("DynamoDB in \(region) does not answer; see: atoll status")
+        .internalError("DynamoDB in \(region) is not responding; see: atoll status")
     }
 
     static func noTable(_ name: String) -> CallStep {

@@ -224,7 +224,7 @@ struct WorkQueue: Sendable {
     private mutating func finish(job work: Work, _ line: JSONValue?, _ pace: Pace, at now: WallTime)
     {
         let silence: JSONValue = [
-            "code": "InternalServerError", "message": "its job ended without a word",
+            "code": "InternalServerError", "message": "its job exited without a result",
             "isPassing": true,
         ]
         let line = line ?? ["failure": silence]

@@ -21,7 +21,7 @@ final class AttributeListFile {
     }
 
     private static func warn(_ trouble: String) {
-        let line = "\(trouble): new lists of attributes end with this node\n"
+        let line = "\(trouble): new attribute lists will be lost when this node stops\n"
         _ = write(STDERR_FILENO, line, line.utf8.count)
     }
 

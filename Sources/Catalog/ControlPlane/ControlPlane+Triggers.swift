@@ -141,7 +141,7 @@ extension TriggerSettings {
             throw ServiceError(.invalidTrigger, text)
         }
         guard self.tumblingWindow == 0 || self.parallelization == 1 else {
-            let text = "A tumbling window needs a ParallelizationFactor of 1: its state is one"
+            let text = "A tumbling window needs a ParallelizationFactor of 1"
             throw ServiceError(.invalidTrigger, text)
         }
     }

@@ -16,15 +16,15 @@ public enum Reshaping: Equatable, Sendable {
 
 /// Why partitions cannot be split or merged now, in words.
 public enum ReshapingRefusal: String, Error, Equatable, Sendable {
-    case unknown = "no such partition serves; it may have been split or merged meanwhile"
+    case unknown = "no such active partition; it may have been split or merged meanwhile"
     case underWay = "the partition is being split or merged already"
-    case unsettled = "its table or index is still being made, or is being deleted"
-    case strong = "the partitions of a strong table are the same in all its regions, for good"
-    case outside = "the cut does not lie inside the partition"
-    case localIndex = "an item collection cannot be cut while its table has a local index"
+    case unsettled = "its table or index is still being created, or is being deleted"
+    case strong = "the partitions of an MRSC table cannot be split or merged"
+    case outside = "the split point is outside the partition"
+    case localIndex = "an item collection cannot be split while its table has a local index"
     case apart = "the partitions are not neighbours in one table"
-    case partitions = "the table has as many partitions as a table can have"
-    case retired = "too many former partitions of the table still keep changes for their readers"
+    case partitions = "the table has reached its partition limit"
+    case retired = "too many retired partitions of the table still hold unread changes"
     case busy = "too many partitions of the region are being split or merged; try again"
 }
 

@@ -6,14 +6,15 @@ import Experiments
     nonisolated static let playbill = Playbill(
         name: "bad-deploy",
         title: "A bad deployment",
-        summary: "a bad write spreads; a restore, replicas again, and what that costs",
-        opening: "Two regions take orders, of one ring each. Every moment is backed up.",
+        summary: "a bad write replicates; recover with a point-in-time restore",
+        opening:
+            "Two regions take orders for one ring each. Point-in-time recovery (PITR) is enabled.",
         scenery: Scenery(number: "rings"),
         next: [
-            ("run bad-deploy", "measured"),
+            ("run bad-deploy", "as an experiment"),
             ("up --detach", "or with your tables"),
-            ("backup on TABLE", "keep every moment"),
-            ("backup restore TABLE --to 10:42:07", "the way back"),
+            ("backup on TABLE", "enable PITR"),
+            ("backup restore TABLE --to 10:42:07", "restore to a point in time"),
         ]
     )
 
@@ -35,14 +36,14 @@ import Experiments
         let moment = TimeText.moment(now, now: now)
         let spread = try await self.spoil(stage)
         await stage.say(
-            "\(Figures.duration(spread)) after the last bad write Ireland had them all. Another "
-                + "region is no backup."
+            "Ireland had every bad write \(Figures.duration(spread)) after the last one. A "
+                + "replica is not a backup."
         )
 
-        await stage.scene("Nobody has noticed yet. More orders come.")
+        await stage.scene("The bug goes unnoticed, and more orders arrive.")
         try await self.orders.take(6, in: [Customer.table], stage)
 
-        await stage.scene("We restore the table, to the moment before the deployment.")
+        await stage.scene("We restore the table to a time just before the deployment.")
         var start = stage.now
         try await stage.run("backup restore \(Customer.table) --to \(moment)")
         let restore = stage.now - start
@@ -58,9 +59,9 @@ import Experiments
         let global = restore + stage.now - start
         let kept = try await stage.work().scan(Self.restored).count
         await stage.say(
-            "Global again, after \(Figures.duration(global)) of work. But of \(self.orders.count) "
-                + "orders \(self.orders.count - kept) came after that moment: who switches now "
-                + "loses them."
+            "The table is global again after \(Figures.duration(global)). But "
+                + "\(self.orders.count - kept) of \(self.orders.count) orders arrived after the "
+                + "restore time: switching now would lose them."
         )
 
         await stage.scene("The old table still has them. We copy what the new one lacks.")
@@ -69,8 +70,8 @@ import Experiments
             await stage.ireland.using(Self.restored).sum() == self.orders.count
         }
         await stage.say(
-            "\(copied) copied, and all is well, because these were new items. A good change to a "
-                + "spoilt item would have to be mended by hand."
+            "\(copied) orders copied. That was enough because they were new items. A valid "
+                + "update to a corrupted item would need manual repair."
         )
     }
 
@@ -96,7 +97,7 @@ import Experiments
         }
         return [
             Picture.Row("orders", count, .plain(self.table)),
-            Picture.Row("rings", rings, rings < count ? .bad("\(count - rings) spoilt") : nil),
+            Picture.Row("rings", rings, rings < count ? .bad("\(count - rings) corrupted") : nil),
         ]
     }
 }

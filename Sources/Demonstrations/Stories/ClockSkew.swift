@@ -4,15 +4,15 @@ import CommandKit
 @FleetLoop final class ClockSkew: Demonstration {
     nonisolated static let playbill = Playbill(
         name: "clock-skew",
-        title: "A wrong clock",
+        title: "Clock skew",
         summary: "a clock runs ahead, and a newer write loses to an older one",
         opening: "Two regions set a price, and the later write wins. Later by whose clock?",
         scenery: Scenery(number: "price", settings: ["stamps: wall"]),
         next: [
-            ("run clock-skew", "measured"),
+            ("run clock-skew", "as an experiment"),
             ("up --detach", "three regions"),
             ("fault clock eu-west-1 --offset +2s", "now write to both"),
-            ("conflicts", "whose clock was wrong?"),
+            ("conflicts", "find writes lost to skew"),
         ]
     )
 
@@ -30,10 +30,10 @@ import CommandKit
             return await stage.say("This time the newer price stayed. Try it again.")
         }
         await stage.say(
-            "The newer price was acknowledged and is gone: the older has a later time."
+            "The newer price was acknowledged, then lost: the older write has a later timestamp."
         )
 
-        await stage.scene("Atoll knows why.", showsRegions: false)
+        await stage.scene("Atoll shows the cause.", showsRegions: false)
         try await stage.run("conflicts c1", showing: 4)
         self.virginia = nil
         self.ireland = nil
@@ -41,12 +41,13 @@ import CommandKit
         try await stage.open(Self.playbill, settings: ["stamps: hybrid"])
 
         await stage.scene(
-            "The same with hybrid stamps, which count on from all that was seen."
+            "We repeat this with hybrid logical clocks, which order a write after every write "
+                + "that its region has seen."
         )
         try await self.setPrices(stage)
         await stage.say(
-            "12 stays, and the clock is as wrong as before. Atoll stamps like this unless a "
-                + "topology says \"stamps: wall\"."
+            "12 wins despite the same clock skew. Atoll uses hybrid logical clocks unless the "
+                + "topology sets \"stamps: wall\"."
         )
     }
 

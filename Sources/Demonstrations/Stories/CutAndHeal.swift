@@ -5,15 +5,15 @@ import CommandKit
     nonisolated static let playbill = Playbill(
         name: "cut-and-heal",
         title: "Cut and heal",
-        summary: "the line is cut, both sides take orders, and nothing is lost",
-        opening: "Two regions take orders; each order is an item of its own.",
+        summary: "the link is cut, both sides take orders, and nothing is lost",
+        opening: "Two regions take orders; each order is a separate item.",
         scenery: Scenery(number: "rings"),
         next: [
-            ("run cut-and-heal", "measured"),
+            ("run cut-and-heal", "as an experiment"),
             ("up --detach", "three regions"),
             ("fault partition us-east-1 eu-west-1 --for 30s", "now write to both"),
-            ("lag", "what waits"),
-            ("diff --wait 40s", "equal again?"),
+            ("lag", "see pending writes"),
+            ("diff --wait 40s", "check convergence"),
         ]
     )
 
@@ -26,21 +26,21 @@ import CommandKit
         try await stage.waitForOrders(self.virginia + self.ireland)
         await stage.still()
 
-        await stage.scene("We cut the line. Both sides take orders, each alone.")
+        await stage.scene("We cut the link. Both regions keep taking orders.")
         try await stage.run("fault partition us-east-1 eu-west-1")
         try await self.takeOrders(virginia: 12, ireland: 8, stage)
-        await stage.say("Neither knows the other's. What it has for the other waits on its disk.")
+        await stage.say("Neither region sees the other's new orders. They are queued on disk.")
 
-        await stage.scene("We heal the line.")
+        await stage.scene("We heal the link.")
         try await stage.run("heal --all")
         try await stage.waitForOrders(self.virginia + self.ireland)
         await stage.say("All \(self.virginia + self.ireland) orders are on both sides.")
 
-        await stage.scene("Is that so? Atoll compares every item.", showsRegions: false)
+        await stage.scene("To verify that, Atoll compares every item.", showsRegions: false)
         try await stage.run("diff --wait 10s", showing: 2)
         await stage.say(
-            "Nothing was lost, because no item was written on both sides. Where one is: atoll demo "
-                + "lost-update."
+            "Nothing was lost, because no item was written on both sides. To see a conflict: "
+                + "atoll demo lost-update."
         )
     }
 

@@ -6,13 +6,13 @@ import HTTP
     nonisolated static let playbill = Playbill(
         name: "double-email",
         title: "Two e-mails for one order",
-        summary: "each region calls a function for one order, and both mail the customer",
+        summary: "one order triggers a function in both regions: two e-mails",
         opening: "A function mails the customer of each new order. Both regions call it.",
         scenery: Scenery(number: "price"),
         next: [
             ("up --detach", "three regions"),
             ("trigger add orders --exec ./mail.sh", "your table, your function"),
-            ("triggers", "how far each is"),
+            ("triggers", "trigger progress"),
         ]
     )
 
@@ -33,12 +33,12 @@ import HTTP
         try await stage.virginia.set("ring", to: 10)
         try await self.waitForCalls(stage)
         await stage.say(
-            "One order, two e-mails: a region's stream has every change, also those that arrive "
-                + "from elsewhere."
+            "One order, two e-mails: a region's stream has every change, including replicated "
+                + "ones."
         )
 
         self.orders.append(("watch", stage.ireland.region))
-        await stage.scene("Each order now says where it was made. Ireland sells a watch.")
+        await stage.scene("Each order now records its origin region. Ireland sells a watch.")
         try stage.write(
             #"grep '"from":{"S":"'$AWS_REGION'"}' >> $AWS_REGION.mails || true"#,
             Self.function
@@ -46,8 +46,8 @@ import HTTP
         try await stage.ireland.set("watch", to: 20, isSigned: true)
         try await self.waitForCalls(stage)
         await stage.say(
-            "One order, one e-mail: each region mails only for its own. Should one fail first, the "
-                + "e-mail waits until it is back."
+            "One order, one e-mail: each region mails only for its own orders. If a region fails "
+                + "before sending, the e-mail waits until it recovers."
         )
     }
 

@@ -6,13 +6,13 @@ import Primitives
     nonisolated static let playbill = Playbill(
         name: "half-a-transaction",
         title: "Half a transaction",
-        summary: "money has left one account, and not reached the other",
+        summary: "another region sees the debit before the credit",
         opening: "Alice has 100, and Bob has nothing. Virginia moves 40, in one transaction.",
         scenery: Scenery(nodes: 3, number: "money", partitions: 4),
         next: [
             ("up --detach", "three regions"),
-            ("fault slow us-east-1 eu-west-1 --jitter 100ms", "an unsteady line"),
-            ("transactions", "who had half of one?"),
+            ("fault slow us-east-1 eu-west-1 --jitter 100ms", "add jitter to the link"),
+            ("transactions", "find partial reads"),
         ]
     )
 
@@ -34,14 +34,14 @@ import Primitives
         // Bob's account lies in the partition that has one item more.
         let place = zip(before, after).first { $0.items != $1.items }?.1.node ?? "us-east-1-b"
         await stage.scene(
-            "The line to Ireland gets slow, for the node that has Bob's account.",
+            "We slow the link to Ireland from the node that has Bob's account.",
             showsRegions: false
         )
         try await stage.run("fault slow \(place) eu-west-1 --latency 2s --one-way")
 
         await stage.scene("Virginia moves 40 from Alice to Bob: both writes, or none.")
         try await stage.virginia.move(40, from: "alice", to: "bob")
-        try await stage.wait(until: "Ireland has heard of it") {
+        try await stage.wait(until: "Ireland has the first write") {
             await stage.ireland.readTogether(Self.accounts) != [100, 0]
         }
         let begin = stage.now
@@ -55,8 +55,9 @@ import Primitives
         let time = stage.now - begin
         self.tornFor = time
         await stage.say(
-            "For \(Figures.duration(time)) the money was nowhere in Ireland. A transaction is "
-                + "whole in the region that took it; others get its writes one by one."
+            "For \(Figures.duration(time)) the money was missing in Ireland. A transaction is "
+                + "atomic only in the region that ran it; other regions receive its writes one "
+                + "by one."
         )
     }
 

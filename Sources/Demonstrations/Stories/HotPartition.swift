@@ -6,13 +6,13 @@ import Primitives
     nonisolated static let playbill = Playbill(
         name: "hot-partition",
         title: "A hot partition",
-        summary: "all votes go to one key and are throttled; sharded, they flow",
-        opening: "A show counts votes in a table on demand. Limits are met at a hundredth here: "
-            + "a partition takes 10 writes a second, not 1,000.",
+        summary: "writes to one key are throttled; write sharding fixes it",
+        opening: "A show counts votes in an on-demand table. Limits are scaled to 1% here: a "
+            + "partition accepts 10 writes per second, not 1,000.",
         scenery: Scenery(number: "votes", partitions: 8, settings: ["capacity: x0.01"]),
         next: [
             ("up --detach", "three regions; capacity: docs/how-to/capacity.md"),
-            ("capacity", "who used what, and who was refused"),
+            ("capacity", "consumed capacity and throttled requests"),
         ]
     )
 
@@ -32,25 +32,26 @@ import Primitives
 
     func play(on stage: Stage) async throws(ClusterError) {
         await stage.scene("20 votes a second come in, all for one item: \"song\".")
-        try await self.vote(stage, until: "votes are refused", { self.refused == 15 }) { _ in "song"
+        try await self.vote(stage, until: "votes are throttled", { self.refused == 15 }) { _ in
+            "song"
         }
         await stage.say("The table could take twice as many, but one key lives in one partition:")
         await stage.say(self.reason)
 
-        await stage.scene("Atoll tells who is hot.", showsRegions: false)
+        await stage.scene("Atoll identifies the hot key.", showsRegions: false)
         try await stage.run("capacity shop --region us-east-1", showing: Self.essence)
 
         await stage.scene("The same votes go to ten items in turn: \"song#0\" to \"song#9\".")
         // The hot partition's bucket is empty, and would refuse the first vote that comes to it.
         await stage.rest(milliseconds: 200)
         (self.taken, self.refused) = (0, 0)
-        try await self.vote(stage, until: "50 votes are taken", { self.taken == 50 }) {
+        try await self.vote(stage, until: "50 votes are accepted", { self.taken == 50 }) {
             "song#\($0 % Self.shards)"
         }
         await stage.say(
-            (self.refused == 0 ? "None was refused" : "Fewer were refused")
-                + ": the items lie in several partitions. That is write sharding; its price is "
-                + "that a reader adds them up."
+            (self.refused == 0 ? "None was throttled" : "Fewer were throttled")
+                + ": the items are spread over several partitions. This is write sharding. The "
+                + "cost is that readers must sum the shards."
         )
     }
 
@@ -72,7 +73,7 @@ import Primitives
         while !isEnough() {
             guard stage.now < deadline else {
                 throw ClusterError(
-                    "it never came true that \(what)",
+                    "timed out waiting until \(what)",
                     hint: "This machine may be busy."
                 )
             }
@@ -103,8 +104,8 @@ import Primitives
         await self.read(stage)
         return await stage.picture(
             [
-                .init("all votes", self.sums[0]), .init("taken now", self.taken),
-                .init("refused", self.refused, self.refused > 0 ? .bad("throttled") : nil),
+                .init("all votes", self.sums[0]), .init("accepted", self.taken),
+                .init("rejected", self.refused, self.refused > 0 ? .bad("throttled") : nil),
             ],
             [.init("all votes", self.sums[1])]
         )

@@ -5,15 +5,15 @@ import CommandKit
     nonisolated static let playbill = Playbill(
         name: "lose-a-region",
         title: "Lose a region",
-        summary: "a region falls silent; what it had not sent is late, not lost",
+        summary: "a region goes silent; its unreplicated writes arrive after recovery",
         opening: "Virginia takes orders. Each one reaches Ireland a second or two later.",
         scenery: Scenery(number: "rings", settings: ["replication: {delay: 1500ms}"]),
         next: [
-            ("run lose-a-region", "measured"),
+            ("run lose-a-region", "as an experiment"),
             ("run -- npm test", "under your own tests"),
             ("up --replication aws --detach", "or by hand"),
-            ("fault region-down us-east-1 --shape silent", "no answer"),
-            ("heal --all", "it comes back"),
+            ("fault region-down us-east-1 --shape silent", "no responses"),
+            ("heal --all", "recover the region"),
         ]
     )
 
@@ -28,7 +28,7 @@ import CommandKit
         try await stage.waitForOrders(self.virginia + self.ireland)
         await stage.still()
 
-        await stage.scene("Eight more orders, and Virginia falls silent. No error, only no answer.")
+        await stage.scene("After eight more orders Virginia goes silent: requests get no response.")
         try await self.takeOrders(8, in: stage.virginia)
         try await stage.run("fault region-down us-east-1 --shape silent")
         self.isSilent = true
@@ -37,28 +37,28 @@ import CommandKit
         let missing = self.virginia - known
         guard missing > 0 else {
             return await stage.say(
-                "This time every order had reached Ireland before. Try it again."
+                "This time every order reached Ireland before the outage. Try it again."
             )
         }
         await stage.say(
-            "Ireland knows \(known) of \(self.virginia) acknowledged orders. Are the other "
-                + "\(missing) late, or lost? Nobody can tell now."
+            "Ireland has \(known) of \(self.virginia) acknowledged orders. The other \(missing) "
+                + "are the RPO: they are lost unless Virginia recovers."
         )
 
-        await stage.scene("Customers turn to Ireland, which serves on.")
+        await stage.scene("Customers fail over to Ireland, which is still available.")
         for _ in 0..<5 {
             try await self.takeOrders(1, in: stage.ireland)
             await stage.pause(milliseconds: 250)
         }
-        await stage.say("Whoever repeats the missing orders here will have them twice.")
+        await stage.say("Resubmitting the missing orders here would create duplicates later.")
 
-        await stage.scene("Virginia comes back.")
+        await stage.scene("Virginia recovers.")
         try await stage.run("heal --all")
         self.isSilent = false
         try await stage.waitForOrders(self.virginia + self.ireland)
         await stage.say(
-            "All \(self.virginia + self.ireland) orders are on both sides: \(missing) came late, "
-                + "and none was lost."
+            "All \(self.virginia + self.ireland) orders are on both sides: \(missing) were "
+                + "delayed, and none was lost."
         )
     }
 
@@ -77,7 +77,7 @@ import CommandKit
         return await stage.picture(
             [
                 Picture.Row("taken here", self.virginia),
-                Picture.Row("orders known", left, left == nil ? .bad("no answer") : nil),
+                Picture.Row("orders known", left, left == nil ? .bad("no response") : nil),
             ],
             [Picture.Row("taken here", self.ireland), Picture.Row("orders known", right)]
         )

@@ -5,13 +5,13 @@ import CommandKit
     nonisolated static let playbill = Playbill(
         name: "lost-update",
         title: "A lost update",
-        summary: "two regions count visitors in one item while the line is cut",
-        opening: "Two regions count visitors in one item. Then the line between them is cut.",
+        summary: "two regions count visitors in one item while the link is cut",
+        opening: "Two regions count visitors in one item. Then the link between them is cut.",
         scenery: Scenery(number: "hits"),
         next: [
             ("up --detach", "three regions"),
             ("fault partition us-east-1 eu-west-1 --for 30s", "now write to both"),
-            ("conflicts", "what was lost"),
+            ("conflicts", "list the lost writes"),
             ("run -- npm test", "under your own tests"),
         ]
     )
@@ -28,7 +28,7 @@ import CommandKit
         }
         await stage.still()
 
-        await stage.scene("We cut the line. Visitors keep coming, on both sides.")
+        await stage.scene("We cut the link. Visitors keep arriving in both regions.")
         try await stage.run("fault partition us-east-1 eu-west-1")
         for visitor in 1...10 {
             // The last ones of both sides come at the same moment.
@@ -41,24 +41,26 @@ import CommandKit
             await stage.pause(milliseconds: 250)
         }
         let all = self.virginia + self.ireland
-        await stage.say("\(all) visitors came. Each one was counted, and acknowledged.")
+        await stage.say("\(all) visitors arrived. Every increment was acknowledged.")
 
-        await stage.scene("We heal the line. What will the counter say?")
+        await stage.scene("We heal the link. What will the counter show?")
         try await stage.run("heal --all")
-        try await stage.wait(until: "both regions say the same") {
+        try await stage.wait(until: "both regions agree") {
             let counter = await stage.virginia.read("page")
             return await stage.ireland.read("page") == counter
         }
         self.isHealed = true
         let counter = await stage.virginia.read("page") ?? 0
         await stage.say(
-            "\(counter), not \(all): the later write won, whole. \(all - counter) visitors are "
-                + "gone, and no program was told."
+            "\(counter), not \(all): the last writer wins and replaces the whole item. "
+                + "\(all - counter) increments are lost, and no client received an error."
         )
 
-        await stage.scene("Atoll kept what was lost.", showsRegions: false)
+        await stage.scene("Atoll records the write that lost the conflict.", showsRegions: false)
         try await stage.run("conflicts", showing: 2)
-        await stage.say("What helps: each region counts in an item of its own, and readers add up.")
+        await stage.say(
+            "The fix: give each region its own counter item, and sum them when reading."
+        )
     }
 
     func picture(_ stage: Stage) async -> Picture {
@@ -73,6 +75,6 @@ import CommandKit
     /// A region's own visitors; after the healing they are lost where the counter is another's.
     private func own(_ visitors: Int, _ counter: Int?) -> Picture.Row {
         let isLost = self.isHealed && visitors != counter
-        return Picture.Row("came here", visitors, isLost ? .bad("lost") : nil)
+        return Picture.Row("visitors", visitors, isLost ? .bad("lost") : nil)
     }
 }

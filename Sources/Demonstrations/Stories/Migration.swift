@@ -6,13 +6,13 @@ import Experiments
     nonisolated static let playbill = Playbill(
         name: "migration",
         title: "A migration, rehearsed",
-        summary: "dual writes, a comparison that finds a gap, the switch, the way back",
-        opening: "Two regions take orders. These are to move to a new table, without a pause.",
+        summary: "move to a new table: dual writes, backfill, cutover and rollback",
+        opening: "Two regions take orders. We move them to a new table without downtime.",
         scenery: Scenery(number: "rings"),
         next: [
-            ("run migration", "measured"),
+            ("run migration", "as an experiment"),
             ("up --detach", "or with your tables"),
-            ("backup on TABLE", "keep every moment"),
+            ("backup on TABLE", "enable PITR"),
             ("backup restore TABLE --to now --with-replicas", "a second table"),
         ]
     )
@@ -30,7 +30,9 @@ import Experiments
         try await self.orders.take(8, in: self.tables, stage)
 
         await stage.scene("The new table begins as a restore. Orders keep coming.")
-        try await stage.run("backup restore \(Self.old) --to now --as \(Self.new) --with-replicas")
+        try await stage.run(
+            "backup restore \(Self.old) --to now --name \(Self.new) --with-replicas"
+        )
         try await self.orders.take(4, in: self.tables, stage)
 
         await stage.scene("From now on each order is written to both tables.")
@@ -50,15 +52,15 @@ import Experiments
         }
         await stage.say("\(copied) copied. \(try await self.comparison(work)).")
 
-        await stage.scene("We switch: the new table is read. Both are still written.")
+        await stage.scene("We switch reads to the new table. Writes still go to both.")
         self.tables = [Self.new, Self.old]
         try await self.orders.take(4, in: self.tables, stage)
 
-        await stage.scene("Suppose the new table disappoints. We go back.")
+        await stage.scene("Suppose the new table has a problem. We roll back.")
         self.tables = [Self.old]
         await stage.say(
-            "\(try await self.comparison(work)), so nothing is lost. The way back is open for as "
-                + "long as both tables are written."
+            "\(try await self.comparison(work)), so nothing is lost. Rollback is safe as long as "
+                + "both tables are written."
         )
     }
 

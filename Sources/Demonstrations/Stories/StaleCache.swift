@@ -10,10 +10,11 @@ import Primitives
         name: "stale-cache",
         title: "A stale cache",
         summary: "after a failover the table has the new price, the cache the old",
-        opening: "A ring costs 10. Each region reads it through its DAX cache, for 5 minutes.",
+        opening: "A ring costs 10. Each region reads it through its DAX cache, with a TTL of 5 "
+            + "minutes.",
         scenery: Scenery(number: "price", settings: ["dax: {nodes: 1}"]),
         next: [
-            ("run stale-cache", "measured"),
+            ("run stale-cache", "as an experiment"),
             ("up cached --detach", "two regions with caches"),
             ("dax", "hits, misses and ages"),
             ("dax flush", "a step of your failover"),
@@ -32,21 +33,22 @@ import Primitives
         await stage.scene("Virginia sets 12, through its cache. Replication takes it to Ireland.")
         try await self.set(12, stage)
         guard try await self.isStale(stage) else { return await self.giveUp(stage) }
-        await stage.say("Ireland's table has 12. Nobody tells its cache.")
+        await stage.say("Ireland's table has 12, but replication does not invalidate its cache.")
 
-        await stage.scene("Virginia is lost. Its customers turn to Ireland.")
+        await stage.scene("Virginia goes down. Its customers fail over to Ireland.")
         try await stage.run("fault region-down us-east-1")
         self.isLost = true
         guard try await self.isStale(stage) else { return await self.giveUp(stage) }
         await stage.say(
-            "They set 12, it was acknowledged, it has arrived: and they read 10, until the time to "
-                + "live is up. A strong read passes the cache, at the table's cost."
+            "The write of 12 was acknowledged and replicated, yet customers read 10 until the "
+                + "TTL expires. A strongly consistent read bypasses the cache, but consumes "
+                + "table capacity."
         )
 
-        await stage.scene("Or the failover empties the cache.")
+        await stage.scene("One fix is to flush the cache during failover.")
         try await stage.run("dax flush --region eu-west-1")
         try await self.waitForNews(stage)
-        await stage.say("12 at once. But every first read now goes to the table.")
+        await stage.say("Reads return 12 at once. But every first read now goes to the table.")
 
         try await self.countDown(stage)
     }
@@ -58,7 +60,8 @@ import Primitives
         )
         self.isLost = false
         await stage.scene(
-            "Or the time to live is short. From 10 to 12 again, with \(Self.shortSeconds) s."
+            "Another fix is a short TTL. We repeat the change with a TTL of \(Self.shortSeconds) "
+                + "s."
         )
         // On a busy machine the time may be up before the price has arrived.
         for _ in 0..<5 {
@@ -66,18 +69,18 @@ import Primitives
             try await self.set(12, stage)
             guard try await self.isStale(stage) else { continue }
             let changedAt = stage.now
-            await stage.still(then: "When the time is up:")
+            await stage.still(then: "When the TTL expires:")
             try await self.waitForNews(stage)
             return await stage.say(
-                "The old price was served for \(Figures.seconds(stage.now - changedAt)). The time "
-                    + "to live is the longest that a cache lags behind its table."
+                "The old price was served for \(Figures.seconds(stage.now - changedAt)). The TTL "
+                    + "bounds how far a cache lags behind its table."
             )
         }
         await self.giveUp(stage)
     }
 
     private func giveUp(_ stage: Stage) async {
-        await stage.say("The time to live was up before the old price was read. Try it again.")
+        await stage.say("The TTL expired before the old price was read. Try it again.")
     }
 
     /// Both caches hold 10, Ireland's since just now.
@@ -131,7 +134,7 @@ import Primitives
         let isStale = cached != nil && stored != nil && cached != stored
         let seconds = { (time: Nanoseconds) in Int(time / .seconds(1)) }
         return [
-            Picture.Row("table", stored, stored == nil && self.isLost ? .bad("no answer") : nil),
+            Picture.Row("table", stored, stored == nil && self.isLost ? .bad("no response") : nil),
             Picture.Row("cache", cached, isStale ? .bad("stale") : nil),
             Picture.Row(
                 "  its age",

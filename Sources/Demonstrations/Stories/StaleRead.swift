@@ -11,8 +11,8 @@ import Primitives
         scenery: Scenery(nodes: 3, number: "price"),
         next: [
             ("up --detach", "three regions"),
-            ("fault slow us-east-1 eu-west-1 --latency 1s", "a slow line between two"),
-            ("lag", "how old reads can be"),
+            ("fault slow us-east-1 eu-west-1 --latency 1s", "slow one link"),
+            ("lag", "replication lag"),
         ]
     )
 
@@ -31,7 +31,7 @@ import Primitives
         self.ireland = [PriceReader("strong read", stage.ireland, isStrong: true)]
         await stage.still()
 
-        await stage.scene("The ring now costs 12. Both regions read on, as fast as they can.")
+        await stage.scene("The ring now costs 12. Both regions keep reading as fast as they can.")
         try await self.change(to: 12, at: stage.virginia, stage)
         try await self.waitForNews(stage)
         // On a busy machine the first read may come late; then all of it happens again.
@@ -44,7 +44,7 @@ import Primitives
         let delay = Figures.duration(self.ireland[0].delay ?? 0)
         await stage.say(
             self.ireland[0].hasReadOld
-                ? "Ireland read the old price for \(delay): as long as the line takes."
+                ? "Ireland read the old price for \(delay): that is the replication lag."
                 : "This machine is too busy to read while the new price is on its way."
         )
 
@@ -65,8 +65,8 @@ import Primitives
         await stage.still(then: "A moment later:")
         try await self.waitForNews(stage)
         await stage.say(
-            "A strongly consistent read in the region that wrote is never old. Any other can be, "
-                + "also a strongly consistent one elsewhere."
+            "A strongly consistent read in the region that wrote is never stale. Any other read "
+                + "can be, even a strongly consistent read in another region."
         )
     }
 
@@ -82,7 +82,7 @@ import Primitives
     }
 
     private func waitForNews(_ stage: Stage) async throws(ClusterError) {
-        try await stage.wait(until: "everybody reads the new price") {
+        try await stage.wait(until: "every reader sees the new price") {
             await self.look(stage)
             return (self.virginia + self.ireland).allSatisfy { $0.delay != nil }
         }

@@ -7,9 +7,10 @@ import HTTP
     nonisolated static let playbill = Playbill(
         name: "strong-or-fast",
         title: "Strong or fast",
-        summary: "the same load on both kinds of table: never old, or never waiting",
-        opening: "Clients in three regions write the same items, and read them strongly. For four "
-            + "seconds Ireland is cut off. We do that twice, on real clusters of nine nodes.",
+        summary: "the same load with strong (MRSC) and eventual (MREC) consistency",
+        opening: "Clients in three regions write the same items, and read them with strongly "
+            + "consistent reads. For four seconds Ireland is cut off. We do that twice, on "
+            + "real clusters of nine nodes.",
         next: [
             ("run strong-or-fast", "the same, with its verdict"),
             ("run strong-or-fast --seeds 1..20", "twenty times, in virtual time"),
@@ -20,14 +21,14 @@ import HTTP
     func play(on stage: Stage) async throws(ClusterError) {
         let name = Self.playbill.name
         await stage.scene(
-            "First an eventual table: each region answers by itself.",
+            "First, eventual consistency (MREC): each region responds on its own.",
             showsRegions: false
         )
         let eventual = try await stage.report(of: name, on: .eventual)
         await stage.say(Self.story(of: eventual))
 
         await stage.scene(
-            "Now a strong table: a write waits until a second region has it.",
+            "Now strong consistency (MRSC): a write waits for a second region.",
             showsRegions: false
         )
         let strong = try await stage.report(of: name, on: .strong)
@@ -38,8 +39,9 @@ import HTTP
             SideBySide(name: name, reports: [eventual, strong], line: "atoll run \(name)")
         )
         await stage.say(
-            "No table has both. Strong is for what must never be wrong, and may wait: a balance, a "
-                + "lock, the last seat. Eventual is for what must always answer."
+            "The MRSC table never returns stale data to a strongly consistent read: use it for a "
+                + "balance, a lock or the last seat. The MREC table stays available in a region "
+                + "that is cut off."
         )
     }
 
@@ -52,7 +54,7 @@ import HTTP
                 + "consistent read in \(text("reader")) returned the item as it had been before."
         }
         guard account.list("rows").first?["text"] == "yes" else {
-            return "This run does not show that all regions were as one: its report tells why."
+            return "This run did not establish linearizability across regions; see its report."
         }
         let write = account.list("regions").last?["write"]?.string ?? ""
         return "No read missed a write, anywhere. The price: a write in Ireland took \(write)."

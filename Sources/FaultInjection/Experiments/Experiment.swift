@@ -77,7 +77,7 @@ struct Experiment: Sendable {
         if self.state.status == .initiating, self.resolved != nil { self.begin(alarms, at: now) }
         guard self.state.status == .running else { return }
         if let arn = self.template.stopAlarms.first(where: { alarms[$0] == "ALARM" }) {
-            self.tell("the alarm \(ARNParts(arn)?.name ?? arn) halts it")
+            self.tell("stopped by the alarm \(ARNParts(arn)?.name ?? arn)")
             return self.stop(Finding.halted, at: now)
         }
         // Without its guard it must not go on.
@@ -179,7 +179,9 @@ struct Experiment: Sendable {
             let reason = "Action is running as fault \(id): \(fault["title"]?.string ?? "")."
             self.runs[index].become(.running, reason, at: now)
         case .stuck(let why):
-            let reason = "Fault \(fault) is not proved healed: \(why). Try: atoll heal \(fault)"
+            let reason =
+                "Recovery from fault \(fault) could not be verified: \(why). Try: atoll heal "
+                + "\(fault)"
             self.fail(index, reason, "FaultNotHealed", at: now)
         case _ where isStopping: self.runs[index].become(.stopped, "Action was stopped.", at: now)
         case .refused(let why):

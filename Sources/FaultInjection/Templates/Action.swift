@@ -42,7 +42,7 @@ struct Action: Sendable {
             guard parts.count == 3, parts[0] == "aws",
                 !["fis", "dynamodb", "cloudwatch"].contains(parts[1])
             else { throw .invalid("Unexpected action ID \(id) in action \(entry.name).") }
-            self.intent = .foreign("Atoll has nothing that \(id) acts on.")
+            self.intent = .foreign("Atoll has no resources that \(id) acts on.")
             return
         }
         let given = targets.first { $0.name == self.target }?.type
@@ -129,7 +129,7 @@ struct Action: Sendable {
     private mutating func readAutomation(_ parameters: Members) throws(ServiceFailure) {
         let document = parameters["documentArn"]?.string ?? ""
         guard ARNParts(document)?.name == ActionType.impairment else {
-            self.intent = .foreign("Atoll knows no document but \(ActionType.impairment).")
+            self.intent = .foreign("Atoll supports only the document \(ActionType.impairment).")
             return
         }
         let text = parameters["documentParameters"]?.string ?? "{}"

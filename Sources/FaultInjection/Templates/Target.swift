@@ -58,7 +58,7 @@ struct Target: Sendable {
             let values = try filter.texts("values")
             if ["AvailabilityZone", "AvailabilityZoneId"].contains(path) { self.zones = values }
             // To pass it over would break tables that the template spares.
-            if self.isOfTables { throw .invalid("Atoll cannot filter tables, as by \(path).") }
+            if self.isOfTables { throw .invalid("Atoll cannot filter tables by \(path).") }
         }
     }
 

@@ -93,7 +93,7 @@ struct IonScanner {
             if byte == .backslash {
                 if let scalar = try self.escape() { text += scalar.utf8 }
             } else if end.utf8CodeUnitCount == 1 {
-                throw FormatError("A string goes on over the end of its line")
+                throw FormatError("Unterminated string at the end of a line")
             } else {
                 text.append(byte)
             }
@@ -123,7 +123,7 @@ struct IonScanner {
             if low < 0x400 { code = 0x10000 + (code - 0xD800) << 10 + low }
         }
         guard let scalar = Unicode.Scalar(code) else {
-            throw FormatError("An escape in a string is no character")
+            throw FormatError("An escape in a string is not a valid character")
         }
         return scalar
     }

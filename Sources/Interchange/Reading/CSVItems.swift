@@ -30,7 +30,7 @@ struct CSVItems {
             }
             guard row.count == self.columns.count else {
                 return .refused(
-                    "The row has \(row.count) columns, and the header \(self.columns.count)"
+                    "The row has \(row.count) columns, but the header has \(self.columns.count)"
                 )
             }
             do throws(FormatError) {
@@ -48,7 +48,7 @@ struct CSVItems {
             throw FormatError("A name in the header is empty or too long")
         }
         guard Set(names).count == names.count else {
-            throw FormatError("The header has a name twice")
+            throw FormatError("The header has a duplicate name")
         }
         let columns = names.enumerated().map { position, name in
             let type = self.keys.first { $0.name == name }?.type

@@ -64,7 +64,10 @@ struct BulkWriter {
             requests.replaceSubrange(..<wave.count, with: again)
             guard !again.isEmpty else { continue }
             guard self.context.now.since(heardAt) < JobContext.patience else {
-                throw JobFailure("InternalServerError", "No node has taken writes for 30 seconds")
+                throw JobFailure(
+                    "InternalServerError",
+                    "No node has accepted writes for 30 seconds"
+                )
             }
             try Cancellation.check(for: pause)
             pause = min(2 * pause, .milliseconds(500))

@@ -25,7 +25,7 @@ final class TableLoader {
     private static let attemptsMax = 3
     private static let lost = JobFailure(
         "Unavailable",
-        "the table's partitions were lost with their disks while it was filled",
+        "a disk failure destroyed the table's partitions during the load",
         isPassing: true
     )
 
@@ -117,7 +117,7 @@ final class TableLoader {
             return try self.target.describe(self.context)["TableStatus"] == "CREATING" ? nil : ()
         }
         guard served != nil else {
-            let text = "the table has its items, and does not serve; see: atoll status"
+            let text = "the table was loaded but did not become active; see: atoll status"
             throw JobFailure("Unavailable", text, isPassing: true)
         }
     }

@@ -67,7 +67,7 @@ struct LiveArchive {
         let (timeline, failure) = try self.reach(copy.moment) { $0.reach(of: copy) != nil }
         guard let table = timeline.table(of: copy) else {
             try? self.folder.remove(copy: copy.id)
-            let text = "the logs have not reached the vault: \(failure ?? trouble)"
+            let text = "the logs have not reached the backup store: \(failure ?? trouble)"
             throw JobFailure("Unavailable", text, isPassing: true)
         }
         return table

@@ -78,7 +78,7 @@ final class VaultFolder: Vault {
             bytes.removeLast(bytes.count - count)
             if self.keys != nil, count > 0 {
                 guard let cipher = try self.cipher(FileCipher.header(of: descriptor), of: path)
-                else { throw .damaged("\(path) does not name its key") }
+                else { throw .damaged("\(path) does not identify its encryption key") }
                 bytes = cipher.applied(to: bytes, at: range.lowerBound)
             }
             self.chunk = (file, range.lowerBound..<range.lowerBound + count, bytes)
@@ -120,7 +120,7 @@ final class VaultFolder: Vault {
     }
 
     func store(_ name: String, of copy: UInt64) throws(ArchiveError) -> any ReadableStore {
-        guard Self.isName(name) else { throw .damaged("a copy is called \(name)") }
+        guard Self.isName(name) else { throw .damaged("invalid base copy name \(name)") }
         let path = self.path(ofCopy: copy) + "/" + name
         if let opened = self.opened, opened.path == path { return opened.store }
         do throws(StoreError) {

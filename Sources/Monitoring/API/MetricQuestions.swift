@@ -127,7 +127,7 @@ extension MetricStore {
                 return series
             }
         case .scalar, .text, nil:
-            throw .expression(query.id, "its result is no time series; use TIME_SERIES()")
+            throw .expression(query.id, "its result is not a time series; use TIME_SERIES()")
         }
     }
 

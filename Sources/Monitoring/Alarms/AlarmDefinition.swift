@@ -106,7 +106,7 @@ public struct AlarmDefinition: Equatable, Sendable {
         let most = MonitoringLimits.secondsKept / period - spare
         guard period % 60 != 0, self.evaluationPeriods > most else { return }
         throw .validation(
-            "Atoll keeps \(MonitoringLimits.secondsKept) seconds of a metric by the second: with a "
+            "Atoll keeps \(MonitoringLimits.secondsKept) seconds of high-resolution data: with a "
                 + "Period of \(period), EvaluationPeriods must be <= \(max(most, 0))"
         )
     }

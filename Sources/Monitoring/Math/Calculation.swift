@@ -138,8 +138,8 @@ struct Calculation {
         self.worked += datapoints
         guard self.worked > MonitoringLimits.workedDatapointsMax else { return }
         throw MathError(
-            "more than \(MonitoringLimits.workedDatapointsMax) datapoints would be worked out; "
-                + "ask for a shorter time, or for fewer metrics at once"
+            "more than \(MonitoringLimits.workedDatapointsMax) datapoints would be computed; "
+                + "request a shorter time range or fewer metrics"
         )
     }
 }

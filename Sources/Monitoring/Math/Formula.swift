@@ -84,7 +84,7 @@ indirect enum Formula: Equatable, Sendable {
             }
             return .number(number)
         }
-        if word == "SELECT" { throw MathError("Atoll has no queries of Metrics Insights") }
+        if word == "SELECT" { throw MathError("Atoll does not support Metrics Insights queries") }
         guard tokens.take("(") else {
             return word.first?.isLowercase == true ? .reference(word) : .text(word)
         }

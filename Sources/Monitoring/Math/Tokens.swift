@@ -28,7 +28,7 @@ struct Tokens {
             } else if first == "\"" || first == "'" {
                 let quoted = text.dropFirst().prefix { $0 != first }
                 guard quoted.endIndex < text.endIndex else {
-                    throw MathError("a quotation does not end")
+                    throw MathError("unterminated string")
                 }
                 tokens.append(.quoted(String(quoted)))
                 text = text[quoted.endIndex...].dropFirst()

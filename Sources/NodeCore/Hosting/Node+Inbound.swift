@@ -159,7 +159,7 @@ extension Node {
                 self.outbox.send(.replicated(answer), to: message.sourceNode)
             case .malformed:
                 let source = self.settings.layout.name(of: batch.source)
-                let text = "changes of \(message.table) that \(source) sent cannot be taken in"
+                let text = "changes of \(message.table) that \(source) sent cannot be applied"
                 self.outbox.add(.complaint(text))
             case .proposal(let proposal, let counts):
                 guard let index = try? group.propose(proposal, &self.turn) else {

@@ -24,7 +24,7 @@ public struct TriggerAccount: Equatable, Sendable {
         case .done where taken == batch.changes.count: self.lastError = nil
         case .done(let failures, _):
             self.failedCalls += 1
-            self.lastError = "the function named \(failures.count) changes that it failed at"
+            self.lastError = "the function reported \(failures.count) batch item failures"
         case .failed(let text):
             self.failedCalls += 1
             self.lastError = text

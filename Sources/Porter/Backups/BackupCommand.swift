@@ -30,7 +30,7 @@ struct BackupCommand {
         self.voice.say(
             "\(self.voice.style.bold(name)): \(table.name) in \(table.region) as of "
                 + "\(BackupsView.time(backup["momentNs"])), \(BackupsView.amount(backup)), "
-                + "\(watch.text())\n  bring it back: "
+                + "\(watch.text())\n  to restore it: "
                 + self.errand.line("backup", "restore", "--from", word)
         )
         self.voice.result(backup.adding(["elapsedMs": watch.milliseconds]))
@@ -39,7 +39,7 @@ struct BackupCommand {
     func setContinuous(_ isOn: Bool) throws(ClusterError) {
         let days = self.command.value("--days").map { Int($0) ?? 0 }
         guard 1...35 ~= days ?? 1 else {
-            throw ClusterError("--days takes 1 to 35", hint: "For example: --days 7")
+            throw ClusterError("--days must be from 1 to 35", hint: "For example: --days 7")
         }
         let table = try self.errand.table(self.command.positionals[0])
         let regions = self.command.has("--region") ? [table.region] : table.regions
@@ -64,7 +64,7 @@ struct BackupCommand {
         }
         if isOn {
             self.voice.say(
-                "  go back: " + self.errand.line("backup", "restore", table.name, "--to", "TIME")
+                "  to restore: " + self.errand.line("backup", "restore", table.name, "--to", "TIME")
             )
         }
         let windows = try self.errand.overview(table: table.name).list("windows")
@@ -76,26 +76,30 @@ struct BackupCommand {
             let earliest = window.earliest
         else {
             throw ClusterError(
-                "interrupted; backups in \(region) are on, and count from their first copy",
-                hint: "See when that is made: \(self.errand.line("backups", table))"
+                "interrupted; PITR is enabled in \(region) and becomes usable when its base copy "
+                    + "is complete",
+                hint: "Check its progress: \(self.errand.line("backups", table))"
             )
         }
-        return "every moment since \(Window.text(earliest: earliest)) is kept, for "
+        return "PITR is enabled; earliest restore time \(Window.text(earliest: earliest)), "
+            + "retention "
             + Figures.count(window.days, "day")
     }
 
     private static func closed(_ window: Window?) -> String {
-        guard let window else { return "continuous backups were off" }
-        return "continuous backups are off"
-            + (window.earliest.map { "; what was kept since \(TimeText.moment($0)) is gone" } ?? "")
+        guard let window else { return "PITR was already disabled" }
+        return "PITR is disabled"
+            + (window.earliest.map { "; recovery data since \(TimeText.moment($0)) was deleted" }
+                ?? "")
     }
 
     func delete() throws(ClusterError) {
         let backup = try self.errand.backup(self.command.positionals[0])
         guard self.errand.regions.contains(backup.text("region")) else {
             throw ClusterError(
-                "\(backup.text("region")) was removed, and only its own region deletes a backup",
-                hint: "It can still be restored, with --into REGION."
+                "\(backup.text("region")) was removed, and a backup can be deleted only in its "
+                    + "own region",
+                hint: "You can still restore it with --target-region REGION."
             )
         }
         try self.errand.ask(
@@ -138,9 +142,9 @@ struct BackupCommand {
         let name = table ?? "TABLE"
         self.voice.say(
             view.text.isEmpty
-                ? "no backups\(table.map { " of " + $0 } ?? "")\n"
-                    + "  of every moment from now on: \(self.errand.line("backup", "on", name))\n"
-                    + "  of this moment:              \(self.errand.line("backup", "create", name))"
+                ? "no backups\(table.map { " of " + $0 } ?? "")\n  enable PITR:     "
+                    + "\(self.errand.line("backup", "on", name))\n"
+                    + "  create a backup: \(self.errand.line("backup", "create", name))"
                 : view.text
         )
         self.voice.result(json)

@@ -23,7 +23,7 @@ public struct BackupsView {
         let windows = self.json.list("windows")
         guard !windows.isEmpty else { return "" }
         var table = ReportTable(
-            headings: ["continuous", "region", "from", "to", "copies", "size", "kept"],
+            headings: ["PITR", "region", "from", "to", "copies", "size", "retention"],
             conceding: [.drop("copies")]
         )
         for window in windows {
@@ -47,7 +47,7 @@ public struct BackupsView {
         case "bytes":
             let limit = Figures.bytes(self.json["limitBytes"]?.uint64 ?? 0)
             return .warning("less than \(days): backup-limit is \(limit)")
-        case "gap": return .warning("less than \(days): the log before has a gap")
+        case "gap": return .warning("less than \(days): the earlier log has a gap")
         default: return .plain(days)
         }
     }
@@ -68,7 +68,7 @@ public struct BackupsView {
                 .plain(backup.text("region")), .plain(Self.time(backup["momentNs"])),
                 Self.count(backup["items"]), Self.size(backup["bytes"]), .dim(Self.id(of: backup)),
                 backup.text("status") == "AVAILABLE"
-                    ? .plain(expiry ?? "") : .warning("being made"),
+                    ? .plain(expiry ?? "") : .warning("creating"),
             ])
         }
         return table.rendered(self.style)
@@ -81,7 +81,7 @@ public struct BackupsView {
         }
         let ended = all.filter { !Self.isUnderWay($0) }
         guard !all.isEmpty else { return "" }
-        var table = ReportTable(headings: ["work", "table", "region", "began", "took", ""])
+        var table = ReportTable(headings: ["job", "table", "region", "started", "took", ""])
         for job in ended.suffix(Self.jobsMax) + all.filter(Self.isUnderWay) {
             let start = job["startedNs"]?.uint64 ?? 0
             table.row([
@@ -94,7 +94,7 @@ public struct BackupsView {
         }
         let more = ended.count - Self.jobsMax
         return table.rendered(self.style)
-            + (more > 0 ? self.style.dim("\(more) before these: --json has them") + "\n" : "")
+            + (more > 0 ? self.style.dim("\(more) earlier not shown; --json lists all") + "\n" : "")
     }
 
     private static func outcome(_ job: JSONValue) -> TableCell {
@@ -106,7 +106,7 @@ public struct BackupsView {
         guard refused > 0 else { return .good(text) }
         let first = job["result"]?.list("refusals").first?["message"]?.string
         return .warning(
-            "\(text), \(refused) refused" + (first.map { ": " + CellText.line($0) } ?? "")
+            "\(text), \(refused) rejected" + (first.map { ": " + CellText.line($0) } ?? "")
         )
     }
 

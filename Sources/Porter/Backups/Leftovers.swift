@@ -56,7 +56,7 @@ struct Leftovers {
             self.rows.append(("its tags", CellText.line(keys.joined(separator: ", "))))
         }
         let unknown = source == nil ? "replicas, stream, time to live, tags, " : ""
-        self.rows.append(("whatever it had of", unknown + Self.unseen))
+        self.rows.append(("if configured", unknown + Self.unseen))
     }
 
     static func replica(_ other: String, of name: String, in region: String, _ errand: Errand)
@@ -82,7 +82,7 @@ struct Leftovers {
         var table = ReportTable(indent: 2)
         for row in self.rows { table.row([.plain(row.what), .dim(row.remedy)]) }
         // Commands are to be copied, so they are neither broken nor cut.
-        return "not restored, as on the service:\n"
+        return "not restored, as on AWS:\n"
             + table.rendered(TextStyle(isColored: style.isColored))
     }
 }

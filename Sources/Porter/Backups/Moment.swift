@@ -3,7 +3,7 @@ import Glibc
 /// Times as people write them, and as the API takes them; all in nanoseconds since 1970.
 public enum Moment {
     static let forms =
-        "Write 10:42:07 or 10:42:07.250, \"2026-12-24 18:00\", \"yesterday 18:00\", "
+        "Use 10:42:07 or 10:42:07.250, \"2026-12-24 18:00\", \"yesterday 18:00\", "
         + "2026-12-24T17:00:00Z, \"5m ago\", \"1h30m ago\" or now."
 
     private static let second = 1_000_000_000

@@ -11,23 +11,23 @@ struct RestoreCommand {
 
     func run() throws(ClusterError) {
         try self.errand.check(
-            regions: self.command.values("--into") + self.command.values("--replica")
+            regions: self.command.values("--target-region") + self.command.values("--replica")
         )
         let point = try RestorePoint(self.errand)
-        let region = self.command.value("--into") ?? point.region
+        let region = self.command.value("--target-region") ?? point.region
         let others = self.errand.regions.filter { $0 != region }
         guard self.errand.serves(region) else {
-            let state = self.errand.regions.contains(region) ? "does not serve" : "was removed"
+            let state = self.errand.regions.contains(region) ? "is unavailable" : "was removed"
             throw ClusterError(
-                "\(region) \(state), so no table can be made there",
-                hint: "Its backups are safe; restore them elsewhere: --into REGION"
+                "\(region) \(state), so no table can be created there",
+                hint: "Its backups are safe; restore them elsewhere: --target-region REGION"
             )
         }
         let source = try? self.errand.table(point.table, among: [region] + others)
         if source == nil, self.command.has("--with-replicas") {
             throw ClusterError(
-                "no region tells where \(point.table) has replicas",
-                hint: "Name them: --replica REGION --replica REGION"
+                "cannot determine the replica regions of \(point.table)",
+                hint: "Specify them: --replica REGION --replica REGION"
             )
         }
         let wanted =
@@ -58,7 +58,7 @@ struct RestoreCommand {
         let left = Leftovers(point, source, self.errand, name: name, regions: [region] + replicas)
         json["notRestored"] = left.json
         self.voice.say(left.text(self.voice.style))
-        self.voice.say("look at it: " + self.errand.look(at: name, in: region))
+        self.voice.say("to query it: " + self.errand.look(at: name, in: region))
         self.voice.result(json)
     }
 
@@ -66,16 +66,16 @@ struct RestoreCommand {
     private func name(for source: String, in regions: [String]) throws(ClusterError) -> String {
         for count in 1... {
             let name =
-                self.command.value("--as")
+                self.command.value("--name")
                 ?? source.prefix(240) + "-restored" + (count > 1 ? "-\(count)" : "")
             let taken = try regions.map { region throws(ClusterError) in
                 try self.errand.describe(name, in: region)?.region
             }
             guard let region = taken.compactMap({ $0 }).first else { return name }
-            guard !self.command.has("--as") else {
+            guard !self.command.has("--name") else {
                 throw ClusterError(
-                    "\(region) has a table \(name)",
-                    hint: "A restore makes a new table, as on the service: choose another name."
+                    "table \(name) already exists in \(region)",
+                    hint: "A restore creates a new table, as on AWS. Choose another name."
                 )
             }
         }
@@ -107,7 +107,8 @@ struct RestoreCommand {
             in: region,
             hints: [
                 "InvalidRestoreTimeException": see, "BackupInUseException": see,
-                "": "It may still do it: \(self.errand.line("backups")). Another region: --into",
+                "": "The restore may still complete; check \(self.errand.line("backups")). To "
+                    + "use another region: --target-region",
             ]
         )
         return answer["TableDescription"]?.text("TableArn") ?? ""
@@ -127,11 +128,13 @@ struct RestoreCommand {
         let values = names.filter { key[$0] == nil }.prefix(6).map { name in
             item?[name].map { "\(name)=\(KeyText.value($0))" } ?? "no \(name)"
         }
-        var text = "  \(KeyText.key(key)) " + (item == nil ? "was not there yet" : "was there")
+        var text = "  \(KeyText.key(key)) " + (item == nil ? "did not exist yet" : "existed")
         if item != nil, !values.isEmpty { text += ", with " + values.joined(separator: " ") }
         self.voice.say(CellText.line(text))
         if item != nil, item == conflict["winner"]?["item"] || item == conflict["loser"]?["item"] {
-            let doubt = "  one of the two wrote just that; unless it was so before, go back by --to"
+            let doubt =
+                "  this equals one of the conflicting writes; if the item differed before, use "
+                + "--to with an earlier time"
             self.voice.say(self.voice.style.yellow(doubt))
         }
         return item ?? .null
@@ -154,10 +157,10 @@ struct RestoreCommand {
                     "\n    " + Leftovers.replica($0, of: name, in: region, self.errand)
                 }
                 throw ClusterError(
-                    "\(name) is restored, and its replica in \(replica) is not ready: "
+                    "\(name) is restored, but its replica in \(replica) is not ready: "
                         + error.message,
                     hint: "See \(self.errand.line("status"))"
-                        + (later.isEmpty ? "" : "; not begun:" + later.joined())
+                        + (later.isEmpty ? "" : "; not started:" + later.joined())
                 )
             }
             self.voice.say("  its replica in \(replica) is active, \(watch.text())")
@@ -177,7 +180,7 @@ struct RestoreCommand {
             in: region
         )
         let isActive = try self.errand.wait { () throws(ClusterError) -> Bool? in
-            self.voice.progress("filling its replica in \(replica), \(watch.text())")
+            self.voice.progress("backfilling its replica in \(replica), \(watch.text())")
             guard let home = try self.errand.describe(name, in: region)?.json else {
                 throw ClusterError("the table was deleted", hint: "")
             }
@@ -189,6 +192,8 @@ struct RestoreCommand {
             ]
             return states.allSatisfy { $0 == "ACTIVE" } ? true : nil
         }
-        if isActive == nil { throw ClusterError("interrupted; the cluster goes on", hint: "") }
+        if isActive == nil {
+            throw ClusterError("interrupted; the backfill continues in the cluster", hint: "")
+        }
     }
 }

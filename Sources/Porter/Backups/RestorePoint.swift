@@ -17,7 +17,7 @@ struct RestorePoint {
         guard ways.count(where: command.has) == 1 else {
             throw ClusterError(
                 "restore takes one of --to TIME, --before-conflict ID and --from BACKUP",
-                hint: "See what there is: \(errand.line("backups"))"
+                hint: "List the backups: \(errand.line("backups"))"
             )
         }
         if let word = command.value("--from") {
@@ -40,7 +40,9 @@ struct RestorePoint {
                 )
             }
             self.table = table
-            self.region = try Self.region(table, command.values("--into"), errand) { _ in moment }
+            self.region = try Self.region(table, command.values("--target-region"), errand) { _ in
+                moment
+            }
             self.moment = ["now", "latest"].contains(command.value("--to")) ? nil : moment
         }
     }
@@ -67,26 +69,31 @@ struct RestorePoint {
         var ways = windows.map(\.text)
         if let backup = try errand.overview(table: table).list("backups").last {
             ways.append(
-                "its latest backup is of \(BackupsView.time(backup["momentNs"])): "
+                "its latest backup is from \(BackupsView.time(backup["momentNs"])): "
                     + errand.line("backup", "restore", "--from", BackupsView.id(of: backup))
             )
         }
-        let hint = "What there is: " + ways.joined(separator: "; ")
+        let hint = "Available: " + ways.joined(separator: "; ")
         if let window = candidates.first {
             let time = TimeText.moment(moment(window.region))
-            throw ClusterError("\(time) is before the continuous backups of \(table)", hint: hint)
+            throw ClusterError(
+                "\(time) is before the earliest restore time of \(table)",
+                hint: hint
+            )
         }
         if ways.isEmpty { _ = try errand.table(table) }
         throw ClusterError(
-            "\(table) has no continuous backups" + (asked.map { " in \($0)" } ?? ""),
+            "point-in-time recovery (PITR) is not enabled for \(table)"
+                + (asked.map { " in \($0)" } ?? ""),
             hint: ways.isEmpty
-                ? "Its past is not kept. For the next time: \(errand.line("backup", "on", table))"
+                ? "Earlier states cannot be restored. Enable PITR for the future: "
+                    + "\(errand.line("backup", "on", table))"
                 : hint
         )
     }
 
     var text: String {
-        let time = self.moment.map { TimeText.moment($0) } ?? "its latest moment"
+        let time = self.moment.map { TimeText.moment($0) } ?? "the latest restorable time"
         return "\(self.table) in \(self.region) as of \(time)"
             + (self.backup.map { " (\($0.text("name")))" } ?? "")
             + (self.conflict.map { ", before both writes of \($0.text("id"))" } ?? "")

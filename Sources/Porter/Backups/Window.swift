@@ -50,13 +50,13 @@ struct Window {
             guard let json = try errand.overview(table: table, region: region).list("windows").first
             else {
                 throw ClusterError(
-                    "continuous backups of \(table) in \(region) were switched off meanwhile",
+                    "PITR for \(table) in \(region) was disabled while this command was waiting",
                     hint: "See \(errand.line("backups", table))"
                 )
             }
             errand.voice.progress(
-                "the first copy of \(table) in \(region): "
-                    + (json["trouble"]?.string ?? "under way")
+                "base copy of \(table) in \(region): "
+                    + (json["trouble"]?.string ?? "in progress")
             )
             let window = Window(json)
             return window.earliest == nil ? nil : window
@@ -67,8 +67,8 @@ struct Window {
     static func text(earliest: UInt64) -> String { TimeText.moment(earliest + 999_999) }
 
     var text: String {
-        self.earliest.map { "\(self.region) has it since \(Self.text(earliest: $0))" }
-            ?? "\(self.region) is making its first copy"
+        self.earliest.map { "\(self.region) can restore from \(Self.text(earliest: $0))" }
+            ?? "\(self.region) is creating its base copy"
     }
 }
 
@@ -78,12 +78,12 @@ extension Errand {
         guard let text = self.command.value(option) else { return nil }
         let now = TimeText.now
         guard let moment = Moment.read(text, now: now) else {
-            throw ClusterError("\(option) \(text) is not understood", hint: Moment.forms)
+            throw ClusterError("\(option) \(text) is not a valid time", hint: Moment.forms)
         }
         guard moment <= now else {
             throw ClusterError(
-                "\(option) \(TimeText.moment(moment)) is still to come",
-                hint: "It is \(TimeText.moment(now)) here; Z behind a time means UTC."
+                "\(option) \(TimeText.moment(moment)) is in the future",
+                hint: "The local time is \(TimeText.moment(now)). Append Z to a time for UTC."
             )
         }
         return moment
@@ -108,7 +108,7 @@ extension Errand {
         }
         throw ClusterError(
             "\(found.count) backups are called \(word)",
-            hint: "Name one by its id:" + choices.joined()
+            hint: "Specify one by ID:" + choices.joined()
         )
     }
 }

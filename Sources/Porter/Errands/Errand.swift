@@ -70,13 +70,13 @@ struct Errand {
             .bytes(body: body.serialized())
         guard let answer = try? BlockingConnection(port: port).exchange(request, milliseconds)
         else {
-            return .failure(Denial(message: "\(region) gives no answer to \(operation)"))
+            return .failure(Denial(message: "\(region) did not respond to \(operation)"))
         }
         guard answer.status != 200 else { return .success(answer.json) }
         let name = answer.json.errorName ?? "\(answer.status)"
         let message = answer.json.errorMessage ?? ""
         return .failure(
-            Denial(name: name, message: "\(region) refuses \(operation): \(message)")
+            Denial(name: name, message: "\(region) rejected \(operation): \(message)")
         )
     }
 
@@ -88,7 +88,9 @@ struct Errand {
         hints: [String: String] = [:]
     ) throws(ClusterError) -> JSONValue {
         try self.send(operation, body, in: region).mapError { denial in
-            let silent = "It may still do it; see \(self.line("backups")), \(self.line("status"))."
+            let silent =
+                "The request may still complete; see \(self.line("backups")), "
+                + "\(self.line("status"))."
             return ClusterError(
                 denial.message,
                 hint: hints[denial.name] ?? (denial.name.isEmpty ? silent : "")
@@ -172,8 +174,8 @@ struct Errand {
             guard let job = try self.overview().list("jobs").last(where: { $0.text("arn") == arn })
             else {
                 throw ClusterError(
-                    "the supervisor knows nothing of \(arn)",
-                    hint: "See what there is: \(self.line("backups"))"
+                    "the supervisor has no record of \(arn)",
+                    hint: "List the jobs: \(self.line("backups"))"
                 )
             }
             guard BackupsView.isUnderWay(job) else { return job }
@@ -187,17 +189,18 @@ struct Errand {
     func finish(_ arn: String, _ doing: String) throws(ClusterError) -> JSONValue {
         guard let job = try self.follow(arn, doing) else {
             throw ClusterError(
-                "interrupted; the cluster goes on \(doing)",
-                hint: "See how it ends: \(self.line("backups"))"
+                "interrupted; the cluster continues \(doing)",
+                hint: "Check the result: \(self.line("backups"))"
             )
         }
         guard job.text("status") == "done" else {
             let backups = self.line("backups")
             throw ClusterError(
-                "\(doing) has failed: \(BackupsView.failure(job))",
+                "\(doing) failed: \(BackupsView.failure(job))",
                 hint: job["failure"]?["code"] == "Damaged"
-                    ? "An earlier moment, another backup or another region may be whole: \(backups)"
-                    : "See what there is: \(backups), \(self.line("status"))"
+                    ? "An earlier restore time, another backup or another region may be "
+                        + "intact: \(backups)"
+                    : "For details: \(backups), \(self.line("status"))"
             )
         }
         return job

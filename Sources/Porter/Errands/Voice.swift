@@ -81,7 +81,7 @@ struct Stopwatch {
     /// `in 1.2 s`, and `, 84000 a second` where there were enough for that to mean something.
     func text(_ count: Int = 0) -> String {
         "in " + Figures.duration(self.elapsed)
-            + (count < 1_000 ? "" : ", \(self.perSecond(count)) a second")
+            + (count < 1_000 ? "" : ", \(self.perSecond(count)) per second")
     }
 }
 

@@ -87,7 +87,7 @@ struct ExportCommand {
         }
         guard self.format.isOfService else {
             throw ClusterError(
-                "changes are not written as \(self.format.rawValue)",
+                "an incremental export cannot be written as \(self.format.rawValue)",
                 hint: "With --since the formats are dynamodb-json and ion."
             )
         }
@@ -119,8 +119,9 @@ struct ExportCommand {
         }
         guard self.format.isOfService else {
             throw ClusterError(
-                "a folder or a bucket is laid out as by the service, which has no \(self.format)",
-                hint: "Name a file; or write dynamodb-json or ion."
+                "exports to a folder or bucket use DynamoDB's layout, which does not support "
+                    + "\(self.format)",
+                hint: "Export to a file, or use dynamodb-json or ion."
             )
         }
         guard isBucket else {
@@ -140,12 +141,12 @@ struct ExportCommand {
         defer {
             if !isKept, (try? Window.set(false, table.name, in: table.region, self.errand)) == nil {
                 let line = self.errand.line("backup", "off", table.name, "--region", table.region)
-                self.voice.fail(ClusterError("continuous backups may still be on", hint: line))
+                self.voice.fail(ClusterError("PITR may still be enabled", hint: line))
             }
         }
         if !isKept {
             self.voice.say(
-                "an export needs continuous backups: \(table.name) has them until it ends"
+                "an export requires PITR; enabling it for \(table.name) until the export ends"
             )
             try Window.set(true, table.name, in: table.region, self.errand)
         }
@@ -162,7 +163,7 @@ struct ExportCommand {
                 ),
                 "InvalidExportTimeException":
                     "See \(self.errand.line("backups")). export-period in the topology is the "
-                    + "least time that --since may span.",
+                    + "shortest period that --since accepts.",
             ]
         )
         let arn = answer["ExportDescription"]?.text("ExportArn") ?? ""
@@ -193,8 +194,8 @@ struct ExportCommand {
         if isWhole, !self.command.has("--select"), Files.exists(place) {
             let (keys, name) = (key.joined(separator: ","), json.text("table") + "-copy")
             self.voice.say(
-                "  a table of it: "
-                    + self.errand.line("table", "import", place, "--key", keys, "--as", name)
+                "  to import it: "
+                    + self.errand.line("table", "import", place, "--key", keys, "--name", name)
             )
         }
         self.voice.result(

@@ -31,8 +31,8 @@ final class ExportFile {
         let isStream = path == "-" || isThere && status.st_mode & S_IFMT != S_IFREG
         guard isStream || !isThere || mayReplace else {
             throw ClusterError(
-                "there is a file \(path)",
-                hint: "Name another; --force replaces it."
+                "\(path) already exists",
+                hint: "Choose another file, or use --force to replace it."
             )
         }
         self.path = isStream ? path : Files.withoutLinks(path)
@@ -107,7 +107,7 @@ final class ExportFile {
             guard names.count <= self.columnsMax else {
                 throw ClusterError(
                     "the items have more than \(self.columnsMax) different attributes",
-                    hint: "Choose columns by --select, or write --format json."
+                    hint: "Choose columns with --select, or use --format json."
                 )
             }
         }

@@ -72,7 +72,10 @@ public struct WrittenFilter {
             }
             text.append(character)
         }
-        throw ClusterError("a quote is not closed: \(whole)", hint: "Write: --where \"name = 'A'\"")
+        throw ClusterError(
+            "a quote is not closed: \(whole)",
+            hint: "For example: --where \"name = 'A'\""
+        )
     }
 
     private mutating func name(_ name: String) -> String {

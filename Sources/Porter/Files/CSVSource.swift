@@ -32,7 +32,10 @@ final class CSVSource: Source {
             }
         }
         guard Set(self.names).count == self.names.count else {
-            throw ClusterError("\(input.name):1: two columns have one name", hint: Self.headerHint)
+            throw ClusterError(
+                "\(input.name):1: two columns have the same name",
+                hint: Self.headerHint
+            )
         }
         self.relations = [try Sample(self, names: self.names).relation(isText: true)]
     }
@@ -50,7 +53,7 @@ final class CSVSource: Source {
 
     private func cells(_ fields: [[UInt8]]) -> Result<Row.Cells, Refusal> {
         guard fields.count == self.names.count else {
-            let reason = "not \(Figures.count(self.names.count, "field")), as the first line has"
+            let reason = "expected \(Figures.count(self.names.count, "field")), as in the header"
             return .failure(Refusal(reason, found: "\(fields.count)"))
         }
         return .success(zip(self.names, fields).compactMap { $1.isEmpty ? nil : ($0, .string($1)) })

@@ -102,7 +102,7 @@ struct DumpSchema {
             cursor.takes("IF", "NOT", "EXISTS")
             guard let name = cursor.tableName() else { return }
             guard self.index(of: name) == nil else {
-                throw Refusal("a second table \(name); dump one database at a time")
+                throw Refusal("duplicate table \(name); dump one database at a time")
             }
             if cursor.takes("PARTITION", "OF") { self.wholes[name] = cursor.tableName() }
             guard self.wholes[name] == nil, let parts = cursor.list() else { return }

@@ -22,7 +22,7 @@ final class DumpSource: Source {
             if let head = Head(&cursor) {
                 guard head.columns != nil || self.schema.index(of: head.table) != nil else {
                     throw lexer.stream.failure(
-                        "rows of \(head.table), whose columns are not told",
+                        "found rows of \(head.table), but no column definitions",
                         line: statement.line,
                         hint: "Dump the schema too."
                     )
@@ -39,7 +39,7 @@ final class DumpSource: Source {
             }
         }
         if changes > 0 {
-            self.remarks = ["UPDATE and DELETE are not carried out: the file has \(changes)"]
+            self.remarks = ["UPDATE and DELETE statements are ignored: the file has \(changes)"]
         }
     }
 
@@ -84,7 +84,7 @@ final class DumpSource: Source {
                 let isPlain = cursor.rest.isEmpty
                 let goesOn = try Self.copied(&lexer) { (number, line) throws(ClusterError) in
                     try give(number) { () throws(Refusal) in
-                        guard isPlain else { throw Refusal("COPY with options is not read") }
+                        guard isPlain else { throw Refusal("COPY with options is not supported") }
                         return Self.values(ofLine: line)
                     }
                 }
@@ -98,7 +98,7 @@ final class DumpSource: Source {
                     if cursor.rest.first == .sign(",") { cursor.rest.removeFirst() }
                 }
             } else {
-                let refusal = Refusal("an INSERT without VALUES (…) is not carried out")
+                let refusal = Refusal("an INSERT without VALUES (…) is not supported")
                 guard try give(statement.line, { () throws(Refusal) in throw refusal }) else {
                     return
                 }
@@ -149,7 +149,7 @@ final class DumpSource: Source {
         _ columns: [Relation.Column]
     ) throws(Refusal) -> Row.Cells {
         guard values.count == columns.count else {
-            throw Refusal("not as many values as columns", found: "\(values.count)")
+            throw Refusal("the numbers of values and columns differ", found: "\(values.count)")
         }
         return zip(columns, values).compactMap { column, value in
             guard column.type == .binary, case .string(let text) = value else {

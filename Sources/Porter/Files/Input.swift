@@ -42,9 +42,9 @@ public struct Input: Sendable {
         let exports = Set(homes).filter { Files.exists($0 + "/manifest-summary.json") }.sorted()
         guard exports.count == 1, Files.isDirectory(exports[0] + "/data") else {
             throw ClusterError(
-                "\(folder) is a folder, and not that of one full export",
+                "\(folder) is a folder that does not contain exactly one full export",
                 hint: exports.count > 1
-                    ? "Name one: " + exports.joined(separator: ", ") : "Name a file."
+                    ? "Choose one: " + exports.joined(separator: ", ") : "Specify a file."
             )
         }
         try self.checkIsWhole(export: exports[0])
@@ -61,7 +61,7 @@ public struct Input: Sendable {
             // Somebody may have unpacked it.
             if Files.size(path) > 0 || Files.exists(String(path.dropLast(".gz".count))) { continue }
             throw ClusterError(
-                "the export is not whole: \(CellText.line(path)) is missing or empty",
+                "the export is incomplete: \(CellText.line(path)) is missing or empty",
                 hint: "Copy it again; or import its other files one by one."
             )
         }
@@ -160,7 +160,10 @@ final class InputStream {
         _ body: () throws(CompressionError) -> Value
     ) throws(ClusterError) -> Value {
         do { return try body() } catch {
-            throw ClusterError("\(self.name) is compressed, and damaged or cut off", hint: "")
+            throw ClusterError(
+                "cannot decompress \(self.name): it is damaged or truncated",
+                hint: ""
+            )
         }
     }
 

@@ -122,7 +122,7 @@ final class JSONSource: Source {
 
     private static func document(_ input: Input, _ take: Take) throws(ClusterError) {
         let stream = InputStream(input)
-        let hint = "Make lines of it, one object each: jq -c '.[]', or jq -c ."
+        let hint = "Convert it to one object per line: jq -c '.[]', or jq -c ."
         var bytes: [UInt8] = []
         while let piece = try stream.next() {
             bytes += piece

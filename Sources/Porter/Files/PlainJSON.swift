@@ -22,7 +22,8 @@ extension AttributeValue {
 
     static func number(written text: [UInt8]) throws(Refusal) -> AttributeValue {
         do throws(NumberError) { return .number(try DecimalNumber(text: text)) } catch {
-            let reason = error == .malformed ? "no number" : "a number that DynamoDB cannot keep"
+            let reason =
+                error == .malformed ? "not a number" : "a number that DynamoDB cannot store"
             throw Refusal(reason, found: String(utf8: text.prefix(60)))
         }
     }

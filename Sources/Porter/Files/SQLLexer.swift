@@ -73,9 +73,9 @@ struct SQLLexer {
             start = ""
         }
         throw self.stream.failure(
-            "DELIMITER is not set back",
+            "DELIMITER is never reset",
             line: self.statement.line,
-            hint: "It was cut off; or it lacks a line: DELIMITER ;"
+            hint: "The file is truncated, or lacks the line: DELIMITER ;"
         )
     }
 
@@ -110,7 +110,8 @@ struct SQLLexer {
             "the file ends within this statement",
             line: self.statement.line,
             hint:
-                "It was cut off; or it is not \(self.format.title), and --format tells what it is."
+                "The file is truncated, or it is not \(self.format.title); set its format with "
+                + "--format."
         )
     }
 

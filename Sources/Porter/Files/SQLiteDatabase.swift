@@ -86,7 +86,8 @@ final class SQLiteDatabase {
     private var error: Refusal {
         Refusal(
             self.stepsLeft < 0
-                ? "a statement that does not end" : String(cString: sqlite3_errmsg(self.handle))
+                ? "a statement exceeded the execution limit"
+                : String(cString: sqlite3_errmsg(self.handle))
         )
     }
 

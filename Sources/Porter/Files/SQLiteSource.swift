@@ -5,7 +5,7 @@ import DataModel
 final class SQLiteSource: Source {
     let format: FileFormat
     private(set) var relations: [Relation] = []
-    var remarks: [String] { self.virtualTables.map { "\($0) is a virtual table, and left out" } }
+    var remarks: [String] { self.virtualTables.map { "skipped the virtual table \($0)" } }
     private let name: String
     private let database: SQLiteDatabase
     private var virtualTables: [String] = []
@@ -22,7 +22,7 @@ final class SQLiteSource: Source {
 
     private static func reading<Value>(
         _ place: String,
-        hint: String = "A database is read from a whole file that is not compressed.",
+        hint: String = "An SQLite database must be a complete, uncompressed file.",
         _ body: () throws(Refusal) -> Value
     ) throws(ClusterError) -> Value {
         do { return try body() } catch {
@@ -52,8 +52,8 @@ final class SQLiteSource: Source {
             default:
                 try Self.reading(
                     "\(input.name):\(statement.line)",
-                    hint: "It is read as a dump of SQLite, which may only make and fill tables. "
-                        + "Others: --format postgres, --format mysql."
+                    hint: "The file was read as an SQLite dump, which may only create and fill "
+                        + "tables. For other dumps use --format postgres or --format mysql."
                 ) { () throws(Refusal) in try self.database.performConfined(statement.text) }
             }
         }
@@ -61,7 +61,7 @@ final class SQLiteSource: Source {
             throw lexer.stream.failure(
                 "BEGIN has no COMMIT",
                 line: openedAt,
-                hint: "It was cut off."
+                hint: "The file is truncated."
             )
         }
     }

@@ -78,9 +78,9 @@ public enum FileFormat: String, CaseIterable, Sendable {
         case .dynamoDBJSON: "DynamoDB JSON"
         case .csv: "CSV"
         case .sqlite: "an SQLite database"
-        case .sqliteDump: "a dump of SQLite"
-        case .postgres: "a dump of PostgreSQL"
-        case .mysql: "a dump of MySQL"
+        case .sqliteDump: "an SQLite dump"
+        case .postgres: "a PostgreSQL dump"
+        case .mysql: "a MySQL dump"
         }
     }
 
@@ -97,10 +97,10 @@ public enum FileFormat: String, CaseIterable, Sendable {
             self = .sqlite
         } else if text.hasPrefix("PGDMP") {
             throw ClusterError(
-                "\(input.name) is an archive of pg_dump, which only PostgreSQL reads",
+                "\(input.name) is a pg_dump archive, which only PostgreSQL reads",
                 hint:
-                    "pg_restore -f - \(StartCommand.quoted(input.name)) | "
-                    + "atoll table import - --as NAME"
+                    "pg_restore -f - \(StartCommand.quoted(input.name)) | atoll table import - "
+                    + "--name NAME"
             )
         } else if first.hasPrefix("$ION_1_0") {
             throw ClusterError(
@@ -117,8 +117,8 @@ public enum FileFormat: String, CaseIterable, Sendable {
             self = Self.signs.first { text.contains($0.text) }?.format ?? .sqliteDump
         } else if start.prefix(4_096).contains(0) {
             throw ClusterError(
-                "\(input.name) is neither text in UTF-8 nor an SQLite database",
-                hint: "\"atoll table import --help\" tells what is read."
+                "\(input.name) is neither UTF-8 text nor an SQLite database",
+                hint: "\"atoll table import --help\" lists the supported formats."
             )
         } else {
             self = .csv

@@ -20,11 +20,11 @@ struct ImportCommand {
 
     init(_ command: ParsedCommand, _ voice: Voice) throws(ClusterError) {
         for (one, other) in [
-            ("--into", "--as"), ("--into", "--key"), ("--mapping", "--key"),
+            ("--into", "--name"), ("--into", "--key"), ("--mapping", "--key"),
             ("--mapping", "--write-mapping"),
         ] where command.has(one) && command.has(other) {
             throw ClusterError(
-                "\(one) or \(other), not both",
+                "use \(one) or \(other), not both",
                 hint: "See atoll table import --help"
             )
         }
@@ -61,7 +61,8 @@ struct ImportCommand {
         self.voice.say(tally.text(self.voice.style))
         guard tally.items > 0 else {
             throw ClusterError(
-                tally.rows == 0 ? "\(input.name) has no rows" : "no row becomes an item",
+                tally.rows == 0
+                    ? "\(input.name) has no rows" : "no row could be converted to an item",
                 hint: "Nothing was imported."
             )
         }
@@ -73,7 +74,7 @@ struct ImportCommand {
             json["refusedByTable"] = .integer(refused)
             self.report(load, job, items: max(0, tally.items - refused))
         } else {
-            self.voice.say("\(Figures.count(tally.items, "item")) would be imported; none was")
+            self.voice.say("\(Figures.count(tally.items, "item")) would be imported (dry run)")
         }
         json["items"] = .integer(max(0, tally.items - refused))
         json["elapsedMs"] = self.watch.milliseconds
@@ -93,9 +94,9 @@ struct ImportCommand {
             ["tab", "\\t"].contains($0) ? "\t" : $0
         }
         if let delimiter, delimiter.utf8.count != 1 || "\"\r\n".contains(delimiter) {
-            throw ClusterError("--delimiter takes one character", hint: "Such as ';', or tab.")
+            throw ClusterError("--delimiter takes one character", hint: "For example ';', or tab.")
         }
-        self.voice.progress("looking through \(input.name)")
+        self.voice.progress("scanning \(input.name)")
         let source = try format.source(input, delimiter: delimiter?.utf8.first)
         guard source.relations.contains(where: { !$0.columns.isEmpty }) else {
             var reason = ""
@@ -107,8 +108,8 @@ struct ImportCommand {
                 return false
             }
             throw ClusterError(
-                "\(input.name) has nothing to import, if it is \(format.title)\(reason)",
-                hint: "--format tells what else it is."
+                "\(input.name) has nothing to import when read as \(format.title)\(reason)",
+                hint: "If it has another format, set --format."
             )
         }
         return source
@@ -120,17 +121,20 @@ struct ImportCommand {
             if let existing { return try Proposal(source).mapping(into: existing) }
             let key = (self.command.value("--key") ?? "").split(separator: ",").map(String.init)
             guard key.count <= 2, Set(key).count == key.count else {
-                throw ClusterError("--key names one column or two", hint: "Such as: artist,title")
+                throw ClusterError(
+                    "--key takes one or two different columns",
+                    hint: "For example: artist,title"
+                )
             }
             return try Proposal(source).mapping(table: try self.tableName(), key: key)
         }
         guard let bytes = try? Files.read(path) else { throw Input.failure("read", path) }
         var mapping = try Mapping(yaml: bytes, path: path, for: source)
-        mapping.table = self.command.value("--as") ?? existing?.table ?? mapping.table
+        mapping.table = self.command.value("--name") ?? existing?.table ?? mapping.table
         guard let existing else { return mapping }
         guard existing.key == mapping.key else {
             throw ClusterError(
-                "the key of \(existing.table) is \(Mapping.text(of: existing.key)), and not "
+                "the key of \(existing.table) is \(Mapping.text(of: existing.key)), not "
                     + Mapping.text(of: mapping.key),
                 hint: "Change it in \(path), or import into a new table."
             )
@@ -140,9 +144,12 @@ struct ImportCommand {
     }
 
     private func tableName() throws(ClusterError) -> String {
-        if let name = self.command.value("--as") { return name }
+        if let name = self.command.value("--name") { return name }
         guard self.command.positionals[0] != "-" else {
-            throw ClusterError("a pipe has no name for the table", hint: "Give it one: --as NAME")
+            throw ClusterError(
+                "importing from a pipe requires a table name",
+                hint: "Add --name NAME"
+            )
         }
         let file = self.command.positionals[0].split(separator: "/").last
         return Proposal.tableName(String(file?.split(separator: ".").first ?? "imported"))
@@ -151,7 +158,10 @@ struct ImportCommand {
     private func write(_ mapping: Mapping, to path: String) throws(ClusterError) {
         guard path != "-" else { return self.voice.say(mapping.yaml) }
         guard Files.size(path) == 0 else {
-            throw ClusterError("there is a file \(path)", hint: "It may be edited: name another.")
+            throw ClusterError(
+                "\(path) already exists",
+                hint: "Choose another file; an existing mapping is never overwritten."
+            )
         }
         do { try Files.write(Array(mapping.yaml.utf8), to: path) } catch {
             throw ClusterError(error.description, hint: "")
@@ -170,13 +180,13 @@ struct ImportCommand {
         let start = "\(input.name) is \(source.format.title), \(Figures.bytes(UInt64(input.bytes)))"
         var remarks = source.remarks
         if let path = self.command.value("--mapping") {
-            self.voice.say("\(start); it is mapped as \(path) says")
+            self.voice.say("\(start); using the mapping in \(path)")
             let left = source.relations.map(\.name).filter { name in
                 !mapping.rules.contains { $0.relation == name }
             }
-            if !left.isEmpty { remarks.append("that leaves out " + left.joined(separator: ", ")) }
+            if !left.isEmpty { remarks.append("the mapping omits " + left.joined(separator: ", ")) }
         } else {
-            self.voice.say("\(start); it is mapped so (to change that: --write-mapping FILE)")
+            self.voice.say("\(start); using this mapping (to change it: --write-mapping FILE)")
             self.voice.say(mapping.yaml.split(separator: "\n").map { "  \($0)\n" }.joined())
         }
         for remark in remarks { self.voice.say(self.voice.style.yellow(CellText.line(remark))) }
@@ -215,13 +225,13 @@ struct ImportCommand {
         if refused > 0 {
             let first = job["result"]?.list("refusals").first?.text("message") ?? ""
             self.voice.say(
-                "the table has refused \(refused) more, such as: " + CellText.line(first)
+                "the table rejected \(refused) more, such as: " + CellText.line(first)
             )
         }
         self.voice.say(
             "\(self.voice.style.bold(load.name)) in \(load.region): "
-                + Figures.count(items, "item") + (self.existing == nil ? "" : " put")
-                + ", \(self.watch.text(items))\n  look at it: "
+                + Figures.count(items, "item") + (self.existing == nil ? "" : " written")
+                + ", \(self.watch.text(items))\n  to query it: "
                 + load.errand.look(at: load.name, in: load.region)
         )
     }

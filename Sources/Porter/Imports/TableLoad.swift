@@ -18,8 +18,9 @@ final class TableLoad {
         let region = existing?.region ?? errand.command.value("--region") ?? errand.regions[0]
         if existing == nil, try errand.describe(mapping.table, in: region) != nil {
             throw ClusterError(
-                "\(region) has a table \(mapping.table)",
-                hint: "Put the items into it: --into \(mapping.table). Or a new one: --as NAME"
+                "table \(mapping.table) already exists in \(region)",
+                hint: "To add the items to it: --into \(mapping.table). To create another table: "
+                    + "--name NAME"
             )
         }
         self.errand = errand
@@ -40,8 +41,8 @@ final class TableLoad {
         let ended = try self.errand.follow(arn, "importing")
         guard let job = ended == nil ? try self.cancel(arn) : ended else {
             throw ClusterError(
-                "interrupted; the cluster goes on importing into \(self.name)",
-                hint: "See how it ends: \(self.errand.line("backups"))"
+                "interrupted; the cluster continues importing into \(self.name)",
+                hint: "Check the result: \(self.errand.line("backups"))"
             )
         }
         self.isUnderWay = false
@@ -49,17 +50,18 @@ final class TableLoad {
             let read = job["result"]?["ProcessedItemCount"]?.int ?? 0
             guard read != count else { return job }
             throw ClusterError(
-                "the cluster has read \(read) of \(count) items into \(self.name)",
+                "the cluster read \(read) of \(count) items into \(self.name)",
                 hint: "See why: \(self.errand.line("backups", self.name))"
             )
         }
         let items = BackupsView.counts(job).items.map { ": " + Figures.count($0, "item") } ?? ""
         throw ClusterError(
             job.text("status") == "cancelled"
-                ? "the import was cancelled" : "the import has failed: " + BackupsView.failure(job),
+                ? "the import was cancelled" : "the import failed: " + BackupsView.failure(job),
             hint: self.isNew
-                ? "No table was made."
-                : "What was put until then stays\(items). The same command again puts all."
+                ? "No table was created."
+                : "Items already written remain\(items). Run the command again to import all "
+                    + "items."
         )
     }
 

@@ -9,7 +9,7 @@ struct Tally {
     private static let examplesMax = 3
     /// Beyond so many rows it is not noticed that two of the later ones have one key.
     private static let keysMax = 5_000_000
-    private static let repeatedKey = "the key of an earlier row: only one of them stays"
+    private static let repeatedKey = "duplicate key: only one of the rows is kept"
 
     private struct Reason {
         var relation: Int
@@ -80,7 +80,7 @@ struct Tally {
         var text =
             isOfSeveral ? "  rows: " + CellText.line(counts.joined(separator: ", ")) + "\n" : ""
         guard !self.reasons.isEmpty else { return text }
-        var table = ReportTable(indent: 2, headings: ["rows", "why", "such as"])
+        var table = ReportTable(indent: 2, headings: ["rows", "reason", "examples"])
         for reason in self.reasons.sorted(by: { $0.rows > $1.rows }) {
             let owner = isOfSeveral ? self.relations[reason.relation] + ": " : ""
             table.row([
@@ -89,7 +89,7 @@ struct Tally {
             ])
         }
         text += "\(self.rows - self.items) of \(Figures.count(self.rows, "row")) "
-        return text + "became no item:\n" + table.rendered(style)
+        return text + "not imported:\n" + table.rendered(style)
     }
 
     var json: JSONValue {

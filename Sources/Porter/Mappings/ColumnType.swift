@@ -45,7 +45,7 @@ public enum ColumnType: String, CaseIterable, Sendable {
         case (.skip, _): return nil
         case (.string, .string(let text)), (.any, .string(let text)), (.string, .binary(let text)):
             guard text.allSatisfy({ $0 < 0x80 }) || String(validating: text, as: UTF8.self) != nil
-            else { throw Refusal("no text in UTF-8") }
+            else { throw Refusal("not UTF-8 text") }
             return .string(text)
         case (.any, _), (_, .null), (.number, .number), (.boolean, .bool), (.binary, .binary),
             (.set, .stringSet), (.set, .numberSet), (.set, .binarySet):
@@ -65,7 +65,7 @@ public enum ColumnType: String, CaseIterable, Sendable {
             throw Refusal("neither true nor false", found: word)
         case (.binary, .string(let text)):
             let bytes = try? text.withUnsafeBytes { try Base64.decode($0) }
-            guard let bytes else { throw Refusal("not base 64") }
+            guard let bytes else { throw Refusal("not base64") }
             return .binary(bytes)
         case (.json, .string(let text)), (.set, .string(let text)):
             guard let json = try? JSONValue(parsing: text) else {
@@ -76,13 +76,13 @@ public enum ColumnType: String, CaseIterable, Sendable {
         case (.json, _): return value
         case (.set, _): return try Self.set(of: value)
         case (.number, _), (.binary, _):
-            throw Refusal("no \(self.rawValue)", found: value.type.code)
+            throw Refusal("not of type \(self.rawValue)", found: value.type.code)
         }
     }
 
     /// Nil for an empty list: no set is empty.
     private static func set(of value: AttributeValue) throws(Refusal) -> AttributeValue? {
-        guard case .list(let elements) = value else { throw Refusal("no list") }
+        guard case .list(let elements) = value else { throw Refusal("not a list") }
         var (strings, numbers) = (Set<[UInt8]>(), Set<DecimalNumber>())
         for element in elements {
             switch element {

@@ -101,7 +101,10 @@ public struct Converter {
             case .empty(let attribute): throw Refusal("\(attribute.text) of \(owner) is empty")
             case .typeMismatch(let attribute, let actual):
                 let type = ColumnType(attribute.type).rawValue
-                throw Refusal("\(attribute.text) of \(owner) is no \(type)", found: actual.code)
+                throw Refusal(
+                    "\(attribute.text) of \(owner) is not of type \(type)",
+                    found: actual.code
+                )
             case .tooLong(let attribute, _, let limit):
                 throw Refusal("\(attribute.text) of \(owner) is longer than \(limit) bytes")
             case .extraAttribute: preconditionFailure("an item may have any attributes")

@@ -83,7 +83,7 @@ private struct MappingReader {
     func fault(_ message: String, _ line: Int, hint: String = "") -> ClusterError {
         ClusterError(
             "\(self.path):\(line): \(CellText.line(message))",
-            hint: hint.isEmpty ? "docs/how-to/imports.md tells how a mapping is written." : hint
+            hint: hint.isEmpty ? "docs/how-to/imports.md describes the mapping format." : hint
         )
     }
 
@@ -91,7 +91,7 @@ private struct MappingReader {
         -> ClusterError
     {
         let near = Suggestion.nearest(to: name, among: known).map { "Did you mean \"\($0)\"?" }
-        let hint = near ?? "There are: " + known.prefix(30).joined(separator: ", ")
+        let hint = near ?? "Available: " + known.prefix(30).joined(separator: ", ")
         return self.fault("there is no \(what) \"\(name)\"", line, hint: CellText.line(hint))
     }
 
@@ -102,12 +102,12 @@ private struct MappingReader {
     ) throws(ClusterError) -> [YAMLEntry] {
         if node.content == .scalar("") { return [] }
         guard case .mapping(let entries) = node.content else {
-            throw self.fault("names with values are expected, as in {id: number}", node.line)
+            throw self.fault("expected a mapping, such as {id: number}", node.line)
         }
         var seen: Set<String> = []
         for entry in entries {
             guard !entry.key.isEmpty, seen.insert(entry.key).inserted else {
-                throw self.fault("\"\(entry.key)\" is there twice, or no name", entry.line)
+                throw self.fault("\"\(entry.key)\" is a duplicate or invalid name", entry.line)
             }
             if let known, !known.contains(entry.key) {
                 throw self.unknown(what, entry.key, known, entry.line)
@@ -118,8 +118,8 @@ private struct MappingReader {
 
     private func text(_ entry: YAMLEntry) throws(ClusterError) -> String {
         guard let text = entry.value.text else {
-            let hint = "A template stands in quotes: \"{id}\""
-            throw self.fault("\(entry.key) takes a text", entry.line, hint: hint)
+            let hint = "Put a template in quotes: \"{id}\""
+            throw self.fault("\(entry.key) must be a string", entry.line, hint: hint)
         }
         return text
     }
@@ -150,12 +150,12 @@ private struct MappingReader {
     private func key(_ entry: YAMLEntry) throws(ClusterError) -> Mapping.Key {
         let parts = try self.entries(entry.value)
         guard 1...2 ~= parts.count else {
-            throw self.fault("a key has one attribute or two", entry.line)
+            throw self.fault("a key must have one or two attributes", entry.line)
         }
         return try parts.map { part throws(ClusterError) in
             let name = try self.text(part)
             guard let type = ColumnType(rawValue: name)?.keyType else {
-                throw self.unknown("type of key", name, ["string", "number", "binary"], part.line)
+                throw self.unknown("key type", name, ["string", "number", "binary"], part.line)
             }
             return KeyAttribute(part.key, type)
         }

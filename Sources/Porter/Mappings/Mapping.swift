@@ -84,7 +84,7 @@ extension Mapping {
             }
         }
         self.init(table: table["TableName"]?.string ?? "", key: key(table))
-        self.comment = "as the table has it"
+        self.comment = "from the existing table"
         self.indexes = (table.list("GlobalSecondaryIndexes") + table.list("LocalSecondaryIndexes"))
             .map { ($0["IndexName"]?.string ?? "", key($0)) }
     }

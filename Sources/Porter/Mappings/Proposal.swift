@@ -31,7 +31,8 @@ public struct Proposal {
         guard self.relations.count == 1 else {
             guard key.isEmpty else {
                 throw ClusterError(
-                    "--key is for a file of one table, and this has \(self.relations.count)",
+                    "--key requires a file with one table, but this file has "
+                        + "\(self.relations.count)",
                     hint: "Edit the keys in a mapping: --write-mapping FILE"
                 )
             }
@@ -40,7 +41,7 @@ public struct Proposal {
             return mapping
         }
         var relation = self.relations[0]
-        try self.require(key, in: relation, hint: "--key names one column or two.")
+        try self.require(key, in: relation, hint: "--key takes one or two columns.")
         if !key.isEmpty { relation.key = key }
         var mapping = self.alone(relation, table: table)
         if !key.isEmpty { mapping.comment = "" }
@@ -67,7 +68,8 @@ public struct Proposal {
                 "\(self.relations.count) tables do not fit the key of \(existing.table), "
                     + Mapping.text(of: existing.key),
                 hint:
-                    "Import them into a new table, or by a mapping of your own: docs/how-to/imports.md"
+                    "Import them into a new table, or use a mapping of your own: "
+                    + "docs/how-to/imports.md"
             )
         }
         return mapping
@@ -79,7 +81,7 @@ public struct Proposal {
         guard let name = names.first(where: { relation.column($0) == nil }) else { return }
         let known = relation.columns.prefix(30).map(\.name).joined(separator: ", ")
         throw ClusterError(
-            CellText.line("the file has no column \(name), but: \(known)"),
+            CellText.line("the file has no column \(name); its columns are: \(known)"),
             hint: hint
         )
     }
@@ -94,10 +96,11 @@ public struct Proposal {
         var added: [(name: String, template: Template)] = []
         mapping.comment =
             relation.name == Relation.rows
-            ? "a guess from the first rows; another: --key COLUMN[,COLUMN]" : "the primary key"
+            ? "guessed from the first rows; override with --key COLUMN[,COLUMN]" : "the primary key"
         if relation.key.isEmpty {
             mapping.key = [KeyAttribute(self.unused("row"), .number)]
-            mapping.comment = "rows are counted, for lack of a key; one: --key COLUMN[,COLUMN]"
+            mapping.comment =
+                "row number, because no key was found; set one with --key COLUMN[,COLUMN]"
             added = [
                 (mapping.key[0].text, Template(parts: [.column(Template.rowNumber, width: 0)]))
             ]
@@ -136,7 +139,7 @@ public struct Proposal {
             var references = self.references(of: relation)
             var rule = self.rule(relation)
             var keys = [self.path(relation, relation.key), Template(parts: [.text(relation.name)])]
-            rule.comment = "an item collection each"
+            rule.comment = "one item collection per row"
             if !referred.contains(relation.name), let parent = self.parent(relation, references) {
                 let own = relation.key.filter { !parent.columns.contains($0) }
                 keys[0] = self.path(relation, parent.columns, as: parent.relation)

@@ -87,7 +87,7 @@ extension FunctionAnswer {
             return
         }
         guard let value = try? JSONValue(parsing: bytes) else {
-            self = .failed("the function's answer is not JSON")
+            self = .failed("the function's response is not JSON")
             return
         }
         if let message = value["errorMessage"]?.string, value["batchItemFailures"] == nil {

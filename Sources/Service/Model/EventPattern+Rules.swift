@@ -27,7 +27,7 @@ extension EventPattern {
 
     private static func mistake(ofRule rule: AttributeMap) -> String? {
         guard let (name, operand) = rule.entries.first, rule.entries.count == 1 else {
-            return "a rule has one name"
+            return "a rule must have exactly one operator"
         }
         let text = String(decoding: name, as: UTF8.self)
         switch (text, operand) {
@@ -35,7 +35,7 @@ extension EventPattern {
             ("equals-ignore-case", .string), ("anything-but", .string), ("anything-but", .number):
             return nil
         case ("anything-but", .list(let others)):
-            return others.isEmpty ? "\"anything-but\" names nothing" : nil
+            return others.isEmpty ? "\"anything-but\" needs at least one value" : nil
         case ("anything-but", .map(let rule)): return self.mistake(ofRule: rule)
         case ("numeric", .list(let bounds)):
             let isSound =
@@ -48,11 +48,11 @@ extension EventPattern {
                         String(decoding: sign, as: UTF8.self)
                     )
                 }
-            return isSound ? nil : "\"numeric\" takes signs and numbers in turn"
+            return isSound ? nil : "\"numeric\" takes alternating operators and numbers"
         case ("exists", _), ("prefix", _), ("suffix", _), ("equals-ignore-case", _),
             ("anything-but", _), ("numeric", _):
-            return "\"\(text)\" takes another value"
-        default: return "no rule is called \"\(text)\""
+            return "invalid value for \"\(text)\""
+        default: return "unknown operator \"\(text)\""
         }
     }
 }

@@ -5,13 +5,13 @@ extension Registry {
         var text = """
             # Operations
 
-            Every operation of the services' models, and what it does here: \(self.all.count) of \
-            \(self.all.count + absent) are here, the others
-            answer `UnknownOperationException`. The permissions are those that policies must \
+            This page lists every operation in the AWS API models. Atoll supports \(self.all.count) of \
+            \(self.all.count + absent); the others
+            return `UnknownOperationException`. The permissions are those that policies must \
             allow, where they are enforced ([security](../how-to/security.md)).
             `atoll operations --markdown` prints this page.
 
-            | operation | area | here | | capacity units | permission |
+            | operation | area | supported | notes | capacity units | permission |
             |---|---|---|---|---|---|
 
             """

@@ -152,7 +152,7 @@ extension ServiceError {
     public static func unknownOperation(_ target: ArraySlice<UInt8>) -> ServiceError {
         let text = String(decoding: target.prefix(100), as: UTF8.self)
         let name = text.split(separator: ".").last.map(String.init) ?? ""
-        let hint = "\"atoll operations\" lists all, and what each does here"
+        let hint = "\"atoll operations\" lists the supported operations"
         guard !name.isEmpty else {
             return ServiceError(
                 .unknownOperation,
@@ -162,7 +162,7 @@ extension ServiceError {
         guard !Registry.all.contains(where: { $0.isOfSupervisor && $0.target == text }) else {
             return ServiceError(
                 .unknownOperation,
-                "\(name) is answered at the cluster's endpoint, not at a node's own port; \(hint)"
+                "\(name) is served at the cluster's endpoint, not at a node's own port; \(hint)"
             )
         }
         let isKnown = Registry.areas.contains { $0.absent.contains(name) }

@@ -18,8 +18,8 @@ public struct FunctionAddress: Equatable, Sendable {
             address.path == "/" || address.path.hasPrefix("/2015-03-31/functions/")
         else {
             throw Fault(
-                text: "\(text) is no function: an address is http://localhost:PORT, without a "
-                    + "path or with one such as \(Self.path)"
+                text: "\(text) is not a valid function: an address is http://localhost:PORT, "
+                    + "without a path or with one such as \(Self.path)"
             )
         }
         self.port = address.port

@@ -80,8 +80,8 @@ enum FunctionName {
         guard isName, place < parts.count, PlainName.isOne(parts[place])
         else {
             throw .invalidTrigger(
-                "\(text) is no function: a name has up to 64 letters, digits, - and _, and an "
-                    + "address begins with http://"
+                "\(text) is not a valid function: a name has up to 64 letters, digits, - and _, "
+                    + "and an address begins with http://"
             )
         }
         return parts[place]

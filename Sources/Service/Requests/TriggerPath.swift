@@ -35,8 +35,8 @@ public enum TriggerPath {
         default:
             throw ServiceError(
                 .unknownOperation,
-                "Of Lambda there are event source mappings alone; a function is an address or a "
-                    + "command (atoll trigger --help)"
+                "Atoll supports only Lambda's event source mappings; a function is an address or "
+                    + "a command (atoll trigger --help)"
             )
         }
         var body = try self.body(request, bytes)

@@ -14,7 +14,7 @@ enum Advice {
         switch error.message {
         case let message where message.hasSuffix("can't be processed: "):
             return ["'", "\"", "`"].contains(fault.prefix(1))
-                ? "This quote is not closed." : "This cannot stand here."
+                ? "This quote is not closed." : "This token is not valid here."
         case let message where message.contains("Unexpected keyword"),
             let message where message.contains("Unexpected from source"),
             let message where message.contains("Invalid path dot"),
@@ -22,19 +22,20 @@ enum Advice {
             return
                 "A keyword, or a name with a - or a . in it, takes double quotes: \"my-table\"."
         case let message where message.contains("Number of parameters"):
-            return "Here a value stands where programs have a ?."
+            return "The shell does not support ? parameters; write the value instead."
         default: break
         }
         let isInsert = StatementInput.verb(text) == "INSERT"
-        return isInsert ? "It is written INSERT INTO table VALUE {'name': 'value', …}." : ""
+        return isInsert ? "The syntax is INSERT INTO table VALUE {'name': 'value', …}." : ""
     }
 
     private static let byFault = [
-        "LIMIT": "There is no LIMIT: a prompt shows 50 items at a time, and programs pass Limit.",
-        "COUNT": "There is no COUNT: --json prints an item a line, for wc -l.",
-        "GROUP": "There is no GROUP BY, and no sums over items.",
+        "LIMIT":
+            "There is no LIMIT: the shell shows 50 items at a time, and API clients pass Limit.",
+        "COUNT": "There is no COUNT: --json prints one item per line, for wc -l.",
+        "GROUP": "There is no GROUP BY or aggregation.",
         "JOIN": "A statement reads one table.",
-        "LIKE": "There is no LIKE: begins_with(name, 'a') and contains(name, 'a') are there.",
+        "LIKE": "There is no LIKE: use begins_with(name, 'a') or contains(name, 'a').",
         "DISTINCT": "There is no DISTINCT.",
         "==": "Equality is a single =.",
     ]
@@ -47,12 +48,13 @@ enum Advice {
 
     private static func onVerb(_ verb: String) -> String {
         switch verb {
-        case "DROP": "Tables are deleted by aws dynamodb delete-table."
+        case "DROP": "Delete tables with aws dynamodb delete-table."
         case "CREATE", "ALTER":
-            "Tables are made by atoll table create FILE, or aws dynamodb create-table."
+            "Create tables with atoll table create FILE, or aws dynamodb create-table."
         case "SHOW", "DESCRIBE", "DESC": "\\tables lists tables, with keys and indexes."
         default:
-            "A statement begins with SELECT, INSERT INTO, UPDATE or DELETE FROM; \\? has the rest."
+            "A statement begins with SELECT, INSERT INTO, UPDATE or DELETE FROM; \\? lists the "
+                + "shell commands."
         }
     }
 
@@ -61,6 +63,6 @@ enum Advice {
         let written = text.filter { !$0.isWhitespace }
         let isCompared = ["=\"", ">\"", "<\"", "[\""].contains { written.contains($0) }
         return isCompared
-            ? "Double quotes name an attribute; a text takes single quotes: 'like this'." : ""
+            ? "Double quotes name an attribute; a string takes single quotes: 'like this'." : ""
     }
 }

@@ -42,7 +42,7 @@ struct StepReader {
             }
             self.offset = min(range.upperBound + 1, self.text.count)
             guard let text = String(validating: self.text[range], as: UTF8.self) else {
-                throw ClusterError("the text is not UTF-8", hint: "iconv -t UTF-8 makes it so.")
+                throw ClusterError("the text is not UTF-8", hint: "Convert it with iconv -t UTF-8.")
             }
             return text
         }
@@ -51,7 +51,7 @@ struct StepReader {
     private func checkLength() throws(ClusterError) {
         guard self.text.count - self.offset > Self.openMax else { return }
         throw ClusterError(
-            "a statement of more than 1 MB does not end",
+            "unterminated statement of more than 1 MB",
             hint: "Is a quote open, or a semicolon missing?"
         )
     }

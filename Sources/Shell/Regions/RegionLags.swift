@@ -41,23 +41,23 @@ struct RegionLags {
 
     /// What there is to say of a region: what is still to come, or how late changes were.
     func text(of region: String) -> String {
-        guard let lags = self.lags else { return "not known" }
+        guard let lags = self.lags else { return "unknown" }
         let own = lags[region] ?? []
         let waiting = own.filter { $0.changes != .exact(0) }
         guard waiting.isEmpty else {
             return waiting.map { lag in
                 guard lag.changes != .atLeast(0), lag.changes != .unknown else {
-                    return "not known from \(lag.source)"
+                    return "unknown from \(lag.source)"
                 }
                 let since = " since " + lag.age.text { Figures.duration($0 * 1_000) }
                 let age = lag.age == .unknown ? "" : since
-                return "\(lag.changes.text()) to come from \(lag.source)\(age)"
+                return "\(lag.changes.text()) pending from \(lag.source)\(age)"
             }.joined(separator: "; ")
         }
         guard let slowest = own.max(by: { $0.longest ?? 0 < $1.longest ?? 0 }),
             let longest = slowest.longest
-        else { return own.isEmpty ? "–" : "nothing to come" }
+        else { return own.isEmpty ? "–" : "nothing pending" }
         let time = Figures.duration(longest)
-        return "nothing to come; max \(time) from \(slowest.source)"
+        return "nothing pending; max \(time) from \(slowest.source)"
     }
 }

@@ -114,11 +114,11 @@ struct RegionView {
         let time = standing.origin.map { TimeText.moment($0.time) } ?? ""
         let text =
             switch standing {
-            case .unknown: row.versions[region] == nil ? "no item" : "not known"
+            case .unknown: row.versions[region] == nil ? "no item" : "unknown"
             case .absent: "no item yet"
             case .written: time
             case .deleted: "deleted \(time)"
-            case .unmatched: "\(time), not in the answer"
+            case .unmatched: "\(time), not in the result"
             }
         let isBehind = newest.map { standing.origin != row.standings[$0].origin } ?? false
         let place = ItemText.name(standing.origin?.region ?? "")
@@ -128,7 +128,7 @@ struct RegionView {
     // MARK: Regions
 
     private var voices: String {
-        var table = ReportTable(headings: ["region", "items", "answered in", "behind"])
+        var table = ReportTable(headings: ["region", "items", "latency", "behind"])
         for voice in self.comparison.voices {
             if let refusal = voice.refusal {
                 let hasTable = refusal.name != "ResourceNotFoundException"
@@ -151,18 +151,20 @@ struct RegionView {
     private func summary(_ differing: Int) -> String {
         let heard = self.comparison.voices.filter { $0.refusal == nil }
         let all = self.comparison.voices.count
-        let page = heard.contains(where: \.hasMore) ? " of the first page" : ""
+        let page = heard.contains(where: \.hasMore) ? " on the first page" : ""
         guard heard.count > 1 else {
-            let text = heard.first.map { "only \($0.region) has an answer" } ?? "no region answers"
+            let text =
+                heard.first.map { "only \($0.region) returned a result" }
+                ?? "no region returned a result"
             return self.style.red(text) + "\n"
         }
         let who =
             heard.count == all
-            ? "all \(all) regions" : "the \(heard.count) of \(all) regions that answer"
+            ? "all \(all) regions" : "the \(heard.count) of \(all) regions that responded"
         guard differing > 0 else {
             let isOneVersion = self.comparison.rows.allSatisfy(self.comparison.isOneVersion)
-            let more = isOneVersion ? "" : ", in versions of their own"
-            return self.style.green("\(who) say the same\(page)\(more)") + "\n"
+            let more = isOneVersion ? "" : ", but their item versions differ"
+            return self.style.green("\(who) agree\(page)\(more)") + "\n"
         }
         let count = self.comparison.rows.count
         let verb = differing == 1 ? "differs" : "differ"

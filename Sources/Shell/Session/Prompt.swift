@@ -23,7 +23,7 @@ import PartiQL
     func converse() throws(ClusterError) {
         let cluster = self.session.endpoints.cluster
         let console = self.session.console
-        let help = "; or an empty line ends a statement · \\regions asks all · \\? for help"
+        let help = "; or an empty line ends a statement · \\regions queries all · \\? for help"
         console.print(
             "\(cluster.name): \(cluster.regions.map(\.name).joined(separator: ", "))\n"
                 + console.style.dim(help) + "\n"
@@ -91,7 +91,7 @@ import PartiQL
                 self.session.console.error(error.message, hint: error.hint)
             }
             if let next = try steps.next() {
-                self.session.console.error("what follows was not begun: \(ItemText.echo(next))")
+                self.session.console.error("skipped the remaining input: \(ItemText.echo(next))")
             }
             break
         }

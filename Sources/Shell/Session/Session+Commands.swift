@@ -5,15 +5,15 @@ import HTTP
 extension Session {
     /// Their names, what follows them, and what they do.
     static let commands: [(name: String, argument: String, help: String)] = [
-        ("\\regions", "[SELECT …]", "in one line: ask every region, and mark what differs"),
-        ("\\region", "[NAME]", "the region that is asked; with a name, another one from now on"),
-        ("\\tables", "", "the region's tables, with their keys"),
-        ("\\more", "", "what a SELECT found besides"),
-        ("\\watch", "[2s] [SELECT …]", "repeat the last question, or this one, until Ctrl-C"),
-        ("\\x", "", "one attribute a line, or a table again"),
-        ("\\json", "", "items as JSON, or as tables again"),
-        ("\\?", "", "this list"),
-        ("\\q", "", "leave; so does Ctrl-D"),
+        ("\\regions", "[SELECT …]", "query every region and mark differences (single line only)"),
+        ("\\region", "[NAME]", "show or change the current region"),
+        ("\\tables", "", "list the region's tables and their keys"),
+        ("\\more", "", "show the next page of results"),
+        ("\\watch", "[2s] [SELECT …]", "repeat the last query, or this one, until Ctrl-C"),
+        ("\\x", "", "toggle expanded output (one attribute per line)"),
+        ("\\json", "", "toggle JSON output"),
+        ("\\?", "", "show this help"),
+        ("\\q", "", "quit (or Ctrl-D)"),
     ]
 
     /// What other shells call them.
@@ -43,13 +43,13 @@ extension Session {
         case "\\x":
             self.isVertical.toggle()
             self.isJSON = false
-            try self.print(self.isVertical ? "one attribute a line\n" : "items as tables\n")
+            try self.print(self.isVertical ? "one attribute per line\n" : "items as tables\n")
         case "\\json":
             self.isJSON.toggle()
             try self.print(self.isJSON ? "items as JSON\n" : "items as tables\n")
         case "\\?": try self.print(self.help)
         default:
-            return self.refuse("there is no command \(name)", hint: "\\? lists what there is.")
+            return self.refuse("there is no command \(name)", hint: "\\? lists the commands.")
         }
         return .done
     }
@@ -102,7 +102,7 @@ extension Session {
             return .done
         }
         guard !entries.isEmpty else {
-            try self.print("\(self.region) has no table\n")
+            try self.print("\(self.region) has no tables\n")
             return .done
         }
         var table = ReportTable(headings: ["table", "key", "indexes"])
@@ -133,7 +133,7 @@ extension Session {
         }
         guard self.isGood(statement) else { return .refused }
         guard Self.isRead(statement) else {
-            return self.refuse("\\regions asks, and changes nothing: it takes a SELECT")
+            return self.refuse("\\regions is read-only: it takes a SELECT")
         }
         self.last = "\\regions \(statement)"
         let comparison = try RegionComparison(statement, self.endpoints, &self.tables)

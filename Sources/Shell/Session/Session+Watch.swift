@@ -23,7 +23,10 @@ extension Session {
         var period = Self.periodUsual
         if let time {
             guard let given = try? Quantity.duration(time), given >= Self.periodMin else {
-                return self.refuse("\(time) is too short, or no time", hint: "For example: 1s")
+                return self.refuse(
+                    "\(time) is too short, or not a duration",
+                    hint: "For example: 1s"
+                )
             }
             period = given
         }
@@ -37,7 +40,7 @@ extension Session {
         let statement = isForAll ? String(question.dropFirst(8)).trimmed : question
         guard statement.isEmpty || self.isGood(statement) else { return .refused }
         guard statement.isEmpty || Self.isRead(statement) else {
-            return self.refuse("only what changes nothing is repeated: a SELECT, or \\regions")
+            return self.refuse("only a SELECT or \\regions can be repeated")
         }
         return try self.loop(question, every: period)
     }
@@ -54,7 +57,7 @@ extension Session {
                 if let held = self.held, !Interrupt.hasCome {
                     self.held = nil
                     let time = TimeText.moment(TimeText.now).prefix { $0 != "." }
-                    let head = "\(time) · every \(Figures.duration(period)) · Ctrl-C ends it"
+                    let head = "\(time) · every \(Figures.duration(period)) · Ctrl-C to stop"
                     // Errors are on the screen already.
                     let clear = outcome == .done ? "\u{1B}[2J\u{1B}[H" : ""
                     try self.print(clear + self.console.style.dim(head) + "\n" + held)

@@ -129,7 +129,7 @@ enum Outcome {
     private func note(_ count: Int, _ rest: Rest, hasMore: Bool) throws(ClusterError) {
         let isRead = Self.isRead(rest.statement)
         let what = isRead || count > 0 ? Figures.count(count, "item") : "done"
-        let more = hasMore ? " · there is more: \\more" : ""
+        let more = hasMore ? " · next page: \\more" : ""
         let time = rest.elapsed > 0 ? " · \(Figures.duration(rest.elapsed))" : ""
         let text = "\(what) · \(rest.region)\(time)\(more)"
         try self.print(self.console.style.dim(text) + "\n")
@@ -140,7 +140,7 @@ enum Outcome {
     /// Goes on where the last SELECT stopped.
     func showMore() throws(ClusterError) -> Outcome {
         if let rest { return try self.show(rest) }
-        try self.print("there is no more\n")
+        try self.print("no more results\n")
         return .done
     }
 
@@ -167,7 +167,8 @@ enum Outcome {
         let isLost = refusal.isUnknown && !Self.isRead(rest.statement)
         let message = Interrupt.hasCome ? "stopped" : refusal.message
         let hint =
-            isLost ? "It may have been done, or may still be: look before you repeat it." : ""
+            isLost
+            ? "The statement may have been applied, or may still be. Check before you retry." : ""
         return self.refuse(
             refusal.name.isEmpty ? "\(rest.region): \(message)" : message,
             hint: hint.isEmpty && !Interrupt.hasCome ? self.hint(refusal, rest.statement) : hint
@@ -176,17 +177,18 @@ enum Outcome {
 
     private func hint(_ refusal: Endpoints.Refusal, _ statement: String) -> String {
         switch refusal.name {
-        case "": return "\\regions shows who answers, \\region NAME asks another."
+        case "": return "\\regions shows which regions respond; \\region NAME switches region."
         case "ValidationException" where refusal.message.contains("all key attributes"):
             let table = StatementInput.parsed(statement)?.table ?? ""
             let keys = self.tables.keys(of: table, self.endpoints, in: self.region)
             let names = keys.map(ItemText.name).joined(separator: ", ")
             return keys.isEmpty ? "" : "The key of \(table) is \(names)."
         case "ConditionalCheckFailedException":
-            return "Nothing was changed: no item has this key, or it is not as WHERE wants it."
+            return "Nothing was changed: no item has this key, or it does not match the WHERE "
+                + "clause."
         case "DuplicateItemException":
-            return "An INSERT never replaces; UPDATE changes what is there."
-        case "ResourceNotFoundException": return "\\tables lists what there is in \(self.region)."
+            return "INSERT never replaces an item; use UPDATE to change an existing one."
+        case "ResourceNotFoundException": return "\\tables lists the tables in \(self.region)."
         default: return ""
         }
     }

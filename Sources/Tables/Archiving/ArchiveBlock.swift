@@ -149,7 +149,7 @@ public struct ArchiveBlock: Sendable {
         while !reader.isAtEnd {
             guard let place = try? reader.varint(), let payload = try? reader.block(),
                 let moment = Command.moment(of: payload), place <= .max - self.header.after
-            else { throw .corrupt("an archived entry behind \(self.header.after)") }
+            else { throw .corrupt("an archived entry after \(self.header.after)") }
             guard self.header.after + place > index else { continue }
             func tell(_ key: ItemKey, _ record: ItemRecord, _ deltas: Deltas) {
                 visit(ArchivedChange(key: key, moment: moment, record: record, deltas: deltas))

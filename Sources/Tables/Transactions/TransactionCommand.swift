@@ -92,7 +92,7 @@ extension Partition {
         for write in command.writes { try self.apply(write, at: index, store) }
         for conflict in command.conflicts { self.enter(conflict, store) }
         for key in command.lifted {
-            guard self.marks[key] != nil else { throw .corrupt("a mark that nobody has set") }
+            guard self.marks[key] != nil else { throw .corrupt("a missing write intent") }
             store.delete(.transaction, PartitionKeys.mark(self.id, key))
         }
         for marked in command.marked {
@@ -120,7 +120,7 @@ extension Partition {
         try store.each(.transaction, from: start, to: end) { (key, value) throws(StoreError) in
             var reader = ByteReader(Array(value))
             guard let mark = try? Mark(from: &reader) else {
-                throw .corrupt("a mark of partition \(self.id.number)")
+                throw .corrupt("a write intent of partition \(self.id.number)")
             }
             found.append((ItemKey(trusted: Array(key.dropFirst(start.count))), mark))
             return true

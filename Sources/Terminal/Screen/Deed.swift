@@ -29,7 +29,7 @@ public struct Deed: Equatable, Sendable {
         switch self.state {
         case .asked:
             let span = TopFigures.span(now - min(self.askedAt, now))
-            return ("… \(self.text): asked, and not yet proved  \(span)", .warning)
+            return ("… \(self.text): requested, verifying  \(span)", .warning)
         case .done(let proof): return ("✓ \(self.text): \(proof)", .good)
         case .unproved(let proof): return ("? \(self.text): \(proof)", .warning)
         case .refused(let reason): return ("✗ \(self.text): \(reason)", .bad)
@@ -41,7 +41,7 @@ public struct Deed: Equatable, Sendable {
         guard status == 200 else {
             let problems = json.list("healed").compactMap { $0["problem"]?.string }
             let told = json["error"]?.string.map { [$0] } ?? problems + json.texts("left")
-            self.state = .refused(told.first ?? "the cluster answered \(status)")
+            self.state = .refused(told.first ?? "the cluster returned status \(status)")
             return
         }
         guard let healed = json["healed"]?.array else {
@@ -50,9 +50,9 @@ public struct Deed: Equatable, Sendable {
         }
         let names = healed.compactMap { $0["id"]?.string }
         switch healed.count {
-        case 0: self.state = .done("nothing was in force")
+        case 0: self.state = .done("no active faults")
         case 1: self.state = Self.state(of: healed[0])
-        default: self.state = .done(TopFigures.list(names) + ", and nothing is left")
+        default: self.state = .done(TopFigures.list(names) + "; no active faults")
         }
     }
 

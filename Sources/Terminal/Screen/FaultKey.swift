@@ -26,14 +26,15 @@ enum FaultKey: Character, CaseIterable {
     /// For the page that explains all keys.
     var explanation: String {
         switch self {
-        case .cut: "cut the network between two regions, or of one region or node"
-        case .slow: "slow the same lines by \(Self.latencyAdded / 1_000) ms, each way"
-        case .kill: "kill -9 a node, or all of a region"
-        case .freeze: "stop processes in their tracks, as a machine that hangs"
+        case .cut: "partition two regions, or isolate one region or node"
+        case .slow:
+            "add \(Self.latencyAdded / 1_000) ms of latency to those links, in each direction"
+        case .kill: "kill -9 a node, or all nodes of a region"
+        case .freeze: "freeze processes (SIGSTOP)"
         case .down: "take a region down: network, clients and processes at once"
         case .pause: "pause replication; changes queue"
         case .skew:
-            "set clocks \(Self.clockBehind / 1_000_000_000) s behind: whose writes lose then?"
+            "set clocks \(Self.clockBehind / 1_000_000_000) s behind (clock skew)"
         }
     }
 

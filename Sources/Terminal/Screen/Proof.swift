@@ -28,7 +28,7 @@ struct Proof {
     }
 
     /// `nothing arrives (5 lost)`.
-    var outcome: String { self.after + (self.unproved.map { ", not proved: \($0)" } ?? "") }
+    var outcome: String { self.after + (self.unproved.map { ", not verified: \($0)" } ?? "") }
 
     var isProved: Bool { self.isAsExpected && self.unproved == nil }
 

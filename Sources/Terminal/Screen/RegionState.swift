@@ -54,7 +54,7 @@ enum RegionState: Equatable {
         case .partly(let ready, let count), .minority(let ready, let count): "\(ready) of \(count)"
         case .down: "down"
         case .failing("never answers"): "silent"
-        case .failing(OutageWords.answersLate): "late"
+        case .failing(OutageWords.answersLate): "slow"
         case .failing(OutageWords.failsSome): "partly"
         case .failing(let outage): outage.hasPrefix("refuse") ? "refuse" : "errors"
         }
@@ -69,7 +69,10 @@ enum RegionState: Equatable {
         case .partly(let ready, let count): "with \(ready) of \(count) nodes"
         case .minority: "without a majority"
         case .down: "down"
-        case .failing(let outage): outage
+        // The values of `outage` are stable JSON; the screen uses the names of `--shape`.
+        case .failing("never answers"): "silent"
+        case .failing(OutageWords.answersLate): "slow"
+        case .failing(let outage): outage.replacing("answers ", with: "returns error ")
         }
     }
 

@@ -49,12 +49,12 @@ struct StateSentence {
     private var troubles: [String] {
         let all = zip(self.film.regions, self.states).filter { $0.1 != .up }
             .map { "\($0.0.name) \($0.1.saying)" }
-        return all.prefix(2) + (all.count > 2 ? ["\(all.count - 2) more in trouble"] : [])
+        return all.prefix(2) + (all.count > 2 ? ["\(all.count - 2) more impaired"] : [])
     }
 
     private var clocks: String? {
         let faults = self.film.inForce.filter { $0.kind == "clock" }
-        return faults.count > 1 ? "\(faults.count) clocks wrong" : faults.first?.title
+        return faults.count > 1 ? "\(faults.count) clocks skewed" : faults.first?.title
     }
 
     /// `no quorum for orders in us-east-1`.
@@ -62,7 +62,7 @@ struct StateSentence {
         let tables = self.moment.strong.filter { $0.voters.contains(where: \.lacksQuorum) }
         let regions = Set(tables.flatMap(\.voters).filter(\.lacksQuorum).map(\.region))
         guard let table = tables.first, let region = regions.first else { return nil }
-        let what = tables.count > 1 ? "strong tables" : table.table
+        let what = tables.count > 1 ? "MRSC tables" : table.table
         let place = regions.count > 1 ? "\(regions.count) regions" : self.film.regions[region].name
         return "no quorum for \(what) in \(place)"
     }
@@ -70,8 +70,8 @@ struct StateSentence {
     /// Functions that fail, and hold up what comes behind.
     private var functions: String? {
         let failing = self.moment.triggers.filter { $0.error != nil }
-        guard failing.count < 2 else { return "\(failing.count) functions fail" }
-        return failing.first.map { "\($0.function) fails at changes of \($0.table)" }
+        guard failing.count < 2 else { return "\(failing.count) functions failing" }
+        return failing.first.map { "\($0.function) failing on changes to \($0.table)" }
     }
 
     /// Caches that serve what their tables no longer hold, or else that lack nodes.
@@ -83,7 +83,7 @@ struct StateSentence {
             return "\(who) stale items \(last.leftText)"
         }
         let ill = self.moment.caches.flatMap(\.nodes).filter { !$0.serves }
-        guard ill.count < 2 else { return "\(ill.count) nodes of DAX out of service" }
+        guard ill.count < 2 else { return "\(ill.count) DAX nodes out of service" }
         return ill.first.map { "\($0.name) \($0.state)" }
     }
 
@@ -117,7 +117,7 @@ struct StateSentence {
             lines.allSatisfy { $0.0 == region || $0.1 == region }
         }
         guard let alone, lines.count == names.count - 1 else {
-            return "replication cut on \(lines.count) lines\(span)"
+            return "replication cut on \(lines.count) links\(span)"
         }
         return "\(names[alone]) cut off from the others\(span)"
     }
@@ -154,16 +154,16 @@ struct StateSentence {
     /// Rounded up, so that it stays the same while all is well.
     private var pace: String {
         if self.moment.ways.allSatisfy({ $0.link == .unused }) {
-            return "no table is in several regions"
+            return "no global tables"
         }
         guard let slowest = self.moment.ways.compactMap(\.lag).max(), slowest > 0 else {
-            return "nothing waits to be replicated"
+            return "replication caught up"
         }
         let steps: [UInt64] = [50, 100, 200, 300, 500, 1_000, 2_000, 5_000, 10_000]
         guard let step = steps.first(where: { slowest <= $0 * 1_000 }) else {
-            return "changes take \(TopFigures.lag(slowest))"
+            return "replication lag \(TopFigures.lag(slowest))"
         }
-        return "changes arrive everywhere within \(TopFigures.lag(step * 1_000))"
+        return "replication lag within \(TopFigures.lag(step * 1_000))"
     }
 }
 

@@ -13,7 +13,7 @@ extension TopScreen {
         frame.put("DAX", .dim, row: head, at: grid.name)
         frame.put("nodes, * primary", .dim, row: head, at: grid.state)
         frame.put("hits", .dim, row: head, at: nodesEnd + 1, width: 5, .right)
-        frame.put("stale, of the last used", .dim, row: head, at: staleAt, width: end - staleAt)
+        frame.put("stale, of recently used", .dim, row: head, at: staleAt, width: end - staleAt)
         // Where not all have room, those that are stale come first.
         let caches =
             all.count < area.rows.count ? all : all.filter(\.isStale) + all.filter { !$0.isStale }
@@ -57,7 +57,7 @@ extension Moment.Cache {
 
     fileprivate var staleText: String {
         guard let stale = self.stale, let compared = self.compared else { return "–" }
-        guard compared > 0 else { return "holds no item" }
+        guard compared > 0 else { return "empty" }
         return "\(stale) of \(compared)" + (stale > 0 ? ", " + self.leftText : "")
     }
 }

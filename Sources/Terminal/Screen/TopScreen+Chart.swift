@@ -14,7 +14,7 @@ extension TopScreen {
         let names = [from, to].map { self.film.regions[$0].name }.joined(separator: " → ")
         var column = frame.put("LAG  ", .dim, row: head, at: start)
         column = frame.put(names, row: head, at: column)
-        let why = self.selection == .way(way) ? "" : ", the longest now"
+        let why = self.selection == .way(way) ? "" : ", highest lag"
         frame.put(why, .dim, row: head, at: column)
 
         let left = start + 8

@@ -60,7 +60,7 @@ extension FilmEvent {
     fileprivate func text(width: Int) -> String {
         guard let lost = self.conflict["lost"]?.string, let won = self.conflict["won"]?.string
         else { return self.text }
-        let whole = "\(self.text): \(lost) gave way to \(won)"
+        let whole = "\(self.text): \(lost) lost to \(won)"
         return CellText.columns(of: whole) <= width ? whole : self.text
     }
 }

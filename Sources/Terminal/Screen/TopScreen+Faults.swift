@@ -13,7 +13,7 @@ extension TopScreen {
         let faults = self.film.inForce
         let (head, column) = (area.rows.lowerBound, area.columns.lowerBound + 2)
         guard !faults.isEmpty else {
-            frame.put("FAULTS  none in force", .dim, row: head, at: column)
+            frame.put("FAULTS  none active", .dim, row: head, at: column)
             return area.dropping(self.gap(in: area) + 1)
         }
         let room = max(1, area.rows.count - 1 - self.eventsMin - self.gap(in: area))
@@ -21,7 +21,7 @@ extension TopScreen {
         let shown = Window(count: faults.count, height: room, keeping: selected)
         let count =
             shown.range.count < faults.count ? ", \(shown.range.count) of \(faults.count)" : ""
-        frame.put("FAULTS IN FORCE" + count, .dim, row: head, at: column)
+        frame.put("ACTIVE FAULTS" + count, .dim, row: head, at: column)
         var row = head + 1
         for (place, fault) in faults[shown.range].enumerated() {
             self.drawFault(fault, row, area, &frame)
@@ -42,7 +42,7 @@ extension TopScreen {
         let start = area.columns.lowerBound + 2
         var text = TopFigures.span(self.now - min(fault.from, self.now))
         switch fault.state {
-        case .measuring: text = "being proved  \(text)"
+        case .measuring: text = "verifying  \(text)"
         case .healing: text = "healing  \(text)"
         case .inForce, .healed: break
         }

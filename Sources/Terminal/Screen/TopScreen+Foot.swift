@@ -10,7 +10,7 @@ extension TopScreen {
             frame.put(text, look, row: row, at: 1, width: self.size.columns - 2)
         } else if isThere, self.contact == .live {
             let name = self.selection.name(in: self.film)
-            frame.put("What can be done to \(name):", .dim, row: row, at: 1)
+            frame.put("Actions for \(name):", .dim, row: row, at: 1)
         }
         guard isThere, self.contact == .live else { return }
         let keys = self.keys
@@ -43,24 +43,24 @@ extension TopScreen {
             frame.put(text, row: row, at: 12, width: self.size.columns - 13)
             row += 1
         }
-        line("↑ ↓", "select a region, a way between two, or a fault; Tab: the next list", &frame)
+        line("↑ ↓", "select a region, a link or a fault; Tab moves to the next list", &frame)
         line("← →", "select one of a region's nodes", &frame)
         row += 1
         for key in FaultKey.allCases { line(String(key.rawValue), key.explanation, &frame) }
         row += 1
-        line("h", "heal the latest fault that touches what is selected", &frame)
+        line("h", "heal the latest fault that affects the selection", &frame)
         line("H", "heal all faults", &frame)
-        line("q", "leave, as Esc and Ctrl-C do; the cluster runs on", &frame)
+        line("q", "quit (also Esc or Ctrl-C); the cluster keeps running", &frame)
         row += 1
         var notes = [
-            "Faults last until they are healed; each is proved by a probe.",
-            "lag     how long changes took, or the oldest has waited by now   – unknown",
-            "behind  changes that have not arrived",
-            "waits   requests without an answer for more than a second",
+            "Faults last until they are healed. A probe verifies each one.",
+            "lag     replication lag, or age of the oldest pending change   – unknown",
+            "behind  changes not yet replicated",
+            "waits   requests without a response for more than a second",
             "bars    " + self.legend,
         ]
         if !self.film.hosts.isEmpty {
-            notes.insert("clocks  what a lag is too long by, as two hosts measure it", at: 3)
+            notes.insert("clocks  error in the lag from the clock offset between two hosts", at: 3)
         }
         for note in notes {
             frame.put(note, .dim, row: row, at: 3, width: self.size.columns - 4)

@@ -19,7 +19,7 @@ extension TopScreen {
             frame.put(title, .dim, row: head, at: end - 7, width: 7, .right)
         }
         if grid.hasTraffic {
-            let title = "answered, last \(grid.span)"
+            let title = "requests, last \(grid.span)"
             frame.put(title, .dim, row: head, at: grid.bars, width: grid.barCount)
         }
         let selected = self.selectedRegion

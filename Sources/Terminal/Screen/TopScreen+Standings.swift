@@ -35,7 +35,7 @@ extension TopScreen {
             return ("\(region.name) \(words.joined(separator: ", "))", look)
         }
         let target: Words =
-            targets.isEmpty ? ("no address", .bad) : ("leads to \(self.names(targets))", .plain)
+            targets.isEmpty ? ("no address", .bad) : ("routes to \(self.names(targets))", .plain)
         return head + [target] + (troubles.isEmpty ? [("all healthy and on", .dim)] : troubles)
     }
 
@@ -49,7 +49,7 @@ extension TopScreen {
         let name = strong.table.count > 20 ? strong.table.prefix(19) + "…" : strong.table
         var line: [Words] = [("STRONG", .dim), (name, .plain)]
         if !leaders.isEmpty { line.append(("led by \(self.names(leaders))", .plain)) }
-        return line + (troubles.isEmpty ? [("all level", .dim)] : troubles)
+        return line + (troubles.isEmpty ? [("all caught up", .dim)] : troubles)
     }
 
     /// Names the host whose time of day is furthest off.
@@ -58,10 +58,10 @@ extension TopScreen {
             offset.map { (host: host, offset: $0) }
         }
         let off = known.filter(\.offset.isCertain)
-        var line: [Words] = [("HOSTS", .dim), ("time of day", .dim)]
+        var line: [Words] = [("HOSTS", .dim), ("wall clock", .dim)]
         if let (host, offset) = off.max(by: { abs($0.offset.ahead) < abs($1.offset.ahead) }) {
             line.append(("\(TopFigures.offset(offset)) on \(host)", .warning))
-            if off.count > 1 { line.append(("\(off.count - 1) more off", .warning)) }
+            if off.count > 1 { line.append(("\(off.count - 1) more skewed", .warning)) }
         } else if let most = known.map({ abs($0.offset.ahead) + $0.offset.error }).max() {
             line.append((TopFigures.offset(.init(ahead: 0, error: most)), .dim))
         }

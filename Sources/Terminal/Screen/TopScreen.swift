@@ -101,7 +101,7 @@ public struct TopScreen: Sendable {
         let lines = [
             "atoll top needs \(min.columns) × \(min.rows).",
             "This is \(size.columns) × \(size.rows).",
-            "q leaves",
+            "q quits",
         ]
         for (row, line) in lines.enumerated() { frame.put(line, row: row, at: 0) }
     }
@@ -135,20 +135,20 @@ public struct TopScreen: Sendable {
     private var state: (String, Look) {
         guard let last = self.film.last,
             let sentence = StateSentence(self.film, now: self.now)
-        else { return ("Waiting for the cluster's first word.", .warning) }
+        else { return ("Waiting for data from the cluster.", .warning) }
         let ago = TopFigures.span(self.now - min(last.at, self.now))
         switch self.contact {
         case .live:
             return (sentence.text, sentence.look)
         case .silent:
             let text =
-                "The cluster has not answered since \(self.clock(last.at)), for \(ago): "
-                + "nothing newer is known than what stands here."
+                "No response from the cluster since \(self.clock(last.at)) (\(ago) ago). Showing "
+                + "its last known state."
             return (text, Look(tone: .bad, isBold: true))
         case .ended:
             let text =
-                "The cluster has ended; this is how it was at \(self.clock(last.at)). "
-                + (self.isStill ? "" : "q leaves; if it starts again, so does this view.")
+                "The cluster has stopped. Showing its state at \(self.clock(last.at)). "
+                + (self.isStill ? "" : "Press q to quit, or wait for it to restart.")
             return (text, Look(tone: .bad, isBold: true))
         }
     }

@@ -93,14 +93,14 @@ public struct TopState: Sendable {
         }
         guard self.screen.isLargeEnough else { return nil }
         guard self.screen.contact == .live, selection.exists(in: film) else {
-            return self.refuse(String(character), "the cluster does not answer")
+            return self.refuse(String(character), "the cluster is not responding")
         }
         let name = selection.name(in: film)
         switch character {
         case "H": return self.ask("heal all", "/v1/heal", [:])
         case "h":
             guard let fault = selection.fault(in: film) else {
-                return self.refuse("heal \(name)", "no fault in force touches it")
+                return self.refuse("heal \(name)", "no active fault affects it")
             }
             return self.ask("heal \(fault.id)", "/v1/heal", ["id": .string(fault.id)])
         default:
@@ -108,7 +108,7 @@ public struct TopState: Sendable {
                 return self.refuse(String(character), "no such key; ? shows all")
             }
             guard let body = key.request(for: selection, in: film) else {
-                return self.refuse("\(key.word) \(name)", "that cannot be done to it")
+                return self.refuse("\(key.word) \(name)", "not available for this selection")
             }
             return self.ask("\(key.word) \(name)", "/v1/faults", body)
         }

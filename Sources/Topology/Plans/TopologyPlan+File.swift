@@ -63,9 +63,9 @@ extension TopologyPlan {
                 Difference(subject: "replication-factor", now: now, wished: wished)
             )
             self.refuse(
-                "replication-factor is \(now) and cannot become \(wished): every partition was "
-                    + "made with it",
-                wayOut: "Put it back; or begin another cluster beside it: atoll up FILE --cluster "
+                "replication-factor cannot change from \(now) to \(wished): existing partitions "
+                    + "depend on it",
+                wayOut: "Restore the old value; or start a second cluster: atoll up FILE --cluster "
                     + "NAME; or delete the data: atoll up FILE --fresh"
             )
         }
@@ -108,25 +108,27 @@ extension TopologyPlan {
         self.charter.regions[rank].awaitedTables = []
         guard holdings.tables[region] != nil else {
             return self.refuse(
-                "nobody can say what \(region) holds, and what only it has would be lost",
-                wayOut: "Bring it back first: atoll heal --all; or give up its data: atoll down; "
-                    + "atoll up FILE --fresh-region \(region)"
+                "cannot list the tables of \(region), so removing it could lose data",
+                wayOut:
+                    "Recover it first: atoll heal --all; or discard its data: atoll down; atoll "
+                    + "up FILE --fresh-region \(region)"
             )
         }
         let strong = Set(holdings.strong.filter { $0.regions.contains(region) }.map(\.name))
         guard strong.isEmpty else {
             return self.refuse(
-                "\(region) is one of the three regions of strong \(Self.list(strong.sorted()))",
-                wayOut: "Keep \(region) in the file until one UpdateTable in a region that stays "
-                    + "has deleted both others: docs/how-to/strong-consistency.md"
+                "\(region) is one of the three regions of MRSC \(Self.list(strong.sorted()))",
+                wayOut: "Keep \(region) in the file until a single UpdateTable call in a remaining "
+                    + "region has removed the other two regions: "
+                    + "docs/how-to/strong-consistency.md"
             )
         }
         let lost = replicas.filter { !(tables[$0] ?? []).contains(where: staying.contains) }
         guard !lost.isEmpty else { return }
         self.refuse(
-            "\(region) has \(Self.list(lost)), and no region that stays has a replica",
-            wayOut: "Keep \(region) in the file until one has (UpdateTable gives it one), or "
-                + "until they are deleted."
+            "\(region) has \(Self.list(lost)), and no remaining region has a replica",
+            wayOut: "Keep \(region) in the file until you add a replica elsewhere (UpdateTable) or "
+                + "delete the tables."
         )
     }
 
@@ -140,7 +142,7 @@ extension TopologyPlan {
                 subject: "region \(region)",
                 now: "leaving",
                 wished: Self.text(zones: self.charter.zonesOfNodes(in: region)),
-                steps: "stays; replicas that were deleted there do not come back"
+                steps: "stays; replicas already deleted there are not restored"
             )
         )
     }

@@ -21,15 +21,16 @@ extension TopologyPlan {
         guard (1...TopologyLimits.nodesPerRegionMax).contains(count) else {
             self.refuse(
                 "\(count) nodes cannot be added",
-                wayOut: "Ask for 1 to \(TopologyLimits.nodesPerRegionMax)."
+                wayOut: "Use a count from 1 to \(TopologyLimits.nodesPerRegionMax)."
             )
             return
         }
         if let zone, !NameRule.isZone(zone) {
             self.refuse(
-                "\"\(zone)\" cannot name a zone",
-                wayOut: "Write at most \(TopologyLimits.zoneNameBytesMax) lower-case letters; "
-                    + "\(name) has \(region.zones.joined(separator: ", "))."
+                "\"\(zone)\" is not a valid zone name",
+                wayOut:
+                    "Use at most \(TopologyLimits.zoneNameBytesMax) lower-case letters; \(name) "
+                    + "has \(region.zones.joined(separator: ", "))."
             )
             return
         }
@@ -111,19 +112,19 @@ extension TopologyPlan {
         case .tooFewZones:
             reason =
                 "\(node.name) is the last node of zone \(node.zone): without it two of a "
-                + "partition's \(factor) copies would be in one zone"
+                + "partition's \(factor) replicas would be in one zone"
         }
         self.refuse(
             reason,
-            wayOut: "Put another in its place: atoll node replace \(node.name); or add one first: "
-                + "atoll node add \(region) --zone \(node.zone)"
+            wayOut: "Replace it: atoll node replace \(node.name); or add one first: atoll node add "
+                + "\(region) --zone \(node.zone)"
         )
     }
 
     private mutating func finish(nodesOf region: String, from former: Charter) {
         if let rank = former.rank(of: region), former.regions[rank].standing != .settled {
-            let state = former.regions[rank].standing == .new ? "has not served yet" : "is leaving"
-            self.refuse("\(region) \(state)", wayOut: "See how that goes: atoll status")
+            let state = former.regions[rank].standing == .new ? "is still joining" : "is leaving"
+            self.refuse("\(region) \(state)", wayOut: "Check its progress: atoll status")
         }
         self.tell(nodesOf: region, from: former)
         self.checkLimits()

@@ -29,7 +29,7 @@ extension TopologyPlan {
         guard !fixed.isEmpty else { return }
         self.refuse(
             "\(fixed.joined(separator: ", ")) cannot change while the cluster runs",
-            wayOut: "A start takes the whole file, and keeps the data: atoll down; atoll up FILE"
+            wayOut: "Restart to apply the whole file; the data is kept: atoll down; atoll up FILE"
         )
     }
 
@@ -100,7 +100,7 @@ extension Topology {
             Setting(
                 key: "partitions-per-table",
                 text: "\(self.partitionsPerTable)",
-                remark: "for tables made from now on"
+                remark: "applies to new tables"
             ),
             Setting(key: "control-plane-delay", text: time(tables.controlPlaneDelay)),
             Setting(key: "capacity", text: tables.capacity?.text ?? "off"),

@@ -37,7 +37,7 @@ public struct TopologyPlan: Equatable, Sendable {
     /// Those that leave count too: they run beside the others until they are gone.
     mutating func checkLimits() {
         let charter = self.charter
-        let steps = "Take some away first, and add the others when those are gone."
+        let steps = "Remove some nodes first, and add the new ones when the removal has finished."
         let regions = charter.regions.filter { !$0.isGone }
         for region in regions {
             let (count, max) = (
@@ -45,7 +45,7 @@ public struct TopologyPlan: Equatable, Sendable {
             )
             if count > max {
                 self.refuse(
-                    "\(region.name) would have \(count) nodes; allowed are at most \(max)",
+                    "\(region.name) would have \(count) nodes; the limit is \(max)",
                     wayOut: steps
                 )
             }
@@ -54,22 +54,22 @@ public struct TopologyPlan: Equatable, Sendable {
             {
                 self.refuse(
                     "\(region.name) would have more than \(TopologyLimits.zonesPerRegionMax) zones",
-                    wayOut: "Name a zone that it has."
+                    wayOut: "Use one of its existing zones."
                 )
             }
         }
         let count = charter.nodes.count { !$0.isGone }
         if count > TopologyLimits.nodesMax {
             self.refuse(
-                "there would be \(count) nodes; allowed are at most \(TopologyLimits.nodesMax)",
+                "there would be \(count) nodes; the limit is \(TopologyLimits.nodesMax)",
                 wayOut: steps
             )
         }
         if !charter.isWithinLimits {
             self.refuse(
-                "cluster \(charter.cluster) has had too many regions or nodes: the numbers for "
-                    + "them are used up",
-                wayOut: "Begin another one: atoll up --cluster NAME"
+                "cluster \(charter.cluster) has run out of region or node IDs, which are never "
+                    + "reused",
+                wayOut: "Start a new cluster: atoll up --cluster NAME"
             )
         }
     }

@@ -62,7 +62,7 @@ export function makeBeginning(root, actions) {
     const conflict = outcome(film, at);
     document.body.dataset.step = conflict && !cut.isOpen ? "done" : step;
     fields.forEach((field, region) => field.draw(film.sample.regions[region] ?? {}, {
-      hint: isMaking ? "Making a table …" : unwritten.includes(region) ? "Type another value here" : "",
+      hint: isMaking ? "Creating a table …" : unwritten.includes(region) ? "Type another value here" : "",
       lostValue: conflict?.loser === region ? String(conflict.lost).replace(/^"(.*)"$/, "$1") : null,
       isOpen: isLive && !isMaking,
     }));
@@ -85,5 +85,5 @@ const isBusy = (film) => film.experiment !== null
 
 function tell(film, { winner, loser, marginUs }) {
   const when = marginUs > 0 ? `${lagText(marginUs)} later` : "at the same instant";
-  return `${nameOf(film, loser)} was told 200; ${nameOf(film, winner)} wrote ${when} and won.`;
+  return `${nameOf(film, loser)} returned 200; ${nameOf(film, winner)} wrote ${when} and won.`;
 }

@@ -25,7 +25,7 @@ export function hitText({ hits, misses }) {
 export function staleState({ stale, compared, left }) {
   if (!isKnown(stale)) return { word: "stale items unknown", tone: "unknown" };
   if (stale > 0) return { word: `${stale} stale ${leftText(left)}`, tone: "undecided" };
-  return { word: compared ? `0 of the ${compared} last used are stale` : "holds no item", tone: "soft" };
+  return { word: compared ? `0 of the ${compared} recently used are stale` : "empty", tone: "soft" };
 }
 
 /** What the sentence on top says of caches that are stale, or else that lack nodes; null while all is well. */
@@ -37,7 +37,7 @@ export function cacheTrouble(film, moment) {
     return `${who} stale items ${leftText(lefts.every(isKnown) ? Math.max(...lefts) : null)}`;
   }
   const ill = (moment?.caches ?? []).flatMap(({ nodes, states }) => nodes.flatMap((name, i) => serves(states[i]) ? [] : `${name} ${states[i]}`));
-  return ill.length > 1 ? `${ill.length} nodes of DAX out of service` : ill[0] ?? null;
+  return ill.length > 1 ? `${ill.length} DAX nodes out of service` : ill[0] ?? null;
 }
 
 // ---- In a region's box ----
@@ -57,7 +57,7 @@ export function makeCaches(region, open) {
 function makeCluster(open) {
   const [title, nodes, hits, stale] = [make("b", {}, "DAX"), make("span"), make("small"), make("p")];
   const showNodes = makeRows(nodes, () => makeNode(open));
-  hits.title = "Of the eventual reads of the last ten seconds";
+  hits.title = "Hit rate of eventually consistent reads in the last ten seconds";
 
   function draw(cache) {
     const { word, tone } = staleState(cache);
@@ -88,7 +88,7 @@ function makeNode(open) {
 export function makeStaleItems(root) {
   const [figure, note, list] = [make("dd", { class: "figure" }), make("dd", { class: "soft" }), make("ul")];
   const show = makeRows(list, makeExample);
-  const meaning = "Of the items that the caches have used last, those that the table of the same region holds otherwise by now";
+  const meaning = "Recently used cache items that differ from the table in the same region";
   root.append(make("dl", { title: meaning }, make("dt", {}, "Stale in DAX"), figure, note), list);
 
   function draw(film, at) {
@@ -100,8 +100,8 @@ export function makeStaleItems(root) {
     const isWhole = known.length === caches.length;
     put(figure, isWhole ? countText(stale) : stale ? `≥${countText(stale)}` : "–");
     figure.classList.toggle("undecided", stale > 0);
-    const words = compared ? `of the ${countText(compared)} most recently used items` : "the caches hold no item";
-    put(note, isWhole ? words : stale ? `${words}; not every cache can tell` : "not every cache can tell");
+    const words = compared ? `of the ${countText(compared)} most recently used items` : "the caches are empty";
+    put(note, isWhole ? words : stale ? `${words}; unknown for some caches` : "unknown for some caches");
     // The first of each cache, then the second of each.
     const all = staleOnes(moment).flatMap(({ region, examples }) =>
       examples.map((example, place) => ({ ...example, place, region: film.regions[region].name })));

@@ -27,17 +27,17 @@ class Chart {
   constructor(root, actions) {
     this.root = root;
     this.actions = actions;
-    this.select = make("select", { "aria-label": "Ways in the chart", onchange: () => this.#choose() });
+    this.select = make("select", { "aria-label": "Links in the chart", onchange: () => this.#choose() });
     this.state = make("span", { class: "soft" });
     this.place = make("div", {
-      class: "plot", tabindex: 0, role: "slider", "aria-label": "Lag by time", "aria-valuemin": 0,
+      class: "plot", tabindex: 0, role: "slider", "aria-label": "Replication lag over time", "aria-valuemin": 0,
       onpointermove: (event) => this.#follow(event), onpointerleave: () => this.#leave(), onblur: () => this.#leave(),
       onclick: (event) => { this.#follow(event); this.#go(); }, onkeydown: (event) => this.#press(event),
     });
     this.figures = make("div", { class: "figures" });
     root.classList.add("lag-chart");
     root.append(
-      make("div", { class: "bar" }, make("h2", {}, "Lag between regions"), this.state, this.select),
+      make("div", { class: "bar" }, make("h2", {}, "Replication lag"), this.state, this.select),
       make("div", { class: "both" }, this.place, this.figures));
     new ResizeObserver(([{ contentRect }]) => {
       this.#width = contentRect.width;
@@ -100,7 +100,7 @@ class Chart {
     moveTo(hair, this.#pointed === null ? -99 : x(this.#pointed));
     const wait = this.#given.film.end - view.to;
     put(this.state, this.#pointed === null || !isLive ? ""
-      : `Paused while you point${wait > 0 ? `, ${lagText(wait)} behind` : ""}`);
+      : `Paused while you hover${wait > 0 ? `, ${lagText(wait)} behind` : ""}`);
   }
 
   /** Many ways are a tangle: people choose. */
@@ -154,7 +154,7 @@ class Chart {
         make("th", { scope: "row" }, key, name), delay, behind, clocks);
       return { row, delay, behind, clocks };
     });
-    const head = ["Way", "Lag", "Waiting", ...hasHosts ? ["Clocks"] : []]
+    const head = ["Link", "Lag", "Queued", ...hasHosts ? ["Clocks"] : []]
       .map((title, index) => make("th", { scope: "col", class: index && "number" }, title));
     this.figures.replaceChildren(make("table", {}, caption, make("thead", {}, make("tr", {}, head)),
       make("tbody", {}, ways.map(({ row }) => row))));
@@ -247,10 +247,10 @@ function show(cell, value, write) {
 
 /** What the column means, and the host whose time of day is furthest off: that is another thing. */
 function clocksNote(film, moment) {
-  const meaning = "Clocks: what a lag is too long by, as two hosts measure it.";
+  const meaning = "Clocks: error in the lag from the clock offset between two hosts.";
   const [worst, ...others] = film.hosts.map((host, place) => ({ host, offset: moment?.clocks?.hosts[place] }))
     .filter(({ offset }) => isOff(offset)).sort((a, b) => Math.abs(b.offset[0]) - Math.abs(a.offset[0]));
   if (!worst) return meaning;
   const more = others.length ? `, and by less on ${others.length} more` : "";
-  return `${meaning} The time of day, which decides conflicts but not lag, is off by ${offsetText(worst.offset)} on ${worst.host}${more}.`;
+  return `${meaning} The wall clock, which decides conflicts but not lag, is off by ${offsetText(worst.offset)} on ${worst.host}${more}.`;
 }

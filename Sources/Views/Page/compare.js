@@ -4,15 +4,15 @@ import { make, put } from "atoll/elements.js";
 import { oldestOf } from "atoll/state.js";
 
 const answers = {
-  equal: ["held", () => "All regions hold the same"],
+  equal: ["held", () => "All regions have the same data"],
   different: ["broken", (count) => `${count} ${count === 1 ? "key differs" : "keys differ"}`],
-  undecided: ["unknown", () => "Not all could be compared"],
-  none: ["unknown", () => "No table is in two regions"],
+  undecided: ["unknown", () => "Some data could not be compared"],
+  none: ["unknown", () => "No global tables"],
 };
 
 export function makeComparison(actions) {
   const button = make("button", { type: "button", onclick: compare }, "Compare");
-  const result = make("span", { role: "status" }, "Do all regions hold the same?");
+  const result = make("span", { role: "status" }, "Do the regions match?");
   const box = make("div", { class: "row compare" }, result, button);
   let [film, healedAt, isDue] = [null, null, false];
 

@@ -9,7 +9,7 @@ const most = 200;
 export function makeEvents(root, actions) {
   const list = make("ol", { class: "events" });
   const find = make("input", { type: "search", placeholder: "Find", "aria-label": "Find in events", oninput: () => actions.redraw() });
-  const none = make("p", { class: "soft" }, "Nothing has happened in the time that is shown.");
+  const none = make("p", { class: "soft" }, "No events in this time range.");
   root.append(make("div", { class: "head" }, make("h2", {}, "Events"), find), none, list);
   /** By the first event of each. */
   const rows = new Map();
@@ -86,7 +86,7 @@ function makeRow(actions) {
   /** The first moment that shows what an event did. */
   function show({ moments, start }, { at }) {
     // Events are told for longer than moments are kept.
-    if (at < start - 1e6) return actions.say("How the cluster was then is no longer known here.");
+    if (at < start - 1e6) return actions.say("The timeline no longer covers that time.");
     actions.go(moments[placeAt(moments, at) + 1]?.at ?? at);
     document.querySelector("h1").scrollIntoView({ block: "nearest" });
   }
@@ -100,6 +100,6 @@ function makeRow(actions) {
 }
 
 function tellConflict({ won, lost, relation }) {
-  const why = relation !== "concurrent" && " though it had been written later: a clock was wrong";
-  return make("p", {}, make("s", {}, lost ?? "something"), " gave way to ", make("b", {}, won ?? "something"), why);
+  const why = relation !== "concurrent" && " though it was written later (clock skew)";
+  return make("p", {}, make("s", {}, lost ?? "something"), " lost to ", make("b", {}, won ?? "something"), why);
 }

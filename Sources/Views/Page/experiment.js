@@ -5,24 +5,25 @@ import { isKnown } from "atoll/film.js";
 import { clock } from "atoll/state.js";
 
 const tones = { held: "held", broken: "broken", open: "unknown", undecided: "undecided" };
+const verdicts = { held: "PASS", broken: "FAIL", open: "pending", undecided: "INCONCLUSIVE" };
 
 const where = ({ unserved = [] }) => unserved.length ? ` in ${unserved.join(", ")}` : "";
 
 export function makeExperiment(root) {
   const title = make("h2");
-  const facts = ["Since the fault", "The program", "Writes that wait"].map((name) => {
+  const facts = ["Since the fault", "The application", "Unreplicated writes"].map((name) => {
     const value = make("dd");
     return { value, box: make("div", {}, make("dt", {}, name), value) };
   });
   const state = make("span", { class: "tone" });
   const body = make("tbody");
-  const heads = ["Expected", "Now", "Limit", "Run before", "Result"].map((text) => make("th", { scope: "col" }, text));
+  const heads = ["Expected", "Now", "Limit", "Previous run", "Result"].map((text) => make("th", { scope: "col" }, text));
   root.append(make("div", { class: "head" }, title, state), make("dl", {}, facts.map(({ box }) => box)),
     make("table", {}, make("thead", {}, make("tr", {}, heads)), body));
 
   function drawRow({ text, limit, measured, previous, result }, place) {
     const row = body.rows[place] ?? body.appendChild(make("tr", {}, make("th", { scope: "row" }), [0, 1, 2, 3].map(() => make("td"))));
-    const word = root.dataset.state === "running" && result === "held" ? "held so far" : result;
+    const word = root.dataset.state === "running" && result === "held" ? "PASS so far" : verdicts[result] ?? result;
     [text, measured ?? "–", limit, previous ?? "–", word].forEach((value, i) => put(row.cells[i], value));
     row.cells[4].className = `tone ${tones[result]}`;
   }
@@ -34,8 +35,8 @@ export function makeExperiment(root) {
     root.dataset.state = experiment.state;
     const isOver = ["held", "broken", "undecided"].includes(experiment.state);
     put(title, experiment.title);
-    put(heads[1], film.kind === "cluster" && !isOver ? "Now" : "In the end");
-    put(state, experiment.state);
+    put(heads[1], film.kind === "cluster" && !isOver ? "Now" : "Final");
+    put(state, verdicts[experiment.state] ?? experiment.state);
     state.className = `tone ${tones[experiment.state] ?? "unknown"}`;
     const isBroken = isKnown(experiment.faultAt) && at >= experiment.faultAt;
     put(facts[0].value, isBroken ? clock(at - experiment.faultAt) : "not yet");

@@ -4,21 +4,21 @@ import { make } from "atoll/elements.js";
 import { clock, faultsOfLine } from "atoll/state.js";
 
 const ofLine = (a, b) => [
-  ["Cut", "nothing gets through", { kind: "partition", a, b }],
+  ["Cut", "network partition", { kind: "partition", a, b }],
   ["Slow", "200 ms more each way", { kind: "slow", a, b, latencyUs: 200_000 }],
-  ["Lossy", "one message in ten comes late", { kind: "slow", a, b, lossPpm: 100_000 }],
-  ["Pause replication", "changes queue meanwhile", { kind: "pause-replication", a, b }],
+  ["Lossy", "10% loss, with retransmission", { kind: "slow", a, b, lossPpm: 100_000 }],
+  ["Pause replication", "changes are queued", { kind: "pause-replication", a, b }],
 ];
 const ofRegion = (region) => [
-  ["Power off", "all its processes are killed", { kind: "region-down", region, shape: "dead" }],
-  ["Cut off", "runs, and nobody reaches it", { kind: "region-down", region, shape: "cut" }],
-  ["Hang", "takes connections, answers nothing", { kind: "region-down", region, shape: "silent" }],
-  ["Refuse clients", "its endpoint answers 503", { kind: "endpoint", region, shape: "errors" }],
+  ["Dead", "all its processes are killed", { kind: "region-down", region, shape: "dead" }],
+  ["Cut", "running, but unreachable", { kind: "region-down", region, shape: "cut" }],
+  ["Silent", "accepts connections, never responds", { kind: "region-down", region, shape: "silent" }],
+  ["Errors", "its endpoint returns 503", { kind: "endpoint", region, shape: "errors" }],
   ["Skew clocks", "2 s behind", { kind: "clock", target: region, offsetNs: -2_000_000_000 }],
 ];
 const ofProcess = (target) => [
   ["Kill", "kill -9", { kind: "kill", target }],
-  ["Freeze", "stopped in its tracks", { kind: "freeze", target }],
+  ["Freeze", "SIGSTOP", { kind: "freeze", target }],
   ["Restart", "kill -9, and start again", { kind: "restart", target }],
 ];
 const ofNode = (target) => [
@@ -49,7 +49,7 @@ export function aim(film, { line, region, node, triggers, cacheNode }) {
 }
 
 const words = {
-  measuring: "in force, being measured …", "in force": "in force", healing: "healing …", healed: "healed",
+  measuring: "active, verifying …", "in force": "active", healing: "healing …", healed: "healed",
 };
 
 const isOverAt = (fault, at) => fault.to !== null && fault.to <= at;
@@ -69,7 +69,7 @@ export function faultText(fault, at) {
 /** What a probe saw before and after. Only a difference proves something. */
 export function makeProof({ proof = [] }, most = 3) {
   const rows = proof.slice(0, most).map(({ what, before, after, ok, isAsExpected = ok, unproved }) => {
-    const change = [`${before} → `, make("b", {}, after), unproved && ` (not proved: ${unproved})`];
+    const change = [`${before} → `, make("b", {}, after), unproved && ` (not verified: ${unproved})`];
     const tone = unproved ? "unknown" : isAsExpected ? "held" : "broken";
     return make("li", { class: tone }, make("span", {}, what), make("span", { class: "soft" }, change));
   });

@@ -35,12 +35,12 @@ export function makeHeader(actions, findEvents) {
 }
 
 function over({ experiment }) {
-  const next = experiment?.again ? `Play it again: ${experiment.again}` : "This page goes on when it runs again.";
+  const next = experiment?.again ? `To replay it: ${experiment.again}` : "The dashboard reconnects when it restarts.";
   return `${experiment ? "The run is over." : "The cluster was stopped."} ${next}`;
 }
 
 function lost(film, silence) {
-  const lastKnown = `Below is the last that is known, of ${film.timeText(film.end)}.`;
+  const lastKnown = `Showing its last known state, from ${film.timeText(film.end)}.`;
   if (film.events.at(-1)?.kind === "end") return { text: over(film), tone: "unknown" };
-  return { text: `No word from the cluster for ${clock(silence * 1e6)}. ${lastKnown}`, tone: "unknown" };
+  return { text: `No response from the cluster for ${clock(silence * 1e6)}. ${lastKnown}`, tone: "unknown" };
 }

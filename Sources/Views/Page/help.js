@@ -3,14 +3,14 @@
 import { build, make } from "atoll/elements.js";
 
 const rows = [
-  ["?", "this help"], ["Esc", "close, or back to live"], ["h", "heal all"], ["s", "save this moment as a file"], ["/", "find in events"],
-  ["← →", "a step back, or on"], ["space", "play or pause"], ["l", "back to live"],
+  ["?", "this help"], ["Esc", "close, or back to live"], ["h", "heal all"], ["s", "save a replay file"], ["/", "find in events"],
+  ["← →", "step back or forward"], ["space", "play or pause"], ["l", "back to live"],
 ];
 const notes = [
-  "Click a region, a node or a line to break it. Click an event to see the whole page as it was then.",
-  "Dots are changes that arrived in another region: the larger ones stand for 10, 100 and 1,000.",
-  "Of the nodes of DAX ★ is the primary. Its hits are those of the last ten seconds.",
-  "A dash is unknown, not zero. ≥ is a count that only one side can tell.",
+  "Click a region, a node or a link to inject a fault. Click an event to see the cluster's state at that time.",
+  "Dots are replicated changes: the larger ones stand for 10, 100 and 1,000.",
+  "★ marks the primary DAX node. The hit rate covers the last ten seconds.",
+  "A dash is unknown, not zero. ≥ marks a lower bound.",
 ];
 
 export function makeHelp(dialog, keys) {

@@ -5,7 +5,7 @@ import { countText, isKnown, lagText, numberOf } from "atoll/film.js";
 import { pointOn } from "atoll/layout.js";
 
 const arrows = ["→", "↘", "↓", "↙", "←", "↖", "↑", "↗"];
-const inStep = "in step";
+const inStep = "in sync";
 const worst = ["no table", "open", "lossy", "slow", "partly cut", "paused", "cut"];
 
 export function makeLine(film, a, b, actions) {
@@ -68,8 +68,8 @@ function makeWay(way) {
     stroke.dataset.state = state;
     text.dataset.state = state;
     put(lag, lagOf(moment, way, state));
-    put(waiting, behind === 0 || state === "no table" ? "" : isKnown(behind) ? `${countText(behind)} wait` : "? wait");
-    waiting.title = isKnown(behind) ? "" : "How many changes wait is unknown";
+    put(waiting, behind === 0 || state === "no table" ? "" : isKnown(behind) ? `${countText(behind)} queued` : "? queued");
+    waiting.title = isKnown(behind) ? "" : "The number of queued changes is unknown";
     text.classList.toggle("is-idle", lag.textContent === inStep || state === "no table");
     text.classList.toggle("is-late", numberOf(moment?.oldest?.[way]) > 2e6 || numberOf(behind) > 0 && state !== "open");
   };

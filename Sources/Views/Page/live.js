@@ -59,11 +59,11 @@ export async function request(method, path, body) {
   const token = document.querySelector("meta[name=atoll-token]")?.content ?? "";
   const headers = { "x-atoll-control": "1", "x-atoll-token": token, "content-type": "application/json" };
   const response = await fetch(path, { method, headers, body: body && JSON.stringify(body) }).catch(() => {
-    throw new Error("The cluster does not answer.");
+    throw new Error("The cluster is not responding.");
   });
   const answer = await response.json().catch(() => ({}));
   if (response.ok) return answer;
-  throw new Error(reasonOf(answer) ?? `The cluster answered ${response.status}.`);
+  throw new Error(reasonOf(answer) ?? `The cluster returned status ${response.status}.`);
 }
 
 /** An error with its hint, or what healing left behind. */

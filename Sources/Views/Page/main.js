@@ -75,7 +75,7 @@ async function heal(id) {
   say(id ? `Healing ${id} …` : "Healing all …");
   try {
     await (id ? request("DELETE", `/v1/faults/${id}`) : request("POST", "/v1/heal"));
-    say(id ? `${id} is healed.` : "All is healed.");
+    say(id ? `${id} is healed.` : "No active faults.");
   } catch (error) {
     say(error.message, true);
   }
@@ -112,7 +112,7 @@ function take(name, data) {
 
 function notice(seconds) {
   actions.silence = seconds;
-  if (!film && seconds) put(part("state"), "The cluster does not answer.");
+  if (!film && seconds) put(part("state"), "The cluster is not responding.");
   redraw();
 }
 

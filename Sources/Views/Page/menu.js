@@ -9,11 +9,11 @@ const durations = [["until healed", ""], ["for 10 s", 10_000], ["for 30 s", 30_0
 export function makeMenu(root, actions) {
   const title = make("h2", { id: "menu-title" });
   const close = make("button", { type: "button", class: "plain", "aria-label": "Close", onclick: () => root.hidePopover() }, "✕");
-  const duration = make("select", { "aria-label": "How long" }, durations.map(([text, value]) => make("option", { value }, text)));
+  const duration = make("select", { "aria-label": "Duration" }, durations.map(([text, value]) => make("option", { value }, text)));
   const status = make("p", { role: "status" });
   const inForce = make("ul", { class: "in-force" });
   const list = make("div", { class: "offers" });
-  const choice = make("div", { class: "choice" }, make("h3", {}, "Break it"), duration);
+  const choice = make("div", { class: "choice" }, make("h3", {}, "Inject a fault"), duration);
   const functions = make("ul", { class: "in-force" });
   const showFunctions = makeTriggerDetails(functions);
   root.append(make("div", { class: "head" }, title, close), functions, inForce, choice, list, status);
@@ -55,7 +55,7 @@ export function makeMenu(root, actions) {
     button.ariaBusy = "true";
     const mine = target;
     status.className = "soft";
-    put(status, `${label}: taken, and being measured …`);
+    put(status, `${label}: applied, verifying …`);
     try {
       const forMs = Number(duration.value);
       const fault = await actions.request("POST", "/v1/faults", forMs ? { ...body, forMs } : body);
@@ -95,7 +95,7 @@ export function makeMenu(root, actions) {
       inForce.replaceChildren(...faults.map((fault) => makeRow(fault, at, isLive)));
     }
     for (const { fault, state } of states) put(state, faultText(fault, at));
-    if (!faults.length && !isLive && offers.length) inForce.replaceChildren(make("li", { class: "soft" }, "Nothing was broken here at this moment."));
+    if (!faults.length && !isLive && offers.length) inForce.replaceChildren(make("li", { class: "soft" }, "No fault was active here at this time."));
   }
   return { draw, open };
 }

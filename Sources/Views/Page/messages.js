@@ -9,11 +9,11 @@ const dot = (radius) => `M${-radius},0a${radius},${radius} 0 1 0 ${2 * radius},0
  * A kind of message belongs to the first family whose words it has.
  */
 export const families = [
-  { id: "greeting", name: "Greetings", words: /greet|heartbeat|probe/i, sign: dot(2) },
-  { id: "replicate", name: "To other regions", words: /replicat|global ?table/i, sign: dot(5) },
+  { id: "greeting", name: "Heartbeats", words: /greet|heartbeat|probe/i, sign: dot(2) },
+  { id: "replicate", name: "Cross-region replication", words: /replicat|global ?table/i, sign: dot(5) },
   { id: "vote", name: "Elections", words: /vote|timeout|resign/i, sign: "M0-6L6,5H-6Z" },
-  { id: "append", name: "Log in a region", words: /append|match|reject|snapshot|raft/i, sign: "M-4-4H4V4H-4Z" },
-  { id: "request", name: "Requests handed over", words: /operation|work|request/i, sign: "M0-6L5,0L0,6L-5,0Z" },
+  { id: "append", name: "Raft log", words: /append|match|reject|snapshot|raft/i, sign: "M-4-4H4V4H-4Z" },
+  { id: "request", name: "Forwarded requests", words: /operation|work|request/i, sign: "M0-6L5,0L0,6L-5,0Z" },
   { id: "other", name: "Others", words: /./, sign: dot(3) },
 ];
 

@@ -10,7 +10,7 @@ export class Path {
     this.list = make("ol", {}, this.buttons.map((button) => make("li", {}, button)));
     /** For those who do not see the list beside the nodes: on a narrow screen, or with a screen reader. */
     this.caption = make("p", { class: "caption", role: "status" });
-    this.root = make("div", { class: "path" }, make("h3", {}, "The path to it"), this.list);
+    this.root = make("div", { class: "path" }, make("h3", {}, "Steps to the failure"), this.list);
   }
 
   #show(index, actions) {

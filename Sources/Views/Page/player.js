@@ -27,7 +27,7 @@ class Player {
     this.root = root;
     this.actions = actions;
     const button = (icon, text, onclick) => make("button", { type: "button", "aria-label": text, title: text, onclick }, symbol(icon));
-    this.back = button("back", "Event before (←)", () => this.#step(-1));
+    this.back = button("back", "Previous event (←)", () => this.#step(-1));
     this.play = button("play", "Play (space)", () => this.#toggle());
     this.on = button("on", "Next event (→)", () => this.#step(1));
     this.time = make("span", { class: "time" });

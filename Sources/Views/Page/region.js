@@ -7,9 +7,9 @@ import { nodeTone, regionState } from "atoll/state.js";
 import { makeTriggers } from "atoll/triggers.js";
 
 const rates = [
-  ["reads", "reads/s", "Reads a second through the region's endpoint"],
-  ["writes", "writes/s", "Writes a second through the region's endpoint"],
-  ["errors", "errors/s", "Requests a second that failed"],
+  ["reads", "reads/s", "Reads per second through the region's endpoint"],
+  ["writes", "writes/s", "Writes per second through the region's endpoint"],
+  ["errors", "errors/s", "Failed requests per second"],
   ["waiting", "waiting", "Requests that have waited for more than a second"],
 ];
 
@@ -17,7 +17,7 @@ export function makeRegion(film, region, actions) {
   const { name, port } = film.regions[region];
   const open = (target) => (event) => actions.open(target, event.currentTarget);
   const word = make("span", { class: "tone" });
-  const title = make("button", { type: "button", class: "name", onclick: open({ region }), title: "Break or heal this region" },
+  const title = make("button", { type: "button", class: "name", onclick: open({ region }), title: "Inject or heal faults in this region" },
     make("i", { class: "swatch", style: { background: regionColour(region) } }), name);
   const nodes = film.nodes.flatMap((node, i) => node.region === region ? makeNode(film, i, open({ node: i })) : []);
   const figures = rates.map(([key, label, meaning]) => makeRate(key, label, meaning, region));
@@ -28,7 +28,7 @@ export function makeRegion(film, region, actions) {
     make("div", { class: "nodes" }, nodes.map((node) => node.box)),
     make("dl", { class: "rates" }, figures.map((figure) => figure.box)),
     caches.box, triggers.box);
-  if (port) title.title = `${name} answers at port ${port}. Break or heal it`;
+  if (port) title.title = `${name} listens on port ${port}. Click to inject or heal faults`;
 
   function draw(film, moment) {
     const state = regionState(film, moment, region);
@@ -50,10 +50,11 @@ function makeNode(film, place, onclick) {
     const now = moment?.states?.[place];
     const leads = moment?.leads?.[place];
     const isReady = now === "ready";
-    put(state, now === "leaderless" ? "no lead" : isReady ? isKnown(leads) ? `leads ${leads}` : "ready" : now ?? "–");
+    const word = now === "refilling" ? "rebuilding" : now;
+    put(state, now === "leaderless" ? "no lead" : isReady ? isKnown(leads) ? `leads ${leads}` : "ready" : word ?? "–");
     box.dataset.tone = nodeTone(now);
-    const where = host ? `\non ${host}; its time of day: ${offsetText(moment?.clocks?.hosts[film.hosts.indexOf(host)])}` : "";
-    box.title = `${name}: ${now ?? "unknown"}${isReady && isKnown(leads) ? `, leads ${leads} partitions` : ""}${where}`;
+    const where = host ? `\non ${host}; wall-clock offset: ${offsetText(moment?.clocks?.hosts[film.hosts.indexOf(host)])}` : "";
+    box.title = `${name}: ${word ?? "unknown"}${isReady && isKnown(leads) ? `, leads ${leads} partitions` : ""}${where}`;
   }
   return { box, draw };
 }

@@ -28,7 +28,7 @@ export function makeField(film, region, actions) {
     told = { text: "writing …" };
     try {
       const { status, tookUs } = await actions.request("PUT", "/v1/sample", { region: name, value });
-      told = { value, text: `told ${status} after ${(tookUs / 1000).toFixed(1)} ms` };
+      told = { value, text: `returned ${status} after ${(tookUs / 1000).toFixed(1)} ms` };
       [shown, toldAt] = [value, performance.now()];
     } catch (error) {
       told = { text: error.message, isBad: true };

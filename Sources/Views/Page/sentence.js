@@ -11,7 +11,7 @@ const late = 2e6;
 /** The sentence and its tone. */
 export function sentence(film, at) {
   const moment = film.momentAt(at);
-  if (!moment) return { text: film.verdict?.text ?? "Nothing is known of this moment.", tone: "unknown" };
+  if (!moment) return { text: film.verdict?.text ?? "No data for this time.", tone: "unknown" };
   const states = film.regions.map((_, region) => regionState(film, moment, region));
   const isServed = (region) => ["held", "undecided"].includes(states[region].tone);
   const troubled = states.flatMap((state, region) => state.tone === "held" ? [] : `${film.regions[region].name} ${phrase(state)}`);
@@ -20,9 +20,9 @@ export function sentence(film, at) {
   const clocks = film.faultsAt(at).filter(({ kind }) => kind === "clock");
   const isLate = lines.length > 0 || oldestOf(moment) > late;
   const trouble = [
-    ...troubled.slice(0, 2), troubled.length > 2 && `${troubled.length - 2} more in trouble`,
+    ...troubled.slice(0, 2), troubled.length > 2 && `${troubled.length - 2} more impaired`,
     lines.length > 0 && cutText(film, at, lines), quorumTrouble(film, moment),
-    clocks.length > 0 && (clocks.length > 1 ? `${clocks.length} clocks wrong` : clocks[0].title),
+    clocks.length > 0 && (clocks.length > 1 ? `${clocks.length} clocks skewed` : clocks[0].title),
     troubleOf(moment), cacheTrouble(film, moment),
     isLate && waitText(unreplicated(film, moment)),
   ].filter(Boolean);
@@ -33,7 +33,7 @@ export function sentence(film, at) {
 
 /** What to say aloud: only what has changed since, and so no figures that change every second. */
 export const spoken = (text) =>
-  text.replace(/ for (another )?[\d:]+|, [^,.]*?[\d,]* writes? not yet replicated|, changes [^,.]*/g, "");
+  text.replace(/ for (another )?[\d:]+|, [^,.]*?[\d,]* writes? not yet replicated|, replication lag [^,.]*/g, "");
 
 const upText = (up, count) => up < count ? `${up} of ${count} regions up` : `${count} ${count === 1 ? "region" : "regions"} up`;
 
@@ -50,7 +50,7 @@ function cutText(film, at, lines) {
   if (lines.length === 1) return `replication cut ${name(lines[0][0])} ↔ ${name(lines[0][1])}${since}`;
   const alone = film.regions.findIndex((_, region) => lines.every((line) => line.includes(region)));
   if (alone >= 0 && lines.length === film.regions.length - 1) return `${name(alone)} cut off from the others${since}`;
-  return `replication cut on ${lines.length} lines${since}`;
+  return `replication cut on ${lines.length} links${since}`;
 }
 
 function waitText(count) {
@@ -65,10 +65,10 @@ function calm(film, { lag = [], links }) {
   const { sample } = film;
   const isKnownEverywhere = sample?.state === "there" && sample.regions.every(({ isKnown }) => isKnown);
   if (isKnownEverywhere && new Set(sample.regions.map(({ value }) => value)).size === 1) return ["each holds the same item"];
-  if (isUnlinked(film, { links })) return ["no table is in several regions"];
+  if (isUnlinked(film, { links })) return ["no global tables"];
   const slowest = Math.max(0, ...lag.filter(isKnown));
-  if (slowest === 0) return ["nothing waits to be replicated"];
+  if (slowest === 0) return ["replication caught up"];
   // Rounded up, so that it stays the same while all is well.
   const limit = [50e3, 100e3, 200e3, 300e3, 500e3, 1e6, 2e6, 5e6, 10e6].find((step) => slowest <= step);
-  return [limit ? `changes arrive everywhere within ${lagText(limit)}` : `changes take ${lagText(slowest)}`];
+  return [limit ? `replication lag within ${lagText(limit)}` : `replication lag ${lagText(slowest)}`];
 }

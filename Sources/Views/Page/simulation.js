@@ -80,11 +80,11 @@ function whatToWatch(film) {
   if (verdict) {
     const first = verdict.path?.[0];
     const where = first && `. It began ${lagText(verdict.at - first.at)} earlier: watch the marked node, or go from step to step.`;
-    return [make("strong", { class: "broken" }, "A check broke: ", make("bdi", {}, verdict.text)), where];
+    return [make("strong", { class: "broken" }, "FAIL: ", make("bdi", {}, verdict.text)), where];
   }
-  if (!fault) return "Nothing is broken here. Watch one change: from its leader to the followers, then to the other regions.";
+  if (!fault) return "This run has no faults. Watch one change: from its leader to the followers, then to the other regions.";
   const names = fault.regions.map((region) => film.regions[region].name).join(" and ");
   const what = /cut|partition|crash|power|loss|silence/.test(fault.kind)
-    ? "messages that are lost end half way, with a cross" : "which messages still come, and where replicas begin to differ";
+    ? "lost messages stop halfway, marked with a cross" : "which messages still arrive, and where replicas begin to differ";
   return [make("strong", {}, make("bdi", {}, fault.title)), ` begins at ${film.timeText(fault.from)}. Watch ${names}: ${what}.`];
 }

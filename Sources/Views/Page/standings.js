@@ -18,13 +18,13 @@ export function quorumTrouble(film, moment) {
   const regions = [...new Set(tables.flatMap(({ voters }) => voters.filter(lacksQuorum).map(({ region }) => region)))];
   if (!tables.length) return null;
   const place = regions.length > 1 ? `${regions.length} regions` : nameOf(film, regions[0]);
-  return `no quorum for ${tables.length > 1 ? "strong tables" : tables[0].table} in ${place}`;
+  return `no quorum for ${tables.length > 1 ? "MRSC tables" : tables[0].table} in ${place}`;
 }
 
 function ofRoute(film, { policy, targets, health, off }) {
   return {
-    title: `Global endpoint, by ${policy}`,
-    gist: !targets ? "the gateway does not tell" : targets.length ? `leads to ${names(film, targets)}` : "has no address",
+    title: `Global endpoint, ${policy} routing`,
+    gist: !targets ? "no data from the gateway" : targets.length ? `routes to ${names(film, targets)}` : "has no address",
     isBad: targets?.length === 0,
     rows: film.regions.map(({ name }, region) => ({ name, note: off[region] ?? "", word: health[region] ?? "unknown" })),
   };
@@ -35,7 +35,7 @@ function ofStrong(film, { table, voters }) {
   const alone = voters.find(({ state }) => state === "alone");
   const nobody = voters.every(({ leads }) => isKnown(leads)) ? "led by no region" : "no leader is known";
   return {
-    title: `Strong table ${table}`,
+    title: `MRSC table ${table}`,
     gist: alone ? `stays in ${nameOf(film, alone.region)}` : leaders.length ? `led by ${names(film, leaders)}` : nobody,
     isBad: false,
     rows: voters.map(({ region, witness, state }) => ({ name: nameOf(film, region), note: witness ? "witness" : "", word: state })),
@@ -76,7 +76,7 @@ function makeRegionRow() {
   function draw(row) {
     put(name, row.name);
     put(note, row.note);
-    put(word, row.word);
+    put(word, row.word === "level" ? "caught up" : row.word);
     word.className = `tone ${tones[row.word] ?? "undecided"}`;
   }
   return { box: make("li", { class: "head" }, name, note, word), draw };

@@ -10,9 +10,9 @@ export const nodeTone = (state) => isKnown(state) ? nodeTones[state] ?? "broken"
 
 /** How an endpoint fails, by how the word for it begins. */
 const outages = [
-  [/^refuse/, "refuses clients", "broken"], [/^(silent|never)/, "never answers", "broken"],
-  [/^(slow|answers late)/, "answers late", "undecided"], [/^fails some/, "some errors", "undecided"],
-  [/./, "answers errors", "broken"],
+  [/^refuse/, "refuses connections", "broken"], [/^(silent|never)/, "silent", "broken"],
+  [/^(slow|answers late)/, "slow", "undecided"], [/^fails some/, "some errors", "undecided"],
+  [/./, "returns errors", "broken"],
 ];
 
 /** How a region is: a word or two, and their tone. Clients come first, then its nodes. */
@@ -22,7 +22,7 @@ export function regionState(film, moment, region) {
   const state = (word, tone) => ({ word, tone, ready, count: states.length });
   // What its processes do explains what clients meet.
   if (states.length && states.every((each) => each === "dead")) return state("down", "broken");
-  if (states.length && states.every((each) => each === "frozen")) return state("hangs", "broken");
+  if (states.length && states.every((each) => each === "frozen")) return state("silent", "broken");
   const outage = outages.find(([word]) => word.test(moment?.outages?.[region] ?? ""));
   // A lesser fault of the endpoint does not hide that the nodes serve nobody.
   if (outage && (outage[2] === "broken" || ready * 2 > states.length)) return state(outage[1], outage[2]);

@@ -6,7 +6,7 @@ import { countText, isKnown, lagText } from "atoll/film.js";
 import { isUnlinked, oldestOf, unreplicated } from "atoll/state.js";
 
 export function makeStrip(root, actions) {
-  const conflicts = makeFigure("Conflicts", "Writes that lost to another region's write, as far as the regions remember");
+  const conflicts = makeFigure("Conflicts", "Recorded writes that lost a conflict to a write in another region");
   const waiting = makeFigure("Not yet replicated", "Writes that at least one other region lacks now");
   const comparison = makeComparison(actions);
   root.append(make("dl", {}, conflicts.box, waiting.box), comparison.box);
@@ -16,15 +16,15 @@ export function makeStrip(root, actions) {
   function draw(film, at, isLive) {
     const moment = film.momentAt(at);
     latest = film.eventsUntil(at).findLast(({ conflict }) => conflict);
-    const none = moment?.conflicts ? "all of them earlier" : moment?.conflicts === 0 ? "no write was lost" : "nobody can tell";
+    const none = moment?.conflicts ? "all of them earlier" : moment?.conflicts === 0 ? "no write was lost" : "unknown";
     // Of tables that are gone the regions remember nothing.
     const isTold = latest && moment?.conflicts !== 0;
     conflicts.show(moment?.conflicts, isTold ? `last ${film.timeText(latest.at)}` : none);
     conflicts.note.disabled = !isTold;
     const oldest = oldestOf(moment);
-    const age = oldest ? `oldest ${lagText(oldest)}` : isUnlinked(film, moment) ? "no table is shared" : "all regions agree";
+    const age = oldest ? `oldest ${lagText(oldest)}` : isUnlinked(film, moment) ? "no global tables" : "all regions agree";
     const count = moment ? unreplicated(film, moment) : null;
-    waiting.show(count, isKnown(count) ? age : "nobody can tell", oldest > 2e6);
+    waiting.show(count, isKnown(count) ? age : "unknown", oldest > 2e6);
     comparison.draw(film, at, isLive);
   }
   return { draw };

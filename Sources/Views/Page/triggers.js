@@ -16,8 +16,8 @@ const nameOf = ({ table, function: name }) => `${table} → ${name}`;
 
 /** How a trigger is, in a few words and their tone. */
 export function triggerState({ enabled, oldest, error }) {
-  if (!enabled) return { word: "switched off", tone: "soft" };
-  if (isKnown(error)) return { word: `waits: ${error}`, tone: "broken" };
+  if (!enabled) return { word: "disabled", tone: "soft" };
+  if (isKnown(error)) return { word: `blocked: ${error}`, tone: "broken" };
   if (!isKnown(oldest)) return { word: "unknown", tone: "unknown" };
   return { word: oldest > 0 ? `${lagText(oldest)} behind` : "up to date", tone: oldest > late ? "undecided" : "soft" };
 }
@@ -25,8 +25,8 @@ export function triggerState({ enabled, oldest, error }) {
 /** What the sentence on top says of functions that fail; null while all work. */
 export function troubleOf(moment) {
   const failing = (moment?.triggers ?? []).filter(({ error }) => isKnown(error));
-  if (failing.length > 1) return `${failing.length} functions fail`;
-  return failing.length ? `${failing[0].function} fails at changes of ${failing[0].table}` : null;
+  if (failing.length > 1) return `${failing.length} functions failing`;
+  return failing.length ? `${failing[0].function} failing on changes to ${failing[0].table}` : null;
 }
 
 export function makeTriggers(region, open) {
@@ -57,8 +57,8 @@ export function makeTriggers(region, open) {
 }
 
 const facts = [
-  ["Oldest change not taken", ({ oldest }) => oldest === 0 ? "none" : isKnown(oldest) ? lagText(oldest) : "unknown"],
-  ["Changes taken a second", ({ taken }) => countText(taken)],
+  ["Oldest unprocessed change", ({ oldest }) => oldest === 0 ? "none" : isKnown(oldest) ? lagText(oldest) : "unknown"],
+  ["Changes processed per second", ({ taken }) => countText(taken)],
 ];
 
 /** All triggers of a region, as the menu shows them. */

@@ -69,7 +69,7 @@ export class UnderWay {
   #write() {
     this.due = null;
     const { film, at, seen } = this;
-    put(this.count, seen.length === 1 ? "1 message is on its way" : `${seen.length} messages are on their way`);
+    put(this.count, seen.length === 1 ? "1 message in flight" : `${seen.length} messages in flight`);
     if (!this.root.open) return;
     const lines = seen.slice(0, most).map(({ index }) => {
       const { kind, way, fate } = describe(film, index, at);

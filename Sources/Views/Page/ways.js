@@ -6,11 +6,11 @@ const all = (film) => film.ways.map((_, way) => way);
 
 /** What people can choose from; the first is what they see unasked. */
 export function choicesOf(film) {
-  if (film.ways.length <= readable) return [{ id: "", text: "All ways" }];
+  if (film.ways.length <= readable) return [{ id: "", text: "All links" }];
   const side = (end, word) => film.regions.map(({ name }, region) => ({
     id: `${word} ${region}`, text: `${word} ${name}`, ways: all(film).filter((way) => film.ways[way][end] === region),
   }));
-  return [{ id: "", text: `The ${readable} slowest ways` }, ...side(0, "from"), ...side(1, "to")];
+  return [{ id: "", text: `The ${readable} slowest links` }, ...side(0, "from"), ...side(1, "to")];
 }
 
 /** The ways that were furthest behind in a view, in their usual order. */

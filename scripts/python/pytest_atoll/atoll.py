@@ -13,6 +13,8 @@ from .tables import Tables, kind_of, takes_long
 
 # Lines of `atoll diff` about tables that are as they should be.
 ALIKE = re.compile(r" (equal|one region only|a table of its own, .*)$")
+# Maps the results in a JSON report to the verdicts that Atoll prints.
+VERDICTS = {"held": "PASS", "broken": "FAIL", "undecided": "INCONCLUSIVE"}
 # Whose call fails is shown his own line, not these.
 __tracebackhide__ = True
 
@@ -91,7 +93,7 @@ class Atoll(Cluster):
         report = self.json("snapshot", "load", str(snapshot), *(["--trust"] if trust else []))
         if report["withheld"]:
             warnings.warn(
-                f"the triggers of {snapshot} wait without their functions; say trust=True for: "
+                f"the trigger functions of {snapshot} are disabled; pass trust=True to enable: "
                 + "; ".join(report["withheld"]), stacklevel=2)
         vars(self).pop("born", None)
         self.held.clear()
@@ -132,7 +134,7 @@ class Atoll(Cluster):
         if done.returncode:
             lines = (done.stdout + done.stderr).splitlines()
             told = [line for line in lines if not ALIKE.search(line)]
-            raise AssertionError("the regions do not hold the same\n" + "\n".join(told))
+            raise AssertionError("the regions have not converged\n" + "\n".join(told))
 
     def verdict(self, *expectations):
         """Measures what happened since this test began; raises when an expectation does not hold.
@@ -147,7 +149,7 @@ class Atoll(Cluster):
             raise AtollError(done.stdout + done.stderr)
         report = json.loads(done.stdout)
         if report["verdict"] != "held":
-            lines = [f"{line['result']}: {line['text']}, measured {line['measured']}"
+            lines = [f"{VERDICTS[line['result']]}: {line['text']}, measured {line['measured']}"
                      + (f" ({line['reason']})" if line["reason"] else "")
                      for line in report["expectations"]]
             raise AssertionError("\n".join([report["reason"], *lines]))

@@ -39,7 +39,7 @@ class Cluster:
     def build(self):
         """scripts/atoll builds first where sources have changed, and says so on the terminal."""
         if subprocess.run([self.program, "version"], stdout=subprocess.DEVNULL).returncode:
-            raise AtollError(f"{self.program} does not run; it has said why")
+            raise AtollError(f"{self.program} failed to run; see its output above")
 
     def start(self, topology):
         """Tries other ports until nobody else has them."""
@@ -53,7 +53,7 @@ class Cluster:
                 time.sleep(0.01)
             if "in use" not in self.log:
                 break
-        raise AtollError(f"atoll up {topology} ended:\n{self.log}")
+        raise AtollError(f"atoll up {topology} exited:\n{self.log}")
 
     def launch(self, topology, offset):
         """From the main thread: the kernel ends the cluster with the thread that started it."""
@@ -83,7 +83,7 @@ class Cluster:
     def call(self, *words):
         """Any command of `atoll` on this cluster, with its exit status and all that it printed."""
         if self.process.poll() is not None:
-            raise AtollError(f"the cluster has ended:\n{self.log}")
+            raise AtollError(f"the cluster has stopped:\n{self.log}")
         return subprocess.run(
             [self.program, *words], env=self.settings, stdin=subprocess.DEVNULL,
             capture_output=True, text=True)

@@ -22,9 +22,9 @@ def pytest_configure(config):
     config.stash[CLUSTER] = None
     config.stash[VARIABLES] = pytest.MonkeyPatch()
     config.addinivalue_line(
-        "markers", "atoll_table(keys, regions, …): the table of a test, as for atoll.table()")
+        "markers", "atoll_table(keys, regions, …): configure the test's table, as in atoll.table()")
     config.addinivalue_line(
-        "markers", "atoll_snapshot(name or file, trust): what the cluster is put back to first")
+        "markers", "atoll_snapshot(name or file, trust): load this snapshot before the test")
 
 
 def pytest_collection_modifyitems(items):
@@ -36,7 +36,7 @@ def pytest_collection_modifyitems(items):
 
 @pytest.fixture(scope="session")
 def atoll(request, tmp_path_factory):
-    """A cluster of several regions for the whole session."""
+    """A multi-region cluster shared by the whole test session."""
     config = request.config
     with plainly(), on_terminal(config):
         cluster = Atoll(tmp_path_factory.mktemp("atoll"), topology(config))
@@ -60,7 +60,7 @@ def _atoll_snapshot(request):
 
 @pytest.fixture
 def atoll_table(atoll, request):
-    """The name of a table of this test's own, by default with the key pk and in all regions."""
+    """The name of a new table for this test; by default it has key pk and is in all regions."""
     with plainly():
         arguments, options = asked(request.node)
         table = atoll.table(*arguments, **options)
@@ -139,4 +139,4 @@ def pytest_runtest_makereport(item, call):
     if report.failed and cluster:
         failed_at = vars(call.excinfo.value).get("raised_at", call.stop)
         if story := tell(cluster, failed_at):
-            report.sections.append(("the cluster, by seconds since the test began", story))
+            report.sections.append(("Atoll events (seconds since the test started)", story))

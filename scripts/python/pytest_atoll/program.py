@@ -16,15 +16,15 @@ def find():
     """What ATOLL_BINARY names, `atoll` on the PATH, or scripts/atoll of the project."""
     if named := os.environ.get("ATOLL_BINARY"):
         if not shutil.which(named):
-            raise AtollError(f"ATOLL_BINARY is {named}, and no program is there")
+            raise AtollError(f"ATOLL_BINARY is {named}, which is not an executable")
         return named
     here = project()
     found = shutil.which("atoll") or (here and str(here / "scripts" / "atoll"))
     if not found:
         raise AtollError(
-            "Atoll was not found. Say where you have cloned it:\n"
+            "Atoll was not found. Add your clone to PATH:\n"
             "  export PATH=\"$PATH:/path/to/atoll/scripts\"\n"
-            "or name the program: export ATOLL_BINARY=/path/to/atoll/scripts/atoll")
+            "or set the path of the program: export ATOLL_BINARY=/path/to/atoll/scripts/atoll")
     return found
 
 

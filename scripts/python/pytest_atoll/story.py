@@ -37,5 +37,5 @@ def lost(atoll):
 def sentence(conflict):
     key = " ".join(
         f"{name}={value}" for name, typed in conflict["key"].items() for value in typed.values())
-    return (f"a write of {conflict['loser']['region']} lost to one of "
+    return (f"a write in {conflict['loser']['region']} lost a conflict to a write in "
             f"{conflict['winner']['region']}: {conflict['table']} {key}")

@@ -91,8 +91,8 @@ class Tables:
         while not all(self.serves(name, region, len(regions)) for region in regions):
             if time.monotonic() > deadline:
                 raise AtollError(
-                    f"no table can be made in {' and '.join(regions)}: is a fault in force?\n"
-                    "Make it before the fault, with atoll.table().")
+                    f"timed out creating a table in {' and '.join(regions)}: is a fault active?\n"
+                    "Create it before the fault, with atoll.table().")
             time.sleep(0.03)
 
     def serves(self, name, region, count):
@@ -130,7 +130,7 @@ def kind_of(regions, keys=None, **definition):
     """Regions and the body of CreateTable, as a text that is the same for the same tables."""
     keys = keys or {"pk": "S"}
     if not isinstance(keys, dict):
-        raise AtollError('keys are names with types, such as {"artist": "S", "year": "N"}')
+        raise AtollError('keys must map names to types, such as {"artist": "S", "year": "N"}')
     schema = [
         {"AttributeName": name, "KeyType": kind} for name, kind in zip(keys, ("HASH", "RANGE"))]
     attributes = [{"AttributeName": name, "AttributeType": kind} for name, kind in keys.items()]

@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let cancelBulkOperation = ServiceOperation(
         ofBackups: "CancelBulkOperation",
-        "what is written stays",
+        "items already written are kept",
         members: "BulkOperationArn! string(37..1024)"
     ) { (tree) throws(ServiceError) in
         try BackupChecks.bulkARN(tree)

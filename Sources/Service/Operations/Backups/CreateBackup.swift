@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let createBackup = ServiceOperation(
         ofBackups: "CreateBackup",
-        "of one moment, which lies before the answer",
+        "consistent as of a time before the response",
         members: "TableName string, BackupName! name"
     )
 }

@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let deleteBackup = ServiceOperation(
         ofBackups: "DeleteBackup",
-        "not of system backups",
+        "except system backups",
         members: "BackupArn! string"
     ) { (tree) throws(ServiceError) in
         try BackupChecks.backupARN(tree)

@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let describeContinuousBackups = ServiceOperation(
         ofBackups: "DescribeContinuousBackups",
-        "the window reaches up to now",
+        "the PITR window extends to the present",
         members: "TableName string"
     )
 }

@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let startBulkPutItems = ServiceOperation(
         ofBackups: "StartBulkPutItems",
-        "both tiers are alike",
+        "both tiers behave the same",
         members: """
             TableName string, ClientToken token, InputS3Configuration!, OutputS3Configuration!
             MaxWriteRequestUnits long(1024..), PerformanceTier STANDARD|ACCELERATED

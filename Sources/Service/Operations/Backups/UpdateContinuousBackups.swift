@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let updateContinuousBackups = ServiceOperation(
         ofBackups: "UpdateContinuousBackups",
-        "for each replica on its own",
+        "PITR is set per replica",
         members: "TableName string, PointInTimeRecoverySpecification!"
     ) { (tree) throws(ServiceError) in
         let wish = tree.structure("PointInTimeRecoverySpecification")

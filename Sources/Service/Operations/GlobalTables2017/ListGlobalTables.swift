@@ -3,7 +3,7 @@ import HTTP
 extension ServiceOperation {
     public static let listGlobalTables = ServiceOperation(
         "ListGlobalTables",
-        "there are none",
+        "always empty",
         members: "ExclusiveStartGlobalTableName name, Limit integer(1..), RegionName string"
     ) { _ in
         .answered(

@@ -14,5 +14,5 @@ extension ServiceError {
 }
 
 extension ServiceOperation {
-    static let withdrawnNote = "refused, as by the service; use UpdateTable"
+    static let withdrawnNote = "rejected, as on AWS; use UpdateTable"
 }

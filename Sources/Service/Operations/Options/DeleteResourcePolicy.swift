@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let deleteResourcePolicy = ServiceOperation(
         "DeleteResourcePolicy",
-        "of tables; enforced where the topology says so",
+        "tables only; enforced with `policies: enforced`",
         members: "ResourceArn! string(1..1283), ExpectedRevisionId string(1..255)",
         isPartial: true
     ) { (tree) throws(ServiceError) in

@@ -3,7 +3,7 @@ import HTTP
 extension ServiceOperation {
     public static let describeKinesisStreamingDestination = ServiceOperation(
         "DescribeKinesisStreamingDestination",
-        "of this region",
+        "per region",
         members: "TableName string"
     ) { tree in .table(.option(.describeKinesis(table: tree.table))) }
 }

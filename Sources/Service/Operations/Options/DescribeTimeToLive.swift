@@ -3,7 +3,7 @@ import HTTP
 extension ServiceOperation {
     public static let describeTimeToLive = ServiceOperation(
         "DescribeTimeToLive",
-        "of the moment",
+        "current status",
         members: "TableName string"
     ) { tree in .table(.option(.describeTimeToLive(table: tree.table))) }
 }

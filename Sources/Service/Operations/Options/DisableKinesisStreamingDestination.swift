@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let disableKinesisStreamingDestination = ServiceOperation(
         "DisableKinesisStreamingDestination",
-        "of this region",
+        "per region",
         members: """
             TableName string, StreamArn! string(37..1024), EnableKinesisStreamingConfiguration
             """,

@@ -3,7 +3,7 @@ import HTTP
 extension ServiceOperation {
     public static let getResourcePolicy = ServiceOperation(
         "GetResourcePolicy",
-        "of tables; enforced where the topology says so",
+        "tables only; enforced with `policies: enforced`",
         members: "ResourceArn! string(1..1283)",
         isPartial: true
     ) { (tree) throws(ServiceError) in .table(.option(.getPolicy(try ResourceName(policyOf: tree))))

@@ -3,7 +3,7 @@ import HTTP
 extension ServiceOperation {
     public static let listTagsOfResource = ServiceOperation(
         "ListTagsOfResource",
-        "of tables",
+        "tables only",
         members: "ResourceArn! string(1..1283), NextToken string"
     ) { (tree) throws(ServiceError) in
         .table(.option(.listTags(try ResourceName(tree), after: tree.string("NextToken"))))

@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let putResourcePolicy = ServiceOperation(
         "PutResourcePolicy",
-        "of tables; enforced where the topology says so",
+        "tables only; enforced with `policies: enforced`",
         members: """
             ResourceArn! string(1..1283), Policy! string, ExpectedRevisionId string(1..255)
             ConfirmRemoveSelfResourceAccess boolean

@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let tagResource = ServiceOperation(
         "TagResource",
-        "of tables",
+        "tables only",
         members: "ResourceArn! string(1..1283), Tags! [Tag]"
     ) { (tree) throws(ServiceError) in
         let resource = try ResourceName(tree)

@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let untagResource = ServiceOperation(
         "UntagResource",
-        "of tables",
+        "tables only",
         members: "ResourceArn! string(1..1283), TagKeys! [string]"
     ) { (tree) throws(ServiceError) in
         let resource = try ResourceName(tree)

@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let updateKinesisStreamingDestination = ServiceOperation(
         "UpdateKinesisStreamingDestination",
-        "the precision of times",
+        "timestamp precision",
         members: """
             TableName string, StreamArn! string(37..1024), UpdateKinesisStreamingConfiguration
             """

@@ -3,7 +3,7 @@ import HTTP
 extension ServiceOperation {
     public static let batchExecuteStatement = ServiceOperation(
         "BatchExecuteStatement",
-        "up to 25 statements by whole keys; not atomic",
+        "up to 25 statements with full primary keys; not atomic",
         .write,
         .statements,
         allowedBy: statementPermissions

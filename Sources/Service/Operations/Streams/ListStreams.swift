@@ -15,7 +15,7 @@ public struct ListStreamsRequest: Equatable, Sendable {
 extension ServiceOperation {
     public static let listStreams = ServiceOperation(
         "ListStreams",
-        "of this region",
+        "per region",
         members: "TableName name, Limit integer(1..), ExclusiveStartStreamArn string(37..1024)",
         of: .streams
     ) { (tree) throws(ServiceError) in

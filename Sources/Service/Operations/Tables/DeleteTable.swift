@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let deleteTable = ServiceOperation(
         "DeleteTable",
-        "refused under deletion protection",
+        "rejected under deletion protection",
         members: "TableName string"
     ) { tree in .table(.delete(tree.table)) }
 }

@@ -3,7 +3,7 @@ import HTTP
 extension ServiceOperation {
     public static let describeEndpoints = ServiceOperation(
         "DescribeEndpoints",
-        "the address that was asked",
+        "returns the address of the request",
         .control
     ) { (reader) throws(ServiceError) in
         let shape = SharedShapes.structure("DescribeEndpointsRequest", "")

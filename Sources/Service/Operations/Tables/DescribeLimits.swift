@@ -13,7 +13,7 @@ public struct AccountLimits: Equatable, Sendable {
 extension ServiceOperation {
     public static let describeLimits = ServiceOperation(
         "DescribeLimits",
-        "the service's default quotas",
+        "DynamoDB's default quotas",
         members: ""
     ) { _ in
         let limits = AccountLimits()

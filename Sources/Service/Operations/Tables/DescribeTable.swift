@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let describeTable = ServiceOperation(
         "DescribeTable",
-        "what CreateTable takes, counts of the moment",
+        "all settings; live item counts",
         members: "TableName string"
     ) { tree in .table(.describe(tree.table)) }
 }

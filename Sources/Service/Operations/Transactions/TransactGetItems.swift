@@ -48,7 +48,7 @@ public struct TransactGetItemsResponse: Equatable, Sendable {
 extension ServiceOperation {
     public static let transactGetItems = ServiceOperation(
         "TransactGetItems",
-        "up to 100 items and 4 MB, as of one moment",
+        "up to 100 items and 4 MB, read atomically",
         .read,
         .transactionReads,
         allowedBy: ["GetItem"]

@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let deleteEventSourceMapping = ServiceOperation(
         "DeleteEventSourceMapping",
-        "of this region",
+        "per region",
         members: "UUID! string",
         of: .lambda
     ) { (tree) throws(ServiceError) in .table(.trigger(.delete(try TriggerParameters.id(tree)))) }

@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let getEventSourceMapping = ServiceOperation(
         "GetEventSourceMapping",
-        "of this region",
+        "per region",
         members: "UUID! string",
         of: .lambda
     ) { (tree) throws(ServiceError) in .table(.trigger(.get(try TriggerParameters.id(tree)))) }

@@ -4,7 +4,7 @@ public import Primitives
 extension ServiceOperation {
     public static let listEventSourceMappings = ServiceOperation(
         "ListEventSourceMappings",
-        "of this region",
+        "per region",
         members: """
             EventSourceArn string, FunctionName string, Marker string, MaxItems integer(1..10000)
             """,

@@ -1,7 +1,7 @@
 extension ServiceOperation {
     public static let updateEventSourceMapping = ServiceOperation(
         "UpdateEventSourceMapping",
-        "what they are called with, and how often",
+        "batching, filter and retry settings",
         members: TriggerParameters.members,
         of: .lambda
     ) { (tree) throws(ServiceError) in
