@@ -1,4 +1,4 @@
-# Written by "atoll topology export"; Atoll's docs/how-to/hosts.md says more.
+# Written by "atoll topology export"; see Atoll's docs/how-to/hosts.md.
 #
 #   (umask 077; echo "ATOLL_HOSTS_KEY=$(openssl rand -hex 32)" > .env)
 #   docker compose up --wait
@@ -7,8 +7,8 @@ name: "three-regions"
 
 x-every: &every
   image: "atoll"
-  # Another topology makes other containers.
-  labels: {atoll.topology: "fa5483735406ea85"}
+  # Changing the topology recreates the containers.
+  labels: {atoll.topology: "58f175e1ee17fc01"}
   restart: unless-stopped
   stop_grace_period: 30s
   read_only: true
@@ -16,7 +16,7 @@ x-every: &every
   cap_drop: [ALL]
   security_opt: [no-new-privileges]
   environment:
-    ATOLL_HOSTS_KEY: ${ATOLL_HOSTS_KEY:?the head of compose.yaml says how to make it}
+    ATOLL_HOSTS_KEY: ${ATOLL_HOSTS_KEY:?see the top of compose.yaml to create it}
 
 x-ready: &ready
   test: [CMD, test, -e, /data/node/ready]

@@ -1,4 +1,4 @@
-# Written by "atoll topology export"; Atoll's docs/how-to/hosts.md says more.
+# Written by "atoll topology export"; see Atoll's docs/how-to/hosts.md.
 name: three-regions
 regions:
   - us-east-1

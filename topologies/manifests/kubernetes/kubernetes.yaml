@@ -1,4 +1,4 @@
-# Written by "atoll topology export"; Atoll's docs/how-to/hosts.md says more.
+# Written by "atoll topology export"; see Atoll's docs/how-to/hosts.md.
 #
 #   openssl rand -hex 32 |
 #     kubectl create secret generic three-regions --from-file=key=/dev/stdin
@@ -8,14 +8,14 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: "three-regions-584272c5ab001710"
+  name: "three-regions-1c8bca21b1443d62"
   labels:
     app.kubernetes.io/name: atoll
     app.kubernetes.io/instance: "three-regions"
 immutable: true
 data:
   topology.yaml: |
-    # Written by "atoll topology export"; Atoll's docs/how-to/hosts.md says more.
+    # Written by "atoll topology export"; see Atoll's docs/how-to/hosts.md.
     name: three-regions
     regions:
       - us-east-1
@@ -100,7 +100,7 @@ spec:
             exec: {command: [test, -e, /data/node/ready]}
             periodSeconds: 2
             timeoutSeconds: 5
-          # Of the agent, so that a fault can keep its node dead. Each has another port.
+          # Probes the agent, so that a fault can keep the node down. Ports differ by pod.
           livenessProbe:
             exec:
               command: [bash, -c, ': </dev/tcp/127.0.0.1/$((8700 + ${POD_NAME##*-}))']
@@ -120,7 +120,7 @@ spec:
             - {name: topology, mountPath: /etc/atoll, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - {name: topology, configMap: {name: "three-regions-584272c5ab001710"}}
+        - {name: topology, configMap: {name: "three-regions-1c8bca21b1443d62"}}
         - {name: tmp, emptyDir: {}}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -198,7 +198,7 @@ spec:
             exec: {command: [test, -e, /data/node/ready]}
             periodSeconds: 2
             timeoutSeconds: 5
-          # Of the agent, so that a fault can keep its node dead. Each has another port.
+          # Probes the agent, so that a fault can keep the node down. Ports differ by pod.
           livenessProbe:
             exec:
               command: [bash, -c, ': </dev/tcp/127.0.0.1/$((8703 + ${POD_NAME##*-}))']
@@ -218,7 +218,7 @@ spec:
             - {name: topology, mountPath: /etc/atoll, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - {name: topology, configMap: {name: "three-regions-584272c5ab001710"}}
+        - {name: topology, configMap: {name: "three-regions-1c8bca21b1443d62"}}
         - {name: tmp, emptyDir: {}}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -296,7 +296,7 @@ spec:
             exec: {command: [test, -e, /data/node/ready]}
             periodSeconds: 2
             timeoutSeconds: 5
-          # Of the agent, so that a fault can keep its node dead. Each has another port.
+          # Probes the agent, so that a fault can keep the node down. Ports differ by pod.
           livenessProbe:
             exec:
               command: [bash, -c, ': </dev/tcp/127.0.0.1/$((8706 + ${POD_NAME##*-}))']
@@ -316,7 +316,7 @@ spec:
             - {name: topology, mountPath: /etc/atoll, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - {name: topology, configMap: {name: "three-regions-584272c5ab001710"}}
+        - {name: topology, configMap: {name: "three-regions-1c8bca21b1443d62"}}
         - {name: tmp, emptyDir: {}}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -412,7 +412,7 @@ spec:
             - {name: topology, mountPath: /etc/atoll, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - {name: topology, configMap: {name: "three-regions-584272c5ab001710"}}
+        - {name: topology, configMap: {name: "three-regions-1c8bca21b1443d62"}}
         - {name: tmp, emptyDir: {}}
 ---
 apiVersion: v1
