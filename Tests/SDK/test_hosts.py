@@ -163,7 +163,7 @@ def test_faults_on_processes_go_through_the_agents(far):
 def test_a_node_that_its_host_starts_again_is_told_of_faults(far):
     clock = far.fault("clock", A, "--offset", "+2s")
     os.kill(far.standing()[A]["pid"], signal.SIGKILL)
-    assert far.agents[A].wait(30) == 1 and f"{A} ended: killed by signal 9" in far.agent_log(A)
+    assert far.agents[A].wait(30) == 1 and f"{A} exited: killed by signal 9" in far.agent_log(A)
     wait_for(far, A, "dead")
     refusal = far.atoll("fault", "restart", A, check=False)
     assert refusal.returncode == 1 and f"{far.hosts[A].address}:{8700 + far.offset} is not running" in refusal.stderr
