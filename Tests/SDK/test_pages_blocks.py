@@ -21,6 +21,7 @@ from test_pages_commands import BLOCK
 # Blocks are known by their page and their first words.
 UNTRIED = {
     "builds, tests or measures Atoll itself": {
+        "compatibility": ["PYTHONPATH=Tests/SDK"],
         "development": ["scripts/build", "scripts/test", "scripts/fuzz", "scripts/bench"]},
     "takes minutes of all processors": {
         "campaigns": ["scripts/campaign --seeds", "scripts/campaign cut.yaml"],
