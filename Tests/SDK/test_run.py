@@ -100,7 +100,7 @@ steps:
   - {at: 1s, fault: pause-replication us-east-1 eu-west-1 --for 3s}
   - {at: 3s, fault: region-down us-east-1 --shape errors --for 3s}
 expect: [rto < 2s, rpo < 3s, rpo > 10, late < 3s]
-""", "--simulate")
+""", "--seeds", "1", "--no-shrink")
     rto, rpo, _, late = report["expectations"]
     assert (status, report["verdict"], late["figure"]) == (1, "broken", "late")
     assert rto["value"] == figure(report, "rto") == pytest.approx(3, abs=0.25)

@@ -8,7 +8,7 @@ import signal
 import subprocess
 
 import pytest
-from conftest import BINARY, is_running, wait_until
+from conftest import BINARY, ROOT, is_running, wait_until
 
 SEEDS = [1, 3, 4, 7, 10]
 
@@ -120,8 +120,15 @@ def test_a_failure_is_told_shrunk_and_replayed(tmp_path):
 
 def test_a_passing_history_reports_the_writes_lost_to_conflicts(tmp_path):
     folder = tmp_path / "recording"
-    assert sim("--seed", 1, "--for", "3s", "--shape", "2x1", "--rate", 300, "--reads", 0, "--faults", "none",
-               "--tables", "plain", "--requests", "single", "--record", folder).returncode == 0
+    (tmp_path / "cut.yaml").write_text("""
+topology: two-small
+load: {us-east-1: 30/s, eu-west-1: 30/s, reads: 0%, items: shared, keys: 5}
+steps: [{at: 1s, fault: partition us-east-1 eu-west-1 --for 1s}]
+expect: [lost > 1]
+""")
+    subprocess.run([BINARY, "run", "cut.yaml", "--simulate"], cwd=tmp_path, check=True,
+                   env=dict(os.environ, ATOLL_HOME=str(ROOT), ATOLL_DIR=str(tmp_path)))
+    assert sim("--replay", next(tmp_path.glob("runs/*/scenario.json")), "--record", folder).returncode == 0
 
     def check(*options):
         return subprocess.check_output([BINARY, "history", "check", folder, *options], text=True)
@@ -151,7 +158,7 @@ def test_a_history_can_be_judged_again(tmp_path):
     (["--situation", "backlog", "--shape", "1x3"], "needs a second region"),
     (["--situation", "leaderless", "--shape", "2x1"], "needs several nodes"),
     (["--shrink", "--seeds", "1..2"], "one seed"),
-    (["nowhere"], "unknown"),
+    (["nowhere"], "not found"),
     (["--replay", "/nowhere.json"], "cannot read"),
 ])
 def test_what_is_not_understood_is_told(words, text):
