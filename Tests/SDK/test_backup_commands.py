@@ -67,7 +67,7 @@ def test_a_table_goes_back_to_a_printed_time_and_gets_its_replicas(cluster):
     assert sorted((w["region"], w["days"]) for w in windows) == [(EU, 7), (US, 7)]
     cluster.put(table, US, "a", state="good")
     cluster.converged(table)
-    (time,) = re.findall(r"written before (.+?) is in", cluster.atoll("diff", table).stdout)
+    (time,) = re.findall(r"writes before (.+?) reached", cluster.atoll("diff", table).stdout)
     cluster.put(table, EU, "a", state="bad")
     cluster.converged(table)
 

@@ -52,7 +52,7 @@ SELECT title FROM music WHERE pk = 'file';
     assert "* us-east-1" in done.stdout and "So What; and more" in done.stdout
     assert "INSERT never replaces" in done.stderr
     assert "stopped at statement 5: INSERT" in done.stderr
-    assert "The 4 before it are done" in done.stderr
+    assert "The 4 before it completed" in done.stderr
     found = sql(cluster, "--json", "SELECT * FROM music WHERE pk = 'file'")
     assert [json.loads(line)["sk"] for line in found.stdout.splitlines()] == ["001", "002"]
 

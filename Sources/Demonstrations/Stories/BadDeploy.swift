@@ -59,7 +59,7 @@ import Experiments
         let global = restore + stage.now - start
         let kept = try await stage.work().scan(Self.restored).count
         await stage.say(
-            "The table is global again after \(Figures.duration(global)). But "
+            "The table is a global table again after \(Figures.duration(global)). But "
                 + "\(self.orders.count - kept) of \(self.orders.count) orders arrived after the "
                 + "restore time: switching now would lose them."
         )

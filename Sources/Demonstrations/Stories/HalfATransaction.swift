@@ -11,7 +11,7 @@ import Primitives
         scenery: Scenery(nodes: 3, number: "money", partitions: 4),
         next: [
             ("up --detach", "three regions"),
-            ("fault slow us-east-1 eu-west-1 --jitter 100ms", "add jitter to the link"),
+            ("fault slow us-east-1 eu-west-1 --jitter 100ms", "add jitter"),
             ("transactions", "find partial reads"),
         ]
     )

@@ -77,7 +77,7 @@ import CommandKit
         return await stage.picture(
             [
                 Picture.Row("taken here", self.virginia),
-                Picture.Row("orders known", left, left == nil ? .bad("no response") : nil),
+                Picture.Row("orders known", left, left == nil ? .bad("no reply") : nil),
             ],
             [Picture.Row("taken here", self.ireland), Picture.Row("orders known", right)]
         )

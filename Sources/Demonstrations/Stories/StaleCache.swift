@@ -134,7 +134,7 @@ import Primitives
         let isStale = cached != nil && stored != nil && cached != stored
         let seconds = { (time: Nanoseconds) in Int(time / .seconds(1)) }
         return [
-            Picture.Row("table", stored, stored == nil && self.isLost ? .bad("no response") : nil),
+            Picture.Row("table", stored, stored == nil && self.isLost ? .bad("no reply") : nil),
             Picture.Row("cache", cached, isStale ? .bad("stale") : nil),
             Picture.Row(
                 "  its age",
