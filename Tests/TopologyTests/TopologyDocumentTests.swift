@@ -41,7 +41,7 @@ struct TopologyDocumentTests {
     @Test("the faults that the manual shows are those that are printed")
     func faults() throws {
         let text = try String(contentsOf: Self.manual, encoding: .utf8)
-        let shown = try #require(self.blocks("", in: text).first { $0.contains("2 faults") })
+        let shown = try #require(self.blocks("", in: text).first { $0.contains("2 errors") })
         do throws(TopologyError) {
             _ = try read(
                 "regions: [us-east-1]\nnetwork:\n  latncy: aws\n  jitter: 5\n",
@@ -49,7 +49,7 @@ struct TopologyDocumentTests {
             )
             Issue.record("the example is valid")
         } catch {
-            #expect(error.description + "\n2 faults" == shown)
+            #expect(error.description + "\n2 errors" == shown)
         }
     }
 
