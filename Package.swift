@@ -38,7 +38,7 @@ let plain =
 let cold: Set = [
     "FaultInjection", "Backups", "Pricing", "DaxControl", "Snapshots", "Terminal", "Shell",
     "Locksmith", "KeyService", "Agent", "Manifests", "Commands", "TableFiles", "Demonstrations",
-    "Costs",
+    "Costs", "Migration",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -343,13 +343,21 @@ let package = Package(
             "Costs",
             ["CommandKit", "Experiments", "HTTP", "Pricing", "Topology"]
         ),
+        module(
+            "Migration",
+            [
+                "Catalog", "CommandKit", "Consensus", "DataModel", "EventLoop", "Journaling",
+                "Placement", "Primitives", "Replication", "RocksStore", "Service", "Tables",
+                "Topology",
+            ]
+        ),
         .executableTarget(
             name: "atoll",
             dependencies: [
                 "Snapshots", "Manifests", "NodeHost", "Gateway", "Recorder", "CommandKit", "Fleet",
                 "Commands", "Laboratory", "Terminal", "Shell", "Porter", "Topology", "Primitives",
                 "HTTP", "Tracing", "Jobs", "CacheHost", "Doorkeeper", "Locksmith", "Agent",
-                "TableFiles", "Experiments", "Replays", "Demonstrations", "Costs",
+                "TableFiles", "Experiments", "Replays", "Demonstrations", "Costs", "Migration",
             ],
             exclude: ["README.md"],
             swiftSettings: settings
@@ -522,6 +530,13 @@ if Context.environment["ATOLL_FUZZ"] != nil {
 if Context.environment["ATOLL_QUICK"] != nil {
     for target in package.targets where target.swiftSettings != nil {
         target.swiftSettings = strict.dropLast() + [.unsafeFlags(["-Onone"])]
+    }
+}
+
+// For the quick tier of `scripts/test`, which compiles only the test targets that it runs.
+if let names = Context.environment["ATOLL_QUICK_TESTS"]?.split(separator: " ") {
+    package.targets.removeAll {
+        ($0.isTest || $0.name == "Fuzzing") && !names.contains($0.name[...])
     }
 }
 

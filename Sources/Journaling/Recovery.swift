@@ -55,8 +55,9 @@ struct Recovery {
     private func check() throws(StoreError) {
         guard self.flushed <= self.turn else {
             throw .corrupt(
-                "the log ends at turn \(self.turn), but the items are of turn \(self.flushed): a "
-                    + "power cut took what was not synced, or segments are missing; \(refillAdvice)"
+                "the log ends at commit \(self.turn), but the items are at commit "
+                    + "\(self.flushed): a power failure lost unsynced writes, or segments are "
+                    + "missing; \(refillAdvice)"
             )
         }
         for log in self.index.logs.all where !log.isWhole {
@@ -83,7 +84,7 @@ struct Recovery {
                 continue
             }
             guard let head = SegmentHead(bytes), head.number == number else {
-                throw Self.damage(number, "its beginning is not its own")
+                throw Self.damage(number, "its header is invalid")
             }
             guard head.owner == owner else {
                 throw .corrupt("segment \(number) of the log is another node's; \(refillAdvice)")
@@ -160,7 +161,7 @@ struct Recovery {
         )
         while let block = self.nextBlock(bytes, at: end, of: segment.number) {
             guard bytes.withUnsafeBytes({ Record.makeSense($0, block.records, asContents: false) })
-            else { throw Self.damage(segment.number, "what begins at byte \(end) makes no sense") }
+            else { throw Self.damage(segment.number, "invalid record at offset \(end)") }
             let length = block.records.upperBound - end
             bytes.withUnsafeBytes { raw in
                 if end == SegmentHead.blocksStart, knowsAll { self.keepNamed(raw, block.records) }
@@ -204,14 +205,14 @@ struct Recovery {
     ) throws(StoreError) {
         if let seal = segment.seal {
             guard self.turn == seal.lastTurn else {
-                throw Self.damage(segment.number, "what begins at byte \(end) cannot be read")
+                throw Self.damage(segment.number, "corrupt block at offset \(end)")
             }
         } else if isNewest,
             Self.hasBlock(bytes, behind: end, of: segment.number, after: self.turn)
         {
             throw Self.damage(
                 segment.number,
-                "what begins at byte \(end) cannot be read, and later turns can"
+                "corrupt block at offset \(end), followed by valid blocks"
             )
         }
     }

@@ -39,4 +39,4 @@ extension SegmentFiles {
 }
 
 /// What to do about a directory that cannot be gone on with.
-public let refillAdvice = "its peers can give the node everything anew"
+public let refillAdvice = "the node can be rebuilt from its peers"

@@ -161,7 +161,7 @@ public final class ClientFront {
             arrivedAt: client.pace.seenAt
         )
         if self.refusesPages, request.mayBeOfPage(bytes) {
-            let text = "pages in a browser may not ask here\n"
+            let text = "requests from web pages are not allowed\n"
             return self.answer(id, status: 403, .text, Array(text.utf8))
         }
         let isLambda =
@@ -212,7 +212,7 @@ public final class ClientFront {
     private func isAwaited(_ id: RequestID, isLate: Bool) -> Bool {
         guard let client = self.pending[id.number] else { return false }
         guard isLate || !client.connection.isOpen else { return true }
-        let text = "Too many requests wait in this node; this one was not carried out"
+        let text = "Too many requests are queued on this node; this one was not executed"
         self.answer(id, .failure(ServiceError(.throttling, text)))
         return false
     }
@@ -312,7 +312,7 @@ public final class ClientFront {
                 id,
                 status: 404,
                 .text,
-                Array("nothing is here; DynamoDB requests are POST /\n".utf8)
+                Array("not found; DynamoDB requests are POST /\n".utf8)
             )
         }
     }
@@ -424,8 +424,8 @@ enum AnswerEncoder {
         let encoded = self.encode(answer)
         guard encoded.body.count > bytesMax else { return encoded }
         let text =
-            "The answer would be \(encoded.body.count) bytes of JSON, and \(bytesMax) are the "
-            + "most; ask for fewer items or attributes at a time"
+            "The response would be \(encoded.body.count) bytes of JSON (limit \(bytesMax)); "
+            + "request fewer items or attributes at a time"
         return self.encode(.failure(.validation(text)))
     }
 

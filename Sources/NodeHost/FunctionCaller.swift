@@ -73,7 +73,7 @@ final class FunctionCaller {
             self.answered(
                 call.id,
                 .failed(
-                    "nothing is known of a function '\(call.function)'; \"atoll trigger add\" "
+                    "unknown function '\(call.function)'; \"atoll trigger add\" "
                         + "defines one, and an address needs no definition"
                 )
             )
@@ -108,7 +108,7 @@ final class FunctionCaller {
         _ call: FunctionCall
     ) {
         guard let port = self.kinesis else {
-            return self.answered(call.id, .failed("the topology names no Kinesis any more"))
+            return self.answered(call.id, .failed("the topology no longer sets 'kinesis'"))
         }
         let request = KinesisRecords.request(
             changes,
@@ -140,7 +140,7 @@ final class FunctionCaller {
                     guard let response = try parser.next() else { return false }
                     answer = read(response, parser.bytes)
                 } catch {
-                    answer = .failed("the answer is not HTTP")
+                    answer = .failed("the response is not HTTP")
                 }
                 return true
             },
@@ -159,9 +159,9 @@ final class FunctionCaller {
 
     private static func text(of failure: QuestionFailure?, _ port: UInt16) -> String {
         switch failure {
-        case .unreachable: "nobody listens on port \(port)"
-        case .timedOut: "no answer within 15 minutes"
-        case .closed, .broken, nil: "the connection ended before the answer"
+        case .unreachable: "connection refused on port \(port)"
+        case .timedOut: "no response within 15 minutes"
+        case .closed, .broken, nil: "the connection closed before the response"
         }
     }
 }

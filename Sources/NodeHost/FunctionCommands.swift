@@ -122,7 +122,7 @@ public final class FunctionCommands {
     private func start(_ order: Order) {
         guard let input = MemoryFile(order.event), let output = MemoryFile([]),
             let errors = MemoryFile([])
-        else { return self.answered(order.call, .failed("no file for the event can be made")) }
+        else { return self.answered(order.call, .failed("cannot create the event file")) }
         var command = ChildProcess.Command(
             order.words[0],
             Array(order.words.dropFirst()),
@@ -151,7 +151,7 @@ public final class FunctionCommands {
 
     private func watch(_ run: Run) {
         if self.loop.now - run.began > FunctionCaller.patience {
-            run.failure = "no answer within 15 minutes"
+            run.failure = "no response within 15 minutes"
         } else if run.output.size + run.errors.size > Self.outputBytesMax {
             run.failure = "it printed more than \(Self.outputBytesMax >> 20) MB"
         } else {

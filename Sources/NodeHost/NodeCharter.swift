@@ -24,8 +24,8 @@ struct NodeCharter {
                 || told.id(ofNode: options.node) != stored.id(ofNode: options.node)
         {
             throw NodeHostError(
-                "\(options.data) was made with other numbers of regions and nodes than "
-                    + "\(options.charter ?? "") gives; start it with the charter of its own cluster"
+                "\(options.data) has different region and node ids than "
+                    + "\(options.charter ?? "") lists; use its own cluster's --charter file"
             )
         }
         // Who is told a charter is one of the nodes that it names, whatever the file says.
@@ -38,12 +38,12 @@ struct NodeCharter {
         guard mismatches.isEmpty else {
             let list = mismatches.map { "\($0.key): \($0.made), not \($0.asked)" }
             throw NodeHostError(
-                "the data were made with another topology than \(options.topology): "
+                "the data was created with a different topology than \(options.topology): "
                     + list.joined(separator: "; ")
             )
         }
         guard let charter = base.admitting(topology) else {
-            throw NodeHostError("this cluster has had too many regions; begin a new one")
+            throw NodeHostError("this cluster has had too many regions; create a new cluster")
         }
         self.charter = charter
     }
@@ -55,13 +55,13 @@ struct NodeCharter {
         guard told.continues(former),
             told.id(ofNode: options.node) == former.id(ofNode: options.node)
         else {
-            throw NodeHostError("\(options.charter ?? "") does not go on from this node's charter")
+            throw NodeHostError("\(options.charter ?? "") conflicts with this node's membership")
         }
         do throws(StoreError) {
             try StoreIdentity.note(charter: told.text, in: options.data)
         } catch {
             // It is only a copy, for the case that the cluster's is lost.
-            log("cannot note the charter: \(error.message)")
+            log("cannot save the membership: \(error.message)")
         }
         return told
     }

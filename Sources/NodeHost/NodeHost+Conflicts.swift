@@ -58,6 +58,8 @@ extension NodeHost {
             switch image {
             case .item(let bytes): ("put", Self.json(Item(trusted: bytes)))
             case .deletion: ("delete", .null)
+            // Format 1 did not record what the winner wrote.
+            case .omitted(size: 0): ("unknown", .null)
             case .omitted: ("large put", .null)
             }
         return [

@@ -46,7 +46,7 @@ extension NodeHost {
         default:
             throw ControlFault(
                 404,
-                "no such page; there are status, lag, changes, conflicts, transactions, streams, "
+                "no such route; expected status, lag, changes, conflicts, transactions, streams, "
                     + "triggers, digest, arrivals, copies, ring, links, clock, replication, "
                     + "partitions, usage, resources, survey, reshape, shards, reload, relief, "
                     + "access, archive, copy, keys, peek, probe, load, heal and finals"

@@ -13,7 +13,7 @@ extension NodeHost {
     @discardableResult
     func readKeys() -> Bool {
         guard let saved = self.savedKeys else {
-            log("cannot read the keys of KMS; what was known of them stays")
+            log("cannot read the KMS keys; keeping their last known state")
             return false
         }
         var book = KeyBook(RegionKeys.all(saved: saved))

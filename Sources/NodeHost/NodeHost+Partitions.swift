@@ -52,7 +52,7 @@ extension NodeHost {
         } else if parents.count == 2 {
             reshaping = .merge(parents[0], parents[1])
         } else {
-            throw ControlFault(400, "needed are two 'parents', or one and a place 'at'")
+            throw ControlFault(400, "expected two 'parents', or one with a split point 'at'")
         }
         guard self.turns.node.catalogLeader == self.member.id else {
             throw ControlFault(503, "this node does not lead the catalog")

@@ -24,7 +24,7 @@ extension NodeHost {
             return OpenShard(PartitionID(numbers[0]), start: numbers[1])
         }
         guard !shards.isEmpty else {
-            throw ControlFault(400, "'roll' names no shard as [partition, entry]")
+            throw ControlFault(400, "'roll' must list shards as [partition, entry]")
         }
         self.take(.rollShards(shards))
     }

@@ -230,7 +230,7 @@ public final class NodeHost {
             self.loop.onTurnEnd = { [unowned self] in self.endTurn() }
             let client = self.port(self.member.clientPort)
             let host = self.member.host ?? "127.0.0.1"
-            log("\(self.member.name) answers DynamoDB requests on \(host):\(client)")
+            log("\(self.member.name) serves DynamoDB requests on \(host):\(client)")
             for signal in [2, 15] as [Int32] {
                 _ = try self.loop.onSignal(signal) { [loop] in loop.stop() }
             }
@@ -470,14 +470,14 @@ public final class NodeHost {
             return
         }
         self.toldSlowAt = now
-        log("the disk took \((now - start) / 1_000_000) ms for a turn")
+        log("the disk took \((now - start) / 1_000_000) ms for a commit")
     }
 
     /// The disk did not take the turn: writes fail until it does, and nothing is promised.
     private func stalled(_ error: StoreError) {
         self.stall = error
         if self.stalledSince == nil {
-            log("the disk refuses writes: \(error.message)")
+            log("disk writes are failing: \(error.message)")
             // Peers take this node for lost until it can keep its promises again.
             self.network.suspend()
         }
@@ -498,7 +498,7 @@ public final class NodeHost {
         } catch {
             return self.stalled(error)
         }
-        log("the disk takes writes again after \((self.loop.now - since) / 1_000_000) ms")
+        log("disk writes recovered after \((self.loop.now - since) / 1_000_000) ms")
         self.stalledSince = nil
         self.stall = nil
         // Before there are streams again: what the turn had to say to peers is old, and is dropped.
@@ -557,7 +557,7 @@ public final class NodeHost {
             self.failure = NodeHostError(error)
             return self.loop.stop()
         }
-        log("came back empty; now incarnation \(incarnation)")
+        log("restarted without data; now incarnation \(incarnation)")
         // What the former core was told has gone with it.
         self.readKeys()
         for order in self.replicationOrders { self.take(order) }

@@ -278,7 +278,7 @@ public final class PeerNetwork {
             if stream.announce() { self.announced(stream) }
         } catch {
             switch error {
-            case .foreign: self.refuse(stream, "it is not of this cluster")
+            case .foreign: self.refuse(stream, "it is from another cluster")
             case .badLength(let length): self.refuse(stream, "a frame is \(length) bytes long")
             }
         }
@@ -294,7 +294,7 @@ public final class PeerNetwork {
             )
         }
         guard sender != self.selfID else {
-            return self.refuse(stream, "its sender calls itself by this node's name")
+            return self.refuse(stream, "its sender uses this node's name")
         }
         guard self.agree(with: stream) else { return }
         for other in self.incoming where other !== stream && other.sender == sender {
@@ -389,7 +389,7 @@ public final class PeerNetwork {
             let index = Int(sender.index)
             return index < self.names.count ? self.names[index] : "a node of number \(index)"
         }
-        let text = "closed a stream from \(sender ?? "a stranger"): \(reason)"
+        let text = "closed a stream from \(sender ?? "an unknown peer"): \(reason)"
         if sender != nil { self.refusals = (self.refusals.count + 1, text) }
         guard self.reported.count < Self.reportsMax, self.reported.insert(text).inserted else {
             return

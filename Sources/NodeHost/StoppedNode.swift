@@ -29,7 +29,7 @@ public enum StoppedNode {
             guard let identity = try StoreIdentity.read(from: directory),
                 let charter = Charter(text: identity.charter),
                 let id = charter.id(ofNode: identity.node)
-            else { throw .corrupt("\(directory) does not say what it was made with") }
+            else { throw .corrupt("\(directory) has no membership in its identity file") }
             var disk = try NodeDisk(directory, identity, create: false, isSynced: false, keys: keys)
             defer { disk.close() }
             let settings = NodeSettings(

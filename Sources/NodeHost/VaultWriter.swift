@@ -33,7 +33,7 @@ struct VaultWriter {
         guard file >= 0 else { return failure() }
         defer { close(file) }
         guard let bytes = self.bytes(of: block, for: file) else {
-            return "cannot write \(path): no key opens it"
+            return "cannot write \(path): no key decrypts it"
         }
         // What a write that is cut short leaves there.
         errno = ENOSPC

@@ -20,7 +20,7 @@ enum DataDirectory {
     static func entries(_ path: String) throws(StoreError) -> [String] {
         guard let directory = opendir(path) else {
             if errno == ENOENT { return [] }
-            if errno == ENOTDIR { throw .corrupt("\(path) is no directory") }
+            if errno == ENOTDIR { throw .corrupt("\(path) is not a directory") }
             throw StoreError(errno: errno, "read \(path)")
         }
         defer { closedir(directory) }
@@ -67,7 +67,7 @@ enum DataDirectory {
     /// Bytes that this user may still write to the file system of a path, and its size.
     static func space(_ path: String) throws(StoreError) -> (free: UInt64, size: UInt64) {
         var state = statvfs()
-        guard statvfs(path, &state) == 0 else { throw StoreError(errno: errno, "look at \(path)") }
+        guard statvfs(path, &state) == 0 else { throw StoreError(errno: errno, "stat \(path)") }
         let unit = UInt64(state.f_frsize)
         return (UInt64(state.f_bavail) * unit, UInt64(state.f_blocks) * unit)
     }

@@ -105,7 +105,7 @@ public final class JournalDirectory: SegmentFiles {
         if status != 0 {
             Glibc.close(descriptor)
             unlink(name)
-            throw StoreError(errno: status, "make room in \(name)")
+            throw StoreError(errno: status, "allocate space in \(name)")
         }
         self.keep(number, descriptor)
         self.newest = (number, 0)
@@ -165,7 +165,7 @@ public final class JournalDirectory: SegmentFiles {
         let descriptor = try self.descriptor(number)
         var state = stat()
         guard fstat(descriptor, &state) == 0 else {
-            throw StoreError(errno: errno, "look at \(self.name(number))")
+            throw StoreError(errno: errno, "stat \(self.name(number))")
         }
         let wanted = min(count, max(0, Int(state.st_size) - offset))
         var failure: Int32 = 0

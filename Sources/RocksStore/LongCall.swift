@@ -14,7 +14,7 @@ final class LongCall: Sendable {
         var thread = pthread_t()
         let context = Unmanaged.passUnretained(self).toOpaque()
         guard pthread_create(&thread, nil, { LongCall.run($0) }, context) == 0 else {
-            self.result.withLock { $0 = .failure(.io("the system gives no thread")) }
+            self.result.withLock { $0 = .failure(.io("cannot create a thread")) }
             return
         }
         self.thread.withLock { [thread] in $0 = thread }

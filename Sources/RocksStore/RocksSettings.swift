@@ -45,7 +45,7 @@ final class RocksOptions {
         // One thread reads: shards would only split a small capacity.
         rocksdb_lru_cache_options_set_num_shard_bits(cacheOptions, 0)
         guard let cache = rocksdb_cache_create_lru_opts(cacheOptions) else {
-            throw .io("RocksDB made no cache")
+            throw .io("cannot allocate a RocksDB cache")
         }
         rocksdb_lru_cache_options_destroy(cacheOptions)
         self.cache = cache
@@ -120,7 +120,9 @@ final class RocksOptions {
         let base = rocksdb_options_create()
         defer { rocksdb_options_destroy(base) }
         rocksdb_options_set_create_if_missing(base, create ? 1 : 0)
-        guard let options = rocksdb_options_create() else { throw .io("RocksDB made no options") }
+        guard let options = rocksdb_options_create() else {
+            throw .io("cannot allocate RocksDB options")
+        }
         do {
             try attempt {
                 rocksdb_get_options_from_string(base, settings.joined(separator: ";"), options, $0)

@@ -50,7 +50,7 @@ public final class RocksStore: ItemStore {
         let mayCreate = record.stage == .creating
         guard let writes = rocksdb_writeoptions_create(), let reads = rocksdb_readoptions_create(),
             let flushed = rocksdb_readoptions_create()
-        else { throw .io("RocksDB made no options") }
+        else { throw .io("cannot allocate RocksDB options") }
         rocksdb_writeoptions_disable_WAL(writes, 1)
         rocksdb_readoptions_set_read_tier(flushed, Self.persistedTier)
         self.batch = try RocksBatch()

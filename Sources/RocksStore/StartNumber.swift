@@ -22,8 +22,8 @@ public struct StartNumber: Sendable {
         let found = Self.read(self.path)
         if let found, found < last {
             throw .corrupt(
-                "\(path) is of an earlier start than the node's last one, such as a copy that was "
-                    + "put back: what the node has promised since is not in it"
+                "\(path) is from an earlier start of this node, probably a restored copy: it "
+                    + "lacks later votes and acknowledged writes"
             )
         }
         self.number = UInt64(found ?? last)

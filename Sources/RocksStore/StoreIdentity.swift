@@ -76,7 +76,7 @@ struct IdentityRecord: Equatable {
             guard parts.contains(where: { DataDirectory.exists("\(path)/\($0)") }) else {
                 return nil
             }
-            throw .corrupt("\(path) has lost its file \(self.fileName); \(refillAdvice)")
+            throw .corrupt("\(path) is missing the file \(self.fileName); \(refillAdvice)")
         }
         return try self.parse(try DataDirectory.read(file), file)
     }
@@ -118,9 +118,9 @@ struct IdentityRecord: Equatable {
         if let format, !Formats.own.reads(Int(format)) {
             let other = format > Formats.own.newest ? "a newer" : "an older"
             throw .io(
-                "\(file) is of \(other) Atoll (format \(format), this one reads "
-                    + "\(Formats.own.readText)); start that one, or begin with empty tables: "
-                    + "atoll up --fresh"
+                "\(file) was written by \(other) Atoll (format \(format), this one reads "
+                    + "\(Formats.own.readText)); use that version, or \"atoll up\" to migrate "
+                    + "format 1"
             )
         }
         guard let format, lines.count >= 8, lines.last?.isEmpty == true,
@@ -179,7 +179,7 @@ extension IdentityRecord {
         guard found.identity.isSameOwner(as: identity) else {
             throw .io(
                 "\(path) belongs to \(found.identity), and this is \(identity); "
-                    + "correct the path, or \(refillAdvice)"
+                    + "correct the path, or move it away: \(refillAdvice)"
             )
         }
         if found.stage == .ready && !DataDirectory.exists("\(path)/db/CURRENT") {

@@ -97,7 +97,9 @@ final class RocksBatch {
     let pointer: OpaquePointer
 
     init() throws(StoreError) {
-        guard let pointer = rocksdb_writebatch_create() else { throw .io("RocksDB made no batch") }
+        guard let pointer = rocksdb_writebatch_create() else {
+            throw .io("cannot allocate a RocksDB batch")
+        }
         self.pointer = pointer
     }
 

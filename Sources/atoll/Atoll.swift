@@ -10,6 +10,7 @@ import Jobs
 import Laboratory
 import Locksmith
 import Manifests
+import Migration
 import NodeHost
 import Porter
 import Replays
@@ -72,7 +73,8 @@ import Terminal
     private static func run(_ words: [String], _ console: Console) -> Int32 {
         do {
             let help = HelpText(commands: self.commands, style: console.style)
-            switch try ArgumentParser(commands: self.commands).parse(words) {
+            let parser = ArgumentParser(commands: self.commands)
+            switch try parser.parse(words, warn: { console.error($0) }) {
             case .help(let path): console.print(try help.text(for: path))
             case .manual(let path): console.print(try help.text(for: path, isWhole: true))
             case .run(let command):
@@ -111,7 +113,8 @@ extension DataReader {
             } catch {
                 throw ClusterError(error.description, hint: "")
             }
-        }
+        },
+        migrate: DataMigration.run
     )
 }
 

@@ -115,9 +115,9 @@ struct JournalDamageTests {
         left.files.set(middle, nil)
         #expect(self.refusal(left)?.contains("lacks entries") == true)
         left.files.set(middle, files[numbers[2]])
-        #expect(self.refusal(left)?.contains("its beginning is not its own") == true)
+        #expect(self.refusal(left)?.contains("its header is invalid") == true)
         left.files.set(middle, Array(files[middle]![..<2_000]))
-        #expect(self.refusal(left)?.contains("give the node everything anew") == true)
+        #expect(self.refusal(left)?.contains("can be rebuilt from its peers") == true)
         left.files.set(middle, files[middle])
         #expect(try left.entries() == Left.all)
         #expect(throws: StoreError.self) { try left.open("you") }
@@ -127,7 +127,7 @@ struct JournalDamageTests {
     func behind() throws {
         let left = try Left(flushed: true)
         for number in left.files.list() where number > 1 { left.files.set(number, nil) }
-        #expect(self.refusal(left)?.contains("the log ends at turn") == true)
+        #expect(self.refusal(left)?.contains("the log ends at commit") == true)
     }
 
     @Test("of a group that goes while its log is to be cut short nothing is left")

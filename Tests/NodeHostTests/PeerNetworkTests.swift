@@ -149,7 +149,7 @@ private final class World {
         #expect(world.events == ["1 connected", "1 says 1", "1 says 2", "1 says 3"])
     }
 
-    @Test("who is not in the topology, or calls itself by this node's name, is refused, told once")
+    @Test("who is not in the topology, or uses this node's name, is refused, told once")
     func strangers() throws {
         let world = try World()
         for sender in [7, .max, 0] as [UInt16] {
@@ -167,7 +167,7 @@ private final class World {
                     + "its sender is none of the 3 nodes of this topology",
                 "closed a stream from a node of number 65535: "
                     + "its sender is none of the 3 nodes of this topology",
-                "closed a stream from node-0: its sender calls itself by this node's name",
+                "closed a stream from node-0: its sender uses this node's name",
             ]
         )
     }
@@ -178,7 +178,9 @@ private final class World {
         let other = world.stream(FrameFormat.hello(from: NodeID(1), clusterKey: 5))
         let browser = world.stream(Array("GET / HTTP/1.1\r\nHost: h\r\n\r\n".utf8))
         #expect(world.wait { other.isClosed && browser.isClosed })
-        #expect(world.reports == ["closed a stream from a stranger: it is not of this cluster"])
+        #expect(
+            world.reports == ["closed a stream from an unknown peer: it is from another cluster"]
+        )
     }
 
     @Test("who cannot read what this node holds, or holds what it cannot read, is refused by name")

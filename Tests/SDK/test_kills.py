@@ -97,4 +97,4 @@ def test_nodes_killed_at_any_instant_lose_nothing(cluster_factory):
             counter.thread.join()
     for counter in counters:
         counter.check(cluster)
-    assert "cannot be read" not in cluster.node_logs()
+    assert not any(text in cluster.node_logs() for text in ("cannot be read", "corrupt block"))

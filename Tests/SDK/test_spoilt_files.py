@@ -112,7 +112,7 @@ def test_whatever_happens_to_a_part_of_the_data_is_damage(killed, pattern):
 def test_what_is_left_of_data_is_not_taken_for_a_strangers_files(killed):
     for name in ["db", "identity"]:
         remove(killed.data(A) / name)
-    assert "its data are damaged" in refusal(killed)
+    assert "its data is corrupt" in refusal(killed)
 
 
 def test_data_that_cannot_be_read_do_not_pass_for_lost(killed):
@@ -140,7 +140,7 @@ def test_a_copy_that_is_put_back_is_refused_until_somebody_says_that_it_is_whole
     killed.stop()
     put_back(copy, killed.data(A))
     text = refusal(killed)
-    assert "is of an earlier start" in text and f"rm {killed.home}/starts" in text
+    assert "is from an earlier start" in text and f"rm {killed.home}/starts" in text
     (killed.home / "starts").unlink()
     killed.start()
     assert serves(killed)
@@ -162,7 +162,7 @@ def test_a_node_that_missed_a_start_is_let_in_and_a_former_disk_is_not(cluster_f
     kill = cluster.fault("kill", B)
     put_back(whole, cluster.data(B))
     healed = cluster.atoll("heal", kill["id"], check=False)
-    assert healed.returncode == 1 and "is of an earlier start" in healed.stdout
+    assert healed.returncode == 1 and "is from an earlier start" in healed.stdout
     assert serves(cluster)
 
 
@@ -201,7 +201,7 @@ def test_a_node_ends_with_its_data(killed):
     pid = killed.node(A)["pid"]
     killed.data(A).rename(killed.directory / "deleted")
     wait_until(lambda: not is_running(pid), 10, "the node's end")
-    assert f"the data of {A} were deleted while it ran" in killed.output()
+    assert f"the data of {A} was deleted while it ran" in killed.output()
 
 
 def test_a_disk_that_refuses_writes_says_why_and_is_not_called_healed(killed):

@@ -65,7 +65,7 @@ def test_of_two_starts_one_wins(cluster):
     try:
         assert sorted(start.returncode for start in starts) == [0, 1], outputs
         (lost, won) = sorted(zip(starts, outputs), key=lambda start: -start[0].returncode)
-        assert "runs already" in lost[1] or "is just starting" in lost[1]
+        assert "is already running" in lost[1] or "is already starting" in lost[1]
         assert "AWS_ENDPOINT_URL_DYNAMODB" in won[1]
         assert len(cluster.processes()) == 3 and all(map(is_running, cluster.processes()))
     finally:
@@ -173,7 +173,7 @@ def test_under_nohup_a_hang_up_stops_nothing(cluster):
 
 @pytest.mark.parametrize("line, advice", [
     ("ulimit -n 64; atoll $UP --die-with-parent < /dev/null", "ulimit -n 4096"),
-    ("atoll up <(cat topology.yaml) --detach", "is no file"),
+    ("atoll up <(cat topology.yaml) --detach", "is not a regular file"),
 ])
 def test_what_would_fail_later_is_refused_with_its_reason(cluster, line, advice):
     cluster.stop()

@@ -202,7 +202,7 @@ def test_backups_and_a_binary_that_has_none_do_not_meet(cluster_factory, earlier
     client.create_backup(TableName="kept", BackupName="first")
     marked = cluster.data(f"{US}-a") / "identity"
     wait_until(lambda: "\nformat 14\n" in marked.read_text())
-    assert "are of format 14, and it reads" in refusal(cluster, earlier)
+    assert "is in format 14, and it reads" in refusal(cluster, earlier)
 
 
 def test_strong_tables_and_a_binary_that_has_none_do_not_meet(cluster_factory, earlier):
@@ -220,13 +220,13 @@ def test_strong_tables_and_a_binary_that_has_none_do_not_meet(cluster_factory, e
 def test_capacity_and_a_binary_that_cannot_throttle_do_not_meet(cluster_factory, earlier):
     text = regions_text(US, nodes=1)
     cluster = cluster_factory(text=text + "capacity: real\n")
-    assert "cannot throttle" in refusal(cluster, earlier)
+    assert "does not support throttling" in refusal(cluster, earlier)
     pathlib.Path(cluster.topology).write_text(text)
     cluster.atoll("cluster", "apply")
     cluster.atoll("cluster", "upgrade", "--binary", earlier)
     pathlib.Path(cluster.topology).write_text(text + "capacity: real\n")
     refused = cluster.atoll("cluster", "apply", check=False)
-    assert refused.returncode == 1 and "cannot throttle" in refused.stdout + refused.stderr
+    assert refused.returncode == 1 and "does not support throttling" in refused.stdout + refused.stderr
 
 
 def test_data_of_a_later_format_bar_the_way_back(cluster_factory, earlier):
@@ -243,7 +243,7 @@ def test_data_of_a_later_format_bar_the_way_back(cluster_factory, earlier):
     for letter in "bc":
         marked = cluster.data(f"{US}-{letter}") / "identity"
         wait_until(lambda: f"\nformat {newest}\n" in marked.read_text())
-    assert f"are of format {newest}, and it reads" in refusal(cluster, earlier)
+    assert f"is in format {newest}, and it reads" in refusal(cluster, earlier)
     cluster.stop()
     cluster.binary = earlier
     with pytest.raises(AssertionError, match=f"is of a newer Atoll \\(format {newest},"):
@@ -290,7 +290,7 @@ def test_no_change_begins_between_two_steps(cluster_factory, twin):
     adding = cluster.atoll("node", "add", US, check=False, timeout=240)
     assert upgrading.wait(240) == 0
     # On a busy machine it may have come too late to be refused.
-    assert adding.returncode == 0 or "an upgrade is under way" in adding.stderr, adding.stderr
+    assert adding.returncode == 0 or "an upgrade is in progress" in adding.stderr, adding.stderr
 
 
 def test_what_cannot_go_well_is_refused_before_anything_is_touched(cluster_factory, twin, tmp_path):
@@ -303,13 +303,13 @@ def test_what_cannot_go_well_is_refused_before_anything_is_touched(cluster_facto
     assert f"it writes format 99, and {US}-a reads" in refusal(cluster, pretender(tmp_path, later))
     older = {"oldest": 1, "written": 1, "newest": 1}
     told = refusal(cluster, pretender(tmp_path, older))
-    assert f"are of format {own['written']}, and it reads format 1" in told
+    assert f"is in format {own['written']}, and it reads format 1" in told
     fault = cluster.fault("kill", f"{US}-c")
     assert "atoll heal --all" in refusal(cluster, twin)
     cluster.heal(fault)
     os.kill(cluster.node(f"{US}-c")["pid"], signal.SIGKILL)
     wait_until(lambda: cluster.node(f"{US}-c")["pid"] is None)
-    assert f"{US}-c does not run: killed by signal 9" in refusal(cluster, twin)
+    assert f"{US}-c is not running: killed by signal 9" in refusal(cluster, twin)
 
 
 def test_it_stops_at_the_first_node_that_fails_and_names_the_way_back(cluster_factory, tmp_path):
@@ -320,12 +320,12 @@ def test_it_stops_at_the_first_node_that_fails_and_names_the_way_back(cluster_fa
     done = cluster.atoll("cluster", "upgrade", "--binary", broken, "--json", check=False)
     report = json.loads(done.stdout)
     assert done.returncode == 1 and not report["done"] and report["steps"] == []
-    assert f"{US}-a ended while it started: exit status 1: I am no node" in done.stderr
+    assert f"{US}-a exited during startup: exit status 1: I am no node" in done.stderr
     assert [entry["nodes"] for entry in report["programs"]] == [[f"{US}-b", f"{US}-c"], [f"{US}-a"]]
     assert all(map(is_running, others))
     cluster.put("kept", US, "key", n=1)
-    assert f"{US}-a does not run" in refusal(cluster, broken)
-    way_back = report["hint"].partition("To go back: atoll cluster upgrade --binary ")[2].split()[0]
+    assert f"{US}-a is not running" in refusal(cluster, broken)
+    way_back = report["hint"].partition("To roll back: atoll cluster upgrade --binary ")[2].split()[0]
     assert [step["nodes"] for step in upgrade(cluster, way_back)["steps"]] == [[f"{US}-a"]]
     assert set(running(cluster).values()) == {about(BINARY)["build"]}
     assert cluster.get("kept", US, "key") == {"pk": "key", "n": 1}

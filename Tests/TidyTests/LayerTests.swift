@@ -163,12 +163,17 @@ import Testing
             "CEdit", "EventLoop", "HTTP", "CommandKit", "PartiQL", "Primitives", "Topology",
             "Glibc",
         ],
+        "Migration": [
+            "Catalog", "CommandKit", "Consensus", "DataModel", "EventLoop", "Journaling",
+            "Placement", "Primitives", "Replication", "RocksStore", "Service", "Tables", "Topology",
+            "Glibc",
+        ],
         "atoll": [
             "Snapshots", "Manifests", "NodeHost", "Gateway", "Recorder", "Service", "CommandKit",
             "Fleet", "Commands", "Laboratory", "Terminal", "Shell", "Porter", "Topology",
             "Primitives", "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs", "CacheHost",
             "Doorkeeper", "Locksmith", "Agent", "TableFiles", "Experiments", "Replays",
-            "Demonstrations", "Costs",
+            "Demonstrations", "Costs", "Migration",
         ],
     ]
 

@@ -56,7 +56,7 @@ public struct Arrival: Sendable {
             do throws(FaultError) {
                 _ = try await fleet.inject(request, isOfStart: true) { true }
             } catch {
-                let text = "a fault of the snapshot is not in force: " + error.message
+                let text = "cannot reapply a fault from the snapshot: " + error.message
                 fleet.note(fleet.style.yellow("warning: ") + CellText.line(text))
             }
         }
@@ -71,7 +71,7 @@ public struct Arrival: Sendable {
         }
         if let problem = problems.first { throw ClusterError(problem, hint: "Start it again.") }
         let elapsed = Figures.duration(fleet.loop.now - fleet.startedAt)
-        fleet.note("loaded snapshot \(CellText.line(self.name)); it served after \(elapsed)")
+        fleet.note("loaded snapshot \(CellText.line(self.name)); ready after \(elapsed)")
     }
 
     /// The cluster serves: nothing is left to do or to go back to.

@@ -22,13 +22,17 @@ import Topology
         let folder = "\(self.replacement.staging)/\(body["folder"]?.int ?? 0)"
         let isStaged = Files.exists(folder + "/" + Arrival.fileName)
         guard Files.isDirectory(folder), isLoad ? isStaged : Files.names(in: folder).isEmpty else {
-            return .error(400, "no such folder is prepared", hint: "See atoll snapshot --help.")
+            return .error(
+                400,
+                "the staging folder does not exist",
+                hint: "See atoll snapshot --help."
+            )
         }
         // A load ends all faults, also one that is just being proved.
         if !isLoad { await fleet.faultTurn.enter() }
         defer { if !isLoad { fleet.faultTurn.leave() } }
         guard fleet.phase == .ready, !fleet.isStopping else {
-            return .error(409, "the cluster is starting, or stopping", hint: "Wait: atoll status")
+            return .error(409, "the cluster is starting or stopping", hint: "Wait: atoll status")
         }
         do throws(ClusterError) {
             try fleet.prepareFiles()
@@ -54,7 +58,7 @@ import Topology
         let fleet = self.fleet
         guard fleet.desk.underWay == nil, !fleet.charter.isChanging else {
             throw ClusterError(
-                "nodes or regions are coming or going",
+                "nodes or regions are being added or removed",
                 hint: "Wait: atoll cluster wait"
             )
         }
@@ -74,7 +78,7 @@ import Topology
         for thread in threads.compactMap({ Int32($0) }) {
             while ProcessTable.isAlive(thread), !ProcessTable.isStopped(thread) {
                 guard fleet.loop.now < began + Self.stopPatience else {
-                    throw ClusterError("thread \(thread) does not stand still", hint: "Try again.")
+                    throw ClusterError("thread \(thread) did not pause", hint: "Try again.")
                 }
                 usleep(500)
             }
@@ -82,7 +86,10 @@ import Topology
         do throws(FileError) {
             try FileTree.copy(fleet.directory.path, into: folder)
         } catch {
-            throw ClusterError(error.description, hint: "Nothing was saved; the cluster goes on.")
+            throw ClusterError(
+                error.description,
+                hint: "Nothing was saved; the cluster is still running."
+            )
         }
         // Those with an end of their own would not be there for long.
         let faults = fleet.faults.filter { $0.duration == 0 }.map { active -> JSONValue in
@@ -104,7 +111,7 @@ import Topology
         let topology = isSame ? fleet.file.path : self.replacement.topology
         let words = fleet.options.start.wordsToGoOn(under: topology, as: fleet.options.cluster)
         let past = fleet.options.recording.flatMap { recording in
-            let folder = Files.withoutLinks(recording.folder)
+            let folder = Files.withoutLinks(recording.path)
             return (1...).lazy.map { "\(folder).\($0)" }.first { !Files.exists($0) }
         }
         do throws(FileError) {

@@ -43,9 +43,8 @@ public struct Admission: Equatable, Sendable {
             throw ClusterError(
                 "\(directory.path) belongs to cluster \(known.cluster), and this is cluster "
                     + cluster,
-                hint: "A copy keeps its name, in a place of its own: ATOLL_DIR=PLACE atoll up "
-                    + "--cluster \(known.cluster); or begin with empty tables here: atoll up "
-                    + "--cluster \(cluster) --fresh"
+                hint: "A copy must keep its name. Move it to PLACE/\(known.cluster) and run: "
+                    + "ATOLL_DIR=PLACE atoll up --cluster \(known.cluster)"
             )
         }
         var charter = known
@@ -53,7 +52,7 @@ public struct Admission: Equatable, Sendable {
             guard known.rank(of: region) != nil else {
                 let names = known.regions.filter { !$0.isGone }.map(\.name)
                 throw ClusterError(
-                    "there are no data of a region \(region)"
+                    "there is no data for region \(region)"
                         + Suggestion.clause(for: region, among: names, otherwise: ""),
                     hint: "Regions with data are \(names.joined(separator: ", "))."
                 )
@@ -117,7 +116,7 @@ public struct Admission: Equatable, Sendable {
         let whole = TopologyPlan(topology, charter, running: nil, holdings, nodes: .edited)
         guard whole.refusals.isEmpty else {
             throw ClusterError(
-                "the data of cluster \(charter.cluster) cannot go on under \(topology.path)",
+                "the data of cluster \(charter.cluster) is incompatible with \(topology.path)",
                 whole.refusals,
                 file: topology.path
             )
@@ -155,9 +154,9 @@ public struct Admission: Equatable, Sendable {
         for region in latest?.regions ?? [] { latest?.settle(region.name) }
         guard latest != nil || !nodes.contains(where: { directory.holdsData(of: $0) }) else {
             throw ClusterError(
-                "\(directory.path) holds data, and nothing says with which regions and nodes they "
-                    + "were made",
-                hint: "Begin with empty tables: atoll up --fresh; or put back "
+                "\(directory.path) holds data, but its membership file and the nodes' identity "
+                    + "files are missing or corrupt",
+                hint: "Start a separate cluster with --cluster NAME, or restore "
                     + directory.charterFile
             )
         }
@@ -185,7 +184,7 @@ private struct TableCensus {
                 \.name
             ) {
                 guard directory.holdsData(of: node) else {
-                    if region.standing != .new { found.problem = "the data of \(node) are lost" }
+                    if region.standing != .new { found.problem = "the data of \(node) is missing" }
                     continue
                 }
                 do throws(ClusterError) {

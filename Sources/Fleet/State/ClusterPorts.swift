@@ -57,7 +57,7 @@ public struct ClusterPorts: Equatable, Sendable {
     {
         guard let ports = ClusterPorts(topology, offset: offset) else {
             throw ClusterError(
-                "with --port-offset \(offset) some ports leave 1024 to 65535",
+                "with --port-offset \(offset) some ports are outside 1024 to 65535",
                 hint: "atoll topology show lists the ports."
             )
         }
@@ -65,9 +65,9 @@ public struct ClusterPorts: Equatable, Sendable {
         for (port, purpose) in ports.all(topology) {
             guard let other = purposes.updateValue(purpose, forKey: port) else { continue }
             throw ClusterError(
-                "\(other) and \(purpose) would both have port \(port)",
-                hint: "Set the runs further apart under 'ports' in \(topology.path), and start the "
-                    + "cluster with that."
+                "\(other) and \(purpose) would both use port \(port)",
+                hint: "Move the ranges further apart under 'ports' in \(topology.path), then "
+                    + "restart the cluster."
             )
         }
         return ports

@@ -24,15 +24,21 @@ public struct DataReader: Sendable {
     public typealias CatalogReader =
         @Sendable (_ directory: String, _ keysFile: String?) throws(ClusterError) -> Catalog
 
+    public typealias Migrator = @Sendable (ClusterDirectory, Topology) throws(ClusterError) -> Void
+
     /// The charter that a directory was last served under; nil when it has none.
     public var charter: @Sendable (_ directory: String) -> Charter?
     public var catalog: CatalogReader
+    /// Converts data of an earlier release, and rejects unsupported formats.
+    public var migrate: Migrator
 
     public init(
         charter: @escaping @Sendable (_ directory: String) -> Charter?,
-        catalog: @escaping CatalogReader
+        catalog: @escaping CatalogReader,
+        migrate: @escaping Migrator = { _, _ in }
     ) {
         self.charter = charter
         self.catalog = catalog
+        self.migrate = migrate
     }
 }

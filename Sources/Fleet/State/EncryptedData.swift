@@ -19,10 +19,10 @@ extension ClusterDirectory {
             for header in headers { _ = try FileCipher(header: header, keys) }
         } catch {
             throw ClusterError(
-                "the snapshot does not open: \(error.message)",
+                "cannot decrypt the snapshot: \(error.message)",
                 hint: "Add the keys of the cluster that saved it: "
                     + "(umask 077; cat ITS/storage.keys >> \(target.storageKeys)); "
-                    + "and afterwards have one of your own again: atoll key rotate"
+                    + "then create a new key: atoll key rotate"
             )
         }
     }

@@ -24,10 +24,10 @@ struct KeyKeeper {
         }
         guard Files.isGone(self.path), !self.bytes.isEmpty else { return nil }
         if !self.wasLink, (try? Files.createSecret(self.bytes, at: self.path)) == true {
-            return "\(self.path) was deleted while its cluster ran; it is written again"
+            return "\(self.path) was deleted while the cluster was running and has been restored"
         }
         defer { self.isMissed = true }
-        return self.isMissed ? nil : "\(self.path) is gone; put it back, or no node starts again"
+        return self.isMissed ? nil : "\(self.path) is missing; restore it, or nodes cannot restart"
     }
 }
 

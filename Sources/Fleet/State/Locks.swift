@@ -39,9 +39,9 @@ struct Locks {
         let nodes = Files.names(in: self.directory.nodesDirectory)
         guard !nodes.contains(where: self.directory.holdsData) else {
             throw ClusterError(
-                "the topology says at-rest: encrypted, and there are data without \(path)",
-                hint: "If they are encrypted, copy that file there from the cluster that wrote "
-                    + "them; if not, leave at-rest out, or begin with empty tables: --fresh"
+                "the topology sets at-rest: encrypted, but the existing data has no \(path)",
+                hint: "If the data is encrypted, copy that file from the cluster that wrote it. "
+                    + "Otherwise remove at-rest from the topology."
             )
         }
         try self.addKey(to: path)
@@ -50,12 +50,12 @@ struct Locks {
     private func closeInside() throws(ClusterError) {
         guard SocketOwner.isTold else {
             throw ClusterError(
-                "inside: closed needs a kernel that tells whose a socket is (sock_diag)",
-                hint: "Leave it out of the topology here."
+                "inside: closed needs a kernel that reports socket owners (sock_diag)",
+                hint: "Remove that setting from the topology on this machine."
             )
         }
         guard chmod(self.directory.path, 0o700) == 0 else {
-            throw ClusterError(FileError("close to other users", self.directory.path))
+            throw ClusterError(FileError("restrict access to", self.directory.path))
         }
         try self.addKey(to: self.directory.clusterKey)
         Dialling.keepToOwnUser()

@@ -39,8 +39,8 @@ extension Supervisor {
             ).security, !former.isOff, former != self.topology.security
         else { return }
         self.say(
-            self.style.yellow("warning: ") + "these data had security: \(former.text); "
-                + "from now on: \(self.topology.security.text)"
+            self.style.yellow("warning: ")
+                + "security was: \(former.text); from now on: \(self.topology.security.text)"
         )
     }
 
@@ -108,7 +108,7 @@ extension Supervisor {
         where node.condition == .ready && node.agent == nil
             && Files.isGone(self.directory.dataDirectory(node.name))
         {
-            self.note(self.style.red("the data of \(node.name) were deleted while it ran"), .node)
+            self.note(self.style.red("the data of \(node.name) was deleted while it ran"), .node)
             node.signal(SIGKILL)
         }
         // Whoever needs them next hears of a failure.
@@ -120,7 +120,7 @@ extension Supervisor {
 
     private var lossOfDirectory: ClusterError {
         ClusterError(
-            "\(self.directory.path) was deleted, moved or replaced, so its cluster ends",
+            "\(self.directory.path) was deleted, moved or replaced, so the cluster is stopping",
             hint: "Start it again: \(self.options.start.line(without: StartCommand.aboutData))"
         )
     }

@@ -76,7 +76,7 @@ extension Supervisor {
             return !taken.isDisjoint(with: ports + other.nodes.map(\.port))
         }
         return holder.map {
-            "Cluster \($0.name) has them; stop it: "
+            "Cluster \($0.name) uses these ports; stop it: "
                 + $0.command("down --cluster \($0.name)") + "; or start beside it: \(other)"
         } ?? "Stop that process; or start on other ports: \(other)"
     }
@@ -105,7 +105,7 @@ extension Supervisor {
             try self.loop.listen(port: 0, at: address) { $0.abort() }.close()
         } catch {
             throw ClusterError(
-                "\(address.text) is no address of this machine",
+                "\(address.text) is not an address of this machine",
                 hint: "\"ip -brief address\" lists them; 0.0.0.0 stands for all."
             )
         }
@@ -220,7 +220,7 @@ extension Supervisor {
     private func checkDead() async throws(ClusterError) {
         if let dead = self.settled.first(where: { $0.condition == .dead && !$0.isDamaged }) {
             throw ClusterError(
-                "\(dead.name) ended while it started: \(self.ending(of: dead))",
+                "\(dead.name) exited during startup: \(self.ending(of: dead))",
                 hint: "Its log: \(self.directory.nodeLog(dead.name))"
             )
         }
@@ -242,24 +242,24 @@ extension Supervisor {
 
     private func unusable(_ region: String, _ nodes: [NodeProcess], of count: Int) -> ClusterError {
         let reasons = nodes.map { node in
-            "\n  \(node.name): " + (node.isDamaged ? self.ending(of: node) : "its data are gone")
+            "\n  \(node.name): " + (node.isDamaged ? self.ending(of: node) : "its data is missing")
         }.joined()
         let anew = self.options.start.line(
             without: StartCommand.aboutData,
             adding: [("--fresh-region", region)]
         )
         let fromOthers =
-            self.regionNames.count > 1 ? "Give it what other regions have: \(anew)\n  " : ""
+            self.regionNames.count > 1
+            ? "\n  Or discard this region's data and rebuild it from the others: \(anew)" : ""
         let fromCopy =
             nodes.contains { self.starts.isBehind($0.name) }
-            ? "If all disks of the cluster were put back from one copy, made while it was stopped: "
+            ? "If all disks of the cluster were restored from one copy, made while it was stopped: "
                 + "rm \(StartCommand.quoted(self.directory.starts))"
-            : "Whole disks may still be in a copy of \(self.directory.nodesDirectory)"
+            : "Restore these nodes from a copy of \(self.directory.nodesDirectory)"
         return ClusterError(
-            "\(region) cannot serve: the data of \(nodes.count) of its \(count) nodes are damaged "
-                + "or gone" + reasons,
-            hint: fromOthers + "Begin with empty tables: \(self.options.start.beginningAnew)\n  "
-                + fromCopy
+            "\(region) cannot serve: the data of \(nodes.count) of its \(count) nodes is corrupt "
+                + "or missing" + reasons,
+            hint: fromCopy + fromOthers
         )
     }
 
@@ -276,7 +276,7 @@ extension Supervisor {
             try await self.checkDead()
             guard self.gateway.condition != .dead else {
                 throw ClusterError(
-                    "the gateway ended while it started: \(self.gateway.lastEnd?.how ?? "?")"
+                    "the gateway exited during startup: \(self.gateway.lastEnd?.how ?? "?")"
                         + self.tail(self.directory.gatewayLog),
                     hint: "Its log: \(self.directory.gatewayLog)"
                 )
@@ -286,7 +286,7 @@ extension Supervisor {
             if let stalled = waiting.first(where: { self.isStalled($0) }) {
                 throw ClusterError(
                     "\(stalled.name) cannot write: \(stalled.stall ?? "?")",
-                    hint: "Make room there, or mend what else it is, and start again."
+                    hint: "Free disk space or fix the error above, then start again."
                 )
             }
             guard self.loop.now < deadline else {
@@ -305,10 +305,10 @@ extension Supervisor {
         let lost = await self.copies.lost()
         guard dead.count < self.regionNames.count else {
             throw ClusterError(
-                "too many disks are lost: nothing here can ever serve again\n  "
+                "too many disks are lost: no region has a quorum\n  "
                     + lost.map(\.text).joined(separator: "\n  "),
-                hint: "Begin with empty tables: \(self.options.start.beginningAnew); or put the "
-                    + "lost disks back into \(self.directory.nodesDirectory)"
+                hint: "Start a separate cluster with --cluster NAME, or restore the missing node "
+                    + "directories in \(self.directory.nodesDirectory)"
             )
         }
         try await self.waitUntilGatewayServes(deadline, without: dead)
@@ -331,7 +331,7 @@ extension Supervisor {
         for region in self.regionNames {
             if dead.contains(region) {
                 self.say(
-                    "  nothing serves in \(region); other regions have all that had reached them"
+                    "  \(region) is unavailable; other regions keep the writes that had replicated"
                 )
             }
             guard let groups = lost.first(where: { $0.region == region }) else { continue }
@@ -377,7 +377,7 @@ extension Supervisor {
             }
             if self.isStopping || self.gateway.condition == .dead || self.loop.now > deadline {
                 throw ClusterError(
-                    "the gateway does not reach every node" + self.tail(self.directory.gatewayLog),
+                    "the gateway cannot reach every node" + self.tail(self.directory.gatewayLog),
                     hint: "Its log: \(self.directory.gatewayLog)"
                 )
             }

@@ -37,8 +37,9 @@ public struct UpCommand {
             throw ClusterError(error)
         }
         // Before --fresh deletes anything.
-        let recording = self.command.value("--record").map { Recording(Files.absolute($0)) }
+        let recording = Recording(for: self.command)
         try recording?.checkIsFree()
+        if !start.isFresh, !topology.hasHosts { try reader.migrate(directory, file) }
         let admission = try Admission(
             topology,
             cluster: name,
@@ -51,9 +52,10 @@ public struct UpCommand {
             let region = admission.charter.regions.first(where: { $0.standing == .leaving })
         {
             throw ClusterError(
-                "\(region.name) cannot leave while a history is recorded: its first line names "
-                    + "the regions",
-                hint: "Start once without: \(start.line(without: ["--record"]))"
+                "\(region.name) cannot leave while a history is recorded: a history has a fixed "
+                    + "set of regions",
+                hint: "Start once without recording: "
+                    + start.line(without: ["--record", "--history"])
             )
         }
         let options = SupervisorOptions(
@@ -88,7 +90,7 @@ public struct UpCommand {
             throw ClusterError(
                 "this topology cannot be started"
                     + error.faults.map { "\n  \($0.description)" }.joined(),
-                hint: "Check a file: atoll topology check FILE; names are those of topologies in "
+                hint: "Check a file: atoll topology check FILE; named topologies are in "
                     + TopologyFiles.standard.folders.joined(separator: " and ") + "/."
             )
         }
@@ -99,8 +101,9 @@ public struct UpCommand {
         try AttachedLimits.check(self.command, topology)
         guard Files.size(topology.path) > 0 else {
             throw ClusterError(
-                "\(topology.path) is no file, and a cluster's topology is read more than once",
-                hint: "Write it to one, and name that."
+                "\(topology.path) is not a regular file, and the topology must be read more than "
+                    + "once",
+                hint: "Save the topology to a file and pass its path."
             )
         }
         // A node's tables, and streams and questions for each other node.
@@ -108,9 +111,9 @@ public struct UpCommand {
         let limit = raiseFileDescriptorLimit()
         guard limit >= needed else {
             throw ClusterError(
-                "a process may have \(limit) files and sockets open here, and those of this "
-                    + "cluster need \(needed) beside their clients",
-                hint: "Allow more: ulimit -n 4096, in a shell that has not lowered it; for a "
+                "the open file limit is \(limit), but each process of this cluster needs "
+                    + "\(needed) plus one for each client",
+                hint: "Raise the limit: ulimit -n 4096, in a shell that has not lowered it; for a "
                     + "container: --ulimit nofile=4096"
             )
         }
@@ -126,10 +129,11 @@ public struct UpCommand {
         if state.isRunning, state.pid != getpid() { throw state.runsAlready(beside: beside()) }
         if state.phase == .copied, !start.isFresh {
             throw ClusterError(
-                "\(directory.path) was copied while its cluster ran, so its data are not whole",
-                hint: "Stop the cluster in \(state.directory) and copy again; or begin with empty "
-                    + "tables here: \(start.beginningAnew)\n  If nothing was written while it was "
-                    + "copied, they are: rm \(StartCommand.quoted(directory.stateFile))"
+                "\(directory.path) was copied while its cluster ran, so its data may be "
+                    + "inconsistent",
+                hint: "Stop the cluster in \(state.directory) and copy again.\n  If nothing was "
+                    + "written during the copy, accept it: rm "
+                    + "\(StartCommand.quoted(directory.stateFile))"
             )
         }
     }
@@ -144,9 +148,9 @@ public struct UpCommand {
             ClusterState.read(from: directory)?.wasCutOff == true
         else { return }
         self.console.error(
-            "this cluster was not stopped before the machine went down: what was written in "
-                + "the last seconds before that may be lost",
-            hint: "\"durability: disk\" in \(topology.path) keeps it, and makes writes slower."
+            "this cluster was not stopped before the machine went down: writes from the last few "
+                + "seconds may be lost",
+            hint: "\"durability: disk\" in \(topology.path) prevents this but slows writes."
         )
     }
 
@@ -167,8 +171,8 @@ public struct UpCommand {
             return topology.replicating(after: try ReplicationDelay(text: text))
         } catch {
             throw ClusterError(
-                "--replication \(text) is not understood",
-                hint: "Write aws, none, a delay such as 400ms, or with a jitter 400ms+300ms; at "
+                "--replication \(text) is not a valid delay",
+                hint: "Use aws, none, a delay (400ms) or a delay with jitter (400ms+300ms), at "
                     + "most 60s."
             )
         }
@@ -218,8 +222,8 @@ public struct UpCommand {
         guard let text = self.command.value("--listen") else { return .loopback }
         guard let address = ListenAddress(text) else {
             throw ClusterError(
-                "--listen \(text) is no IPv4 address",
-                hint: "Write one of this machine's, or 0.0.0.0 for all that it has."
+                "--listen \(text) is not an IPv4 address",
+                hint: "Use an address of this machine, or 0.0.0.0 for all of them."
             )
         }
         return address
@@ -234,7 +238,7 @@ public struct UpCommand {
             }
         guard isName else {
             throw ClusterError(
-                "\"\(name)\" cannot name a cluster",
+                "\"\(name)\" is not a valid cluster name",
                 hint: "Use lower-case letters, digits and hyphens, at most 40."
             )
         }

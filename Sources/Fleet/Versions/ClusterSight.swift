@@ -38,7 +38,7 @@ public struct ClusterSight: Sendable {
             let agreed = node.program?.list("agreed").compactMap { $0["node"]?.string } ?? []
             let others = self.nodes.map(\.name).filter { $0 != node.name && !agreed.contains($0) }
             guard !others.isEmpty else { return nil }
-            return "\(node.name) has agreed on no format with \(others.joined(separator: ", "))"
+            return "\(node.name) has not negotiated a format with \(others.joined(separator: ", "))"
         }
         guard strangers.isEmpty else { return strangers }
         let unled = self.unled.filter { $0.count > 0 }.map {
@@ -46,15 +46,15 @@ public struct ClusterSight: Sendable {
         }
         guard unled.isEmpty else { return unled }
         return self.nodes.filter { $0.filling?.isWhole != true }.map {
-            "\($0.name) has not caught up: \($0.filling?.text ?? "nobody tells of its copies")"
+            "\($0.name) has not caught up: \($0.filling?.text ?? "no replica status")"
         }
     }
 
     private static func ailment(of node: Node) -> String? {
-        if let end = node.end { return "\(node.name) does not run: \(end)" }
-        guard let report = node.report else { return "\(node.name) does not answer" }
+        if let end = node.end { return "\(node.name) is not running: \(end)" }
+        guard let report = node.report else { return "\(node.name) does not respond" }
         if let stall = NodeState.stall(report) { return "\(node.name) cannot write: \(stall)" }
-        return report["ready"]?.bool == true ? nil : "\(node.name) knows no leader of the catalog"
+        return report["ready"]?.bool == true ? nil : "\(node.name) has no catalog leader"
     }
 
     /// Why a binary cannot run beside these nodes, or on their data; nil when it can.
@@ -62,7 +62,7 @@ public struct ClusterSight: Sendable {
         for node in self.nodes {
             guard let formats = Program(node.program)?.formats else { continue }
             if !program.formats.reads(Int(formats.written)) {
-                return "the data of \(node.name) are of format \(formats.written), and it reads "
+                return "the data of \(node.name) is in format \(formats.written), and it reads "
                     + program.formats.readText
             }
             if !formats.reads(Int(program.formats.written)) {

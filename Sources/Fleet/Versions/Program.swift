@@ -98,7 +98,7 @@ public struct Program: Equatable, Sendable {
         if end?.status == 0, end?.signal == 0, let program = Program(json) { return program }
         throw ClusterError(
             json?["version"]?.string != nil
-                ? "it is an Atoll from before versions could mix"
+                ? "this version of Atoll does not support rolling upgrades"
                 : "it does not answer \"version --json\" as Atoll does",
             hint: ""
         )

@@ -23,9 +23,10 @@ public struct ProgramShelf {
     @FleetLoop public func add(_ file: String, on loop: EventLoop) async throws(ClusterError)
         -> Program
     {
-        let example = "Name a binary of Atoll, such as .build/release/atoll."
+        let example = "Pass an Atoll binary, such as .build/release/atoll."
         guard (1...Self.bytesMax).contains(Files.size(file)) else {
-            let what = Files.exists(file) ? "\(file) is no program" : "there is no file \(file)"
+            let what =
+                Files.exists(file) ? "\(file) is not an executable" : "there is no file \(file)"
             throw ClusterError(what, hint: example)
         }
         let copy = try self.copy(file)

@@ -31,7 +31,7 @@ import Views
         let build = body["build"]?.string ?? ""
         var answer: ControlAnswer
         do throws(FaultError) {
-            guard request.isWanted() else { throw FaultError("nobody waits for it any more") }
+            guard request.isWanted() else { throw FaultError("the client disconnected") }
             let program = try await self.program(build)
             answer = ControlAnswer(
                 200,
@@ -58,12 +58,12 @@ import Views
         }
         guard self.fleet.inForce.isEmpty else {
             let names = self.fleet.inForce.map(\.name).joined(separator: ", ")
-            throw FaultError("faults are in force: \(names)", hint: "Heal them: atoll heal --all")
+            throw FaultError("faults are active: \(names)", hint: "Heal them: atoll heal --all")
         }
         if let change = self.fleet.desk.underWay {
             throw FaultError(
-                "a change is under way: \(change)",
-                hint: "Wait for its end: atoll cluster wait"
+                "a change is in progress: \(change)",
+                hint: "Wait for it to finish: atoll cluster wait"
             )
         }
         let shelf = self.fleet.programs.shelf
@@ -123,8 +123,8 @@ import Views
     private func check(_ program: Program, beside sight: ClusterSight) throws(FaultError) {
         guard program.throttles || self.fleet.topology.tables.capacity == nil else {
             throw FaultError(
-                "build \(program.build) cannot throttle, as this cluster does",
-                hint: "Take 'capacity' out of the topology first, and: atoll cluster apply"
+                "build \(program.build) does not support throttling, which this cluster uses",
+                hint: "Remove 'capacity' from the topology, then run: atoll cluster apply"
             )
         }
         guard let objection = sight.objection(to: program) else { return }
@@ -133,9 +133,10 @@ import Views
         throw FaultError(
             "build \(program.build) cannot join this cluster: \(objection)",
             hint: isLater
-                ? "Upgrade first to a version between, which reads that format and does not write "
-                    + "it yet; if there is none, begin anew with it: atoll up --fresh"
-                : "Data never go back to an earlier format; with empty tables: atoll up --fresh"
+                ? "Upgrade first to an intermediate version that reads that format but does not "
+                    + "write it, or stop the cluster and start it with the new binary."
+                : "Data cannot be downgraded. Run that binary in a separate cluster: atoll up "
+                    + "--cluster NAME"
         )
     }
 
@@ -180,8 +181,9 @@ import Views
             let isFinal = !refusals.isEmpty || sight.nodes.contains { $0.end != nil }
             guard !isFinal, now - best.at < patience, !self.fleet.isStopping else {
                 throw FaultError(
-                    "the cluster is not whole:\n  " + doubts.prefix(10).joined(separator: "\n  "),
-                    hint: "\"atoll status\" shows more; \"atoll heal --all\" starts what has ended."
+                    "the cluster is not healthy:\n  " + doubts.prefix(10).joined(separator: "\n  "),
+                    hint: "\"atoll status\" shows more; \"atoll heal --all\" restarts stopped "
+                        + "nodes."
                 )
             }
             await self.fleet.loop.sleep(milliseconds: 50)
@@ -236,7 +238,7 @@ import Views
         for node in sight.nodes where nodes.contains(where: { $0.name == node.name }) {
             let build = node.program?["build"]?.string ?? "?"
             guard build != program.build else { continue }
-            throw FaultError("\(node.name) says that it runs build \(build)")
+            throw FaultError("\(node.name) reports build \(build)")
         }
     }
 
@@ -246,7 +248,7 @@ import Views
         let formers = self.fleet.members.filter { programs.program(of: $0.name).build == build }
             .compactMap { programs.former(of: $0.name) }
         guard let former = formers.first(where: { $0.build != build }) else { return nil }
-        return "To go back: atoll cluster upgrade --binary "
+        return "To roll back: atoll cluster upgrade --binary "
             + StartCommand.quoted(programs.path(of: former))
             + ClusterDirectory.choice(of: self.fleet.options.cluster)
     }

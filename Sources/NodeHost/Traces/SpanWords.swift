@@ -28,7 +28,7 @@ extension Span {
         if case .notLeader = result { self.set(outcome: Self.notLeader) }
         if case .unknown = result { self.set(outcome: "unknown") }
         if case .throttled = result { self.failure = "throttled" }
-        if case .failed = result { self.failure = "it cannot be done there" }
+        if case .failed = result { self.failure = "the remote node failed" }
     }
 
     private mutating func take(_ error: ServiceError) {

@@ -51,15 +51,14 @@ final class DatabaseCipher {
         }
         guard !current.starts(with: "MANIFEST-".utf8) else {
             throw .io(
-                "\(directory) is not encrypted; leave at-rest out of the topology, or begin with "
-                    + "empty tables: atoll up --fresh"
+                "\(directory) is not encrypted; remove at-rest from the topology"
             )
         }
         for name in try DataDirectory.entries(directory) where !name.hasPrefix("LO") {
             let header = FileCipher.header(at: "\(directory)/\(name)")
             // RocksDB asserts that it is not.
             guard header.isEmpty || header.count == FileCipher.headerBytes else {
-                throw .corrupt("\(directory)/\(name) is cut short")
+                throw .corrupt("\(directory)/\(name) is truncated")
             }
             do throws(KeyError) {
                 _ = try FileCipher(header: header, keys)
