@@ -1,6 +1,7 @@
 import CommandKit
 import Experiments
 import Laboratory
+import Simulation
 
 /// The deprecated `atoll agree`: checks that five scenarios pass on simulated and real clusters.
 ///
@@ -44,7 +45,7 @@ enum AgreeCommand {
                 throw UsageError("unknown scenario \(name)", hint: "Expected one of \(known).")
             }
             for experiment in scenario.value {
-                if host != "real" { lines.append(self.simulation(of: experiment, seed: seed)) }
+                if host != "real" { lines.append(try self.simulation(of: experiment, seed: seed)) }
                 if host != "simulation" { lines.append("run \(experiment)") }
             }
         }
@@ -59,18 +60,29 @@ enum AgreeCommand {
         return failures == 0 ? ExitCode.done : ExitCode.failed
     }
 
-    private static func simulation(of experiment: String, seed: UInt64) -> String {
-        // A simulated experiment cannot add a replica; the simulator's rejoin fault does.
-        experiment == self.addReplica
-            ? "sim three-regions --faults rejoin --for 30s --rate 50 --seed \(seed)"
-            : "run \(experiment) --no-shrink --seeds \(seed)"
+    private static func simulation(of experiment: String, seed: UInt64) throws -> String {
+        guard experiment == self.addReplica else {
+            return "run \(experiment) --no-shrink --seeds \(seed)"
+        }
+        // A simulated experiment cannot add a replica, but the simulator's rejoin fault does. Only
+        // seeds that leave a region without clients schedule it, so take the next such seed.
+        let line = "sim --shape 2x3 --tables plain --faults rejoin --for 10s --rate 50"
+        let given = try SimOptions(self.parse(line)).given
+        var seed = seed
+        while Swarm.scenario(seed: seed, given).faults.isEmpty { seed &+= 1 }
+        return "\(line) --seed \(seed)"
+    }
+
+    private static func parse(_ line: String) throws -> ParsedCommand {
+        let words = line.split(separator: " ").map(String.init)
+        guard case .run(let command) = try ArgumentParser(commands: Atoll.commands).parse(words)
+        else { preconditionFailure("a scenario never requests help") }
+        return command
     }
 
     private static func execute(_ line: String, _ console: Console) throws -> Int32 {
         console.print(console.style.bold("atoll \(line)") + "\n")
-        let words = line.split(separator: " ").map(String.init)
-        guard case .run(let command) = try ArgumentParser(commands: Atoll.commands).parse(words)
-        else { preconditionFailure("a scenario never requests help") }
+        let command = try self.parse(line)
         return command.spec.name == "sim"
             ? try SimCommand.run(command, console)
             : try ExperimentCommands.run(command, console, version: Atoll.version)

@@ -1,0 +1,58 @@
+"""Fails when an entry of the lists in surface/ disappears; see docs/reference/compatibility.md."""
+
+import hashlib
+
+import pytest
+from surface import FOLDER, entry, missing, names, promised, tour
+
+# The list of a release never changes. New entries belong in unreleased.txt.
+RELEASES = {
+    "5563df2": "45f298c8ce5939c26339953e494860653bcead222047b2de36da42fb10e54249",
+    "be2ffc7d": "1708f6484398f63160c9c1aae3f63942e8525a5f03ddc6dc73d95772b3a9ba8a",
+}
+PROBES = {
+    ("command", "option", "arguments", "documented exit"): lambda: names.commands(
+        promised("command", "option")
+    ),
+    ("key", "name"): names.keys,
+    ("python",): names.plugin,
+    ("json", "value", "exit", "status", "route", "metric", "label"): tour.observe,
+}
+
+
+@pytest.mark.parametrize("kinds", PROBES, ids=lambda kinds: kinds[0])
+def test_no_entry_has_disappeared(kinds):
+    assert all(promised(kind) for kind in kinds)
+    gone = missing(promised(*kinds), PROBES[kinds]())
+    assert not gone, f"{len(gone)} entries are gone; keep them as aliases:\n" + "\n".join(gone)
+
+
+def test_every_entry_has_a_probe():
+    assert promised() == promised(*(kind for kinds in PROBES for kind in kinds))
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_released_list_is_unchanged(release):
+    content = (FOLDER / f"{release}.txt").read_bytes()
+    assert hashlib.sha256(content).hexdigest() == RELEASES[release]
+
+
+def test_absent_commands_and_options_are_detected():
+    absent = {
+        entry("command", "explode"),
+        entry("command", "partitions explode"),
+        entry("option", "status", "--explode"),
+        entry("option", "status", "--json=VALUE"),
+        entry("option", "lag", "--window"),
+    }
+    assert missing(absent, names.commands(absent)) == sorted(absent)
+
+
+def test_removed_retyped_and_renamed_json_is_detected():
+    before = {"rows": [{"gone": None, "time": 1, "kind": "pause", "optional": 1}]}
+    after = {"rows": [{"time": "1", "kind": "freeze", "optional": None, "new": 1}]}
+    assert missing(set(tour.fields("x", before)), set(tour.fields("x", after))) == [
+        entry("json", "x", ".rows[].gone", "null"),
+        entry("json", "x", ".rows[].time", "number"),
+        entry("value", "x", ".rows[].kind", "pause"),
+    ]
