@@ -11,7 +11,9 @@ import Service
 struct TablePlan {
     let region: RegionID
     private(set) var record: TableRecord
-    /// The region's own copy. Nil for a replica that the region had not created yet.
+    /// The region's own copy.
+    ///
+    /// Nil for a replica that the region had not created yet.
     let local: OldTable?
     /// The other regions' copies, which may hold writes that had not replicated.
     let remote: [OldTable]
@@ -26,7 +28,9 @@ struct TablePlan {
         }
     }
 
-    /// Tables of one name may be unrelated. Replicas of one global table share a creation time.
+    /// Tables of one name may be unrelated.
+    ///
+    /// Replicas of one global table share a creation time.
     private static func plans(forNamesakes tables: [OldTable], _ regions: [RegionID]) -> [Self] {
         var vacant = Set(regions).subtracting(tables.map(\.region))
         var waiting = tables.sorted {

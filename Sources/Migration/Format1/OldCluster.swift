@@ -8,12 +8,16 @@ import Topology
 
 /// The stores of a stopped format 1 cluster, open for reading.
 struct OldCluster {
-    /// Every region's tables. A global table appears once for each region that has it.
+    /// Every region's tables.
+    ///
+    /// A global table appears once for each region that has it.
     private(set) var tables: [OldTable] = []
     private var databases: [RegionID: [Format1Database]] = [:]
     private let topology: Topology
 
-    /// Opens the stores of `nodes`. The topology must be the one that the cluster last ran with.
+    /// Opens the stores of `nodes`.
+    ///
+    /// The topology must be the one that the cluster last ran with.
     init(_ directory: ClusterDirectory, nodes: [String], _ topology: Topology) throws {
         self.topology = topology
         for name in nodes {
@@ -45,11 +49,6 @@ struct OldCluster {
             if let replica = try OldReplica.mostUpToDate(id, in: self.databases[table.region] ?? [])
             {
                 try visit(OldPartition(replica))
-            } else if table.record.status != .creating {
-                throw self.mismatch(
-                    "no node has partition \(id.number) of table \(table.record.name)",
-                    in: table.region
-                )
             }
         }
     }
@@ -60,12 +59,22 @@ struct OldCluster {
         if let replica = try OldReplica.mostUpToDate(.catalog, in: nodes) {
             let count = self.topology.partitionsPerTable
             let catalog = try OldCatalog(replica, of: region, partitionsPerTable: count)
+            for table in catalog.tables where table.record.status != .creating {
+                try self.checkPartitionsExist(of: table, in: nodes)
+            }
             self.tables += catalog.tables
             unassigned = catalog.nextPartition
         }
         let from = PartitionKeys.prefix(PartitionID(unassigned))
         for node in nodes where try !node.page(.meta, from: from, to: [0xFF], bytesMax: 0).isEmpty {
             throw self.mismatch("\(node.path) has partitions of no known table", in: region)
+        }
+    }
+
+    private func checkPartitionsExist(of table: OldTable, in nodes: [Format1Database]) throws {
+        for id in table.partitions where try OldReplica.mostUpToDate(id, in: nodes) == nil {
+            let problem = "no node has partition \(id.number) of table \(table.record.name)"
+            throw self.mismatch(problem, in: table.region)
         }
     }
 

@@ -20,7 +20,9 @@ struct OldPartition {
     private var applied: UInt64 = 0
     /// The number of live items in the applied state, according to the partition's counters.
     private var itemCount: UInt64 = 0
-    /// The last unapplied write of each key. Nil removes the item without a tombstone.
+    /// The last unapplied write of each key.
+    ///
+    /// Nil removes the item without a tombstone.
     private var unapplied: [[UInt8]: ItemRecord?] = [:]
     private var unappliedConflicts: [ConflictRecord] = []
     /// Applied deletes that the log still holds.

@@ -47,7 +47,9 @@ struct OldReplica {
 
     subscript(kind: Metadata) -> ByteReader? { self.metadata[kind.rawValue].map { ByteReader($0) } }
 
-    /// Visits the group's records in key order. The keys omit the group's number.
+    /// Visits the group's records in key order.
+    ///
+    /// The keys omit the group's number.
     func scan(_ space: Format1Database.KeySpace, _ visit: (Page) throws -> Void) throws {
         var from = PartitionKeys.prefix(self.group)
         while true {

@@ -7,7 +7,9 @@ import Service
 struct OldTable {
     /// The regions of a global table, as one catalog knew them.
     struct Membership {
-        /// Advances with every change to a shared setting. The greatest version wins.
+        /// Advances with every change to a shared setting.
+        ///
+        /// The greatest version wins.
         var version: (generation: UInt64, author: UInt8)
         var replicas: [(region: RegionID, status: ReplicaStatus)]
 
