@@ -92,7 +92,7 @@ def test_no_file_beside_the_data_is_needed(killed, how):
 def test_a_directory_in_the_place_of_a_file_is_named(killed, name):
     spoil(killed.home / name, "a directory")
     text = refusal(killed)
-    assert f"{name}: Is a directory" in text and "Move away" in text
+    assert f"{name}: Is a directory" in text and "Move the conflicting" in text
 
 
 @pytest.mark.parametrize("pattern", [

@@ -173,7 +173,7 @@ import Testing
             "Fleet", "Commands", "Laboratory", "Terminal", "Shell", "Porter", "Topology",
             "Primitives", "EventLoop", "HTTP", "Glibc", "Tracing", "Jobs", "CacheHost",
             "Doorkeeper", "Locksmith", "Agent", "TableFiles", "Experiments", "Replays",
-            "Demonstrations", "Costs", "Migration",
+            "Demonstrations", "Costs", "Migration", "Simulation",
         ],
     ]
 
