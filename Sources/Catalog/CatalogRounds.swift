@@ -114,6 +114,15 @@ public struct CatalogRounds {
         self.confirmations.heard(version, of: table.id, in: region)
     }
 
+    /// Whether every other replica has confirmed this version of the table's global state.
+    public func isKnownEverywhere(_ table: TableRecord) -> Bool {
+        guard let global = table.global else { return true }
+        let informed = self.confirmations.regions(with: global.version, of: table.id)
+        return global.replicas.allSatisfy {
+            $0.region == self.region || informed.contains($0.region)
+        }
+    }
+
     /// The regions with which every partition of a table has come so far.
     func regions(
         _ progress: PartitionReport.Progress,

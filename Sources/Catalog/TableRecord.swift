@@ -129,7 +129,7 @@ public struct TableRecord: Equatable, Sendable {
     var awaitsShards: Bool { self.options.isStreamOpening || self.beginningExport != nil }
 
     /// Whether the catalog's leader has something to do about it, some time.
-    var isPassing: Bool {
+    public var isPassing: Bool {
         if self.status != .active || self.awaitsShards || self.hasFormerCapacity { return true }
         if self.options.globals.contains(where: { $0.status != .active }) { return true }
         switch self.options.timeToLive?.status {

@@ -23,6 +23,9 @@ public struct Schedule {
         self.dirty.append(group)
     }
 
+    /// Whether a replica still waits to be flushed in this turn.
+    public var hasNext: Bool { self.flushedCount < self.dirty.count }
+
     /// The next replica to flush; nil ends the turn.
     public mutating func next() -> GroupReplica? {
         guard self.flushedCount < self.dirty.count else {

@@ -32,6 +32,14 @@ public enum NodeLimits {
     /// that cannot commit steps down and says so long before. With `requestPatience` it is less
     /// than the read time-outs of the AWS SDKs, which begin at 30 s: clients hear of an error.
     public static let forwardPatience: Nanoseconds = .milliseconds(5_000)
+    /// How long a write waits for the global indexes in immediate mode, failovers included.
+    static let indexBarrierTimeout: Nanoseconds = .seconds(3)
+    /// How long a change of a table waits for its completion in immediate mode.
+    ///
+    /// The total with the other timeouts stays below the shortest read timeout of the SDKs, 30 s.
+    static let tableChangeTimeout: Nanoseconds = .seconds(20)
+    /// How often one turn alternates between flushing replicas and releasing held responses.
+    static let immediateRoundsMax = 8
     /// How long another region may take to say whether it has a table, before another of its nodes
     /// is asked.
     static let inquiryPatience: Nanoseconds = .milliseconds(1_500)

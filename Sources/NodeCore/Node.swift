@@ -128,6 +128,7 @@ public struct Node {
         self.turn.begin(now: now, wall: wall)
         self.rounds.begin(now: now, wall: wall)
         self.outbox.begin(&effects)
+        if self.settings.isImmediate || self.requests.hasHeldResponses { self.flushAndRelease() }
         // Flushing can apply entries of single-replica groups, which can give others an input.
         while let group = self.turn.schedule.next() { self.flush(group) }
         if self.gate.usage.isBehind(catalogVersion: self.catalog.version) {
@@ -158,6 +159,7 @@ public struct Node {
     mutating func take(_ later: NodeSettings) {
         self.settings.partitionsPerTable = later.partitionsPerTable
         self.settings.leadersAnswerReads = later.leadersAnswerReads
+        self.settings.isImmediate = later.isImmediate
         self.settings.controlPlaneDelay = later.controlPlaneDelay
         self.settings.replicationDelay = later.replicationDelay
         self.settings.expiryPeriod = later.expiryPeriod

@@ -35,6 +35,9 @@ public struct NodeSettings: Sendable {
     public var collectionBytesMax = ItemLimits.collectionBytesMax
     /// Whether eventually consistent reads are answered by leaders alone, as strong ones are.
     public var leadersAnswerReads = false
+    /// Whether the node runs in immediate mode: a change of a table responds when it is complete,
+    /// and every read in the region, of an index too, observes the writes acknowledged there.
+    public var isImmediate = false
     /// How long tables and indexes stay in states that pass.
     public var controlPlaneDelay: Nanoseconds = 0
     /// Bytes of changes that all partitions together have on their way to one region.

@@ -6,6 +6,12 @@ struct Rhythm {
     private var ticks: UInt64 = 0
     private var reconcileAt = Instant.zero
     private var membersAt = Instant.zero
+    private var eagerUntil = Instant.zero
+
+    /// Starts a short period in which the node reconciles tables in every turn.
+    mutating func beginEagerPeriod(now: Instant) { self.eagerUntil = now + NodeTiming.reconcile }
+
+    func isEager(now: Instant) -> Bool { now < self.eagerUntil }
 
     mutating func tick() { self.ticks += 1 }
 

@@ -56,6 +56,7 @@ enum SeedRuns {
             """
             atoll sim --seed \(seed) --for \(given.duration / 1_000_000_000)s \
             --tables \(given.tables.rawValue) --requests \(given.requests.rawValue)\
+            \(given.isImmediate ? " --immediate" : "")\
             \(given.isWild ? " --wild" : "")\(given.throttles == true ? " --throttles" : "")\
             \(given.archives == true ? " --backups" : "")\(given.caches ? " --caches" : "")\
             \(given.isStrong ? " --strong" : "")\(given.denies ? " --denials" : "")\

@@ -16,6 +16,13 @@ import Testing
         SeedRuns.expectNothingWrong(seed, SeedRuns.given(120))
     }
 
+    @Test("every checker passes in immediate mode", arguments: [1, 2, 3] as [UInt64])
+    func immediateMode(seed: UInt64) {
+        var given = SeedRuns.given(15, tables: .full)
+        given.isImmediate = true
+        SeedRuns.expectNothingWrong(seed, given)
+    }
+
     @Test("nothing is wrong when replication is late", arguments: [3, 4] as [UInt64])
     func lateReplication(seed: UInt64) {
         var scenario = Swarm.scenario(seed: seed, SeedRuns.given(10))

@@ -18,7 +18,8 @@ extension GroupReplica {
         for index in partition.indexes {
             if wanted.contains(where: { $0.id == index.id }) {
                 if !self.feed.indexes.contains(where: { $0.id == index.id }) {
-                    self.feed.indexes.append(IndexReader(index, now: turn.now))
+                    let applied = self.raft.appliedIndex.value
+                    self.feed.indexes.append(IndexReader(index, applied: applied, now: turn.now))
                     turn.schedule.markDirty(self)
                 }
             } else if partition.maintains(index.id), self.readers.version >= index.id.version {
@@ -164,6 +165,7 @@ extension GroupReplica {
             self.feed.indexes[place].phase = .following
             self.feed.indexes[place].read = read
             self.feed.indexes[place].recorded = read
+            self.feed.indexes[place].catchUpTarget = self.raft.appliedIndex.value
         }
     }
 
@@ -316,6 +318,32 @@ extension GroupReplica {
         let goal = self.filledAt ?? self.raft.appliedIndex.value
         self.filledAt = goal
         return indexes.allSatisfy { self.feed.hasFed($0, through: goal) }
+    }
+
+    /// Whether an index has its backfill, and the writes that were applied during the backfill.
+    public func hasCaughtUp(_ index: TableID) -> Bool {
+        guard let place = self.place(of: index) else { return false }
+        return self.feed.hasFed(index, through: self.feed.indexes[place].catchUpTarget)
+    }
+
+    /// Whether the global indexes are known to contain the log up to and including `entry`.
+    ///
+    /// An index that is being backfilled does not count, because clients cannot read it yet.
+    public func indexesContain(entry: UInt64) -> Bool {
+        guard !self.isSpent, let indexes = self.partition?.indexes else { return true }
+        return indexes.allSatisfy { index in
+            guard let place = self.place(of: index.id) else {
+                return !index.isBackfilled || index.cursor >= entry
+            }
+            return self.feed.indexes[place].phase != .following
+                || self.feed.indexes[place].read >= entry
+        }
+    }
+
+    /// The last applied entry, unless the global indexes already contain it.
+    public var lastUnindexedEntry: UInt64? {
+        let applied = self.raft.appliedIndex.value
+        return self.indexesContain(entry: applied) ? nil : applied
     }
 
     /// How far each of the indexes is.

@@ -26,6 +26,8 @@ struct IndexReader {
     var read: UInt64
     /// The entry up to which that is on record, so that the log before it may go.
     var recorded: UInt64
+    /// The last entry that was applied when this reader began to follow the log.
+    var catchUpTarget: UInt64
     /// Batches sent since the last record.
     var unrecorded = 0
     var recordedAt: Instant
@@ -59,13 +61,14 @@ struct IndexReader {
         }
     }
 
-    init(_ index: MaintainedIndex, now: Instant) {
+    init(_ index: MaintainedIndex, applied: UInt64, now: Instant) {
         self.id = index.id
         self.definition = index.definition
         self.start = index.start
         self.phase = index.isBackfilled ? .following : .backfilling(after: nil)
         self.read = index.cursor
         self.recorded = index.cursor
+        self.catchUpTarget = applied
         self.recordedAt = now
     }
 

@@ -51,6 +51,7 @@ public struct SimOptions: Sendable {
         --caches: send requests through DAX caches, and inject faults into them too
         --strong: use a strongly consistent (MRSC) table in three regions
         --denials: temporarily revoke regions' replication permission
+        --immediate: run the nodes in immediate mode
         --situation NAME: force a rare scenario in every seed: refill, backlog, poison, …
         """
 
@@ -139,6 +140,7 @@ public struct SimOptions: Sendable {
         if self.repeats("--backups", command) { self.given.archives = true }
         self.given.caches = self.repeats("--caches", command)
         self.given.denies = self.repeats("--denials", command)
+        self.given.isImmediate = self.repeats("--immediate", command)
         try self.readStrong(command)
         if let text = self.repeated("--situation", command) {
             guard let situation = Situation(rawValue: text) else {
@@ -383,7 +385,8 @@ extension ClusterPlan {
         self.init(name: topology.name, regions: [], nodesPerRegion: 0)
         self.regions = topology.regions.map { Region(name: $0.name, nodes: $0.nodes.count) }
         self.replicationFactor = topology.replicationFactor
-        self.partitionsPerTable = topology.partitionsPerTable
+        self.partitionsPerTable = topology.partitionsPerNewTable
+        self.isImmediate = topology.tables.isImmediate
         self.isHybrid = topology.stamps == .hybrid
         self.durability = topology.durability == .disk ? .disk : .process
         self.syncTime = self.durability == .disk ? .microseconds(500) : 0

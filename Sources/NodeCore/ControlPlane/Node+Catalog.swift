@@ -87,6 +87,7 @@ extension Node {
         if group.wantsSaving, last.value >= self.catalog.version {
             group.save(self.catalog.encoded, through: last)
         }
+        if self.settings.isImmediate { self.rhythm.beginEagerPeriod(now: self.turn.now) }
         self.endDissolves()
         self.deliverEarly()
         self.catalogAdvanced()
@@ -144,10 +145,10 @@ extension Node {
     }
 
     private mutating func answer(_ request: CatalogRequest, _ id: TableID) {
-        if let answer = request.answer {
+        if let table = self.catalog.table(id) {
+            self.respond(to: request, changing: table)
+        } else if let answer = request.answer {
             self.succeed(request.origin, answer)
-        } else if let table = self.catalog.table(id) {
-            self.succeed(request.origin, .tableChanged(self.description(of: table)))
         }
     }
 

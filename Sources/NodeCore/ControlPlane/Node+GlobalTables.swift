@@ -226,7 +226,7 @@ extension Node {
         }
     }
 
-    private mutating func carryOut(_ steps: [CatalogRounds.Step]) {
+    mutating func carryOut(_ steps: [CatalogRounds.Step]) {
         for step in steps {
             switch step {
             case .propose(let command): self.proposeToCatalog(command, .internalChange)

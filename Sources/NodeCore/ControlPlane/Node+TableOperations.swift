@@ -72,6 +72,7 @@ extension Node {
                 self.askLogsForSurvivors()
             }
         } catch {
+            if self.queue(operation, origin, after: error, until: retryUntil) { return }
             self.fail(origin, error)
         }
     }
@@ -97,8 +98,7 @@ extension Node {
     mutating func endDissolves() {
         for (request, outcome) in self.dissolves.takeEnded(self.catalog, now: self.turn.now) {
             switch outcome {
-            case .survives(let table):
-                self.succeed(request.origin, .tableChanged(self.description(of: table)))
+            case .survives(let table): self.respond(to: request, changing: table)
             case .overtaken:
                 self.park(.table(request.operation), request.origin, request.retryUntil)
             case .undecided: self.fail(request.origin, .noSurvivor)

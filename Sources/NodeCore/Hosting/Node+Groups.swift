@@ -141,7 +141,7 @@ extension Node {
                 }
                 let raft = Message.raft(group.id, from: group.replica, to: peer, message)
                 self.outbox.send(raft, to: peer.node)
-            case .reached(let ticket): self.reached(ticket)
+            case .reached(let ticket): self.reached(ticket, in: group)
             case .lost(let ticket, let wasRead): self.lost(ticket, wasRead: wasRead)
             case .apply(let entries): self.apply(entries, of: group)
             case .ready: self.beginLeading(group)

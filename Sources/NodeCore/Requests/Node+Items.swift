@@ -171,7 +171,7 @@ extension Node {
             if let dependsOn {
                 group.wait(under: dependsOn, self.ticket(for: .answer(origin, response, note)))
             } else {
-                self.succeed(origin, response, note: note)
+                self.acknowledge(.answer(origin, response, note), of: group)
             }
         case .conditionFailed(let item, let stamp, let dependsOn):
             guard isAlone else { return false }

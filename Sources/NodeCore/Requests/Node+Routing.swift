@@ -76,7 +76,10 @@ extension Node {
                 self.turn.peers.isReachable(node, now: self.turn.now)
             else { return self.park(operation, origin, retryUntil) }
             let kind = Call.Kind.operation(origin, operation, retryUntil: retryUntil)
-            let deadline = self.turn.now + NodeLimits.forwardPatience
+            var deadline = self.turn.now + NodeLimits.forwardPatience
+            if self.settings.isImmediate, case .table(let request) = operation, !request.isRead {
+                deadline = deadline + NodeLimits.tableChangeTimeout
+            }
             let call = self.requests.call(node, kind, until: deadline)
             if case .client(let request) = origin {
                 self.outbox.add(.handOver(request, operation, to: node, call: call))
@@ -190,7 +193,9 @@ extension Node {
         guard let group = self.groups[partition], group.partition != nil, !group.isInstalling,
             !group.isSealed, !group.hasEnded, group.holdsKeys
         else { return nil }
-        if isConsistent || self.settings.leadersAnswerReads { return self.answering(partition) }
+        if isConsistent || self.settings.leadersAnswerReads || self.settings.isImmediate {
+            return self.answering(partition)
+        }
         return group.answersReads && self.holdsBackfill(group) ? group : nil
     }
 
@@ -263,7 +268,8 @@ extension Node {
     mutating func conclude(_ conclusion: StrongDesk.Conclusion, _ group: GroupReplica?) {
         switch conclusion {
         case .tell(let pending, let index):
-            guard let index, let group else { return self.tell(pending) }
+            guard let group else { return self.tell(pending) }
+            guard let index else { return self.acknowledge(pending, of: group) }
             self.wait(for: index, in: group, pending)
         case .begin(.operation(let operation, let origin, let deadline), isFenced: false):
             self.park(operation, origin, deadline)

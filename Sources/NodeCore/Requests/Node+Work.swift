@@ -99,7 +99,7 @@ extension Node {
         // Nobody waits for it.
         if case .peer(_, call: 0) = origin { return }
         switch reply.condition {
-        case .none: self.workFinished(origin, reply.result)
+        case .none: self.acknowledge(.work(origin, reply.result), of: group)
         case .applied(let index):
             self.wait(for: index, in: group, .work(origin, reply.result))
         case .restsOn(let index):

@@ -74,12 +74,12 @@ extension Node {
     }
 
     /// The entry is applied.
-    mutating func reached(_ ticket: Ticket) {
+    mutating func reached(_ ticket: Ticket, in group: GroupReplica) {
         self.waited(ticket, isApplied: true)
         guard let pending = self.requests.pending.remove(ticket.number) else {
             preconditionFailure("a ticket is used once")
         }
-        self.tell(pending)
+        self.acknowledge(pending, of: group)
     }
 
     @inline(__always)
@@ -101,8 +101,15 @@ extension Node {
     /// What was proposed may commit all the same, or be in another region already.
     mutating func lost(_ ticket: Ticket, wasRead: Bool) {
         self.waited(ticket, isApplied: false)
-        switch self.requests.pending.remove(ticket.number) {
-        case nil: preconditionFailure("a ticket is used once")
+        guard let pending = self.requests.pending.remove(ticket.number) else {
+            preconditionFailure("a ticket is used once")
+        }
+        self.reportUnknown(pending, wasRead: wasRead)
+    }
+
+    /// Reports that the node cannot confirm an outcome. A read is retried at the next leader.
+    mutating func reportUnknown(_ pending: Pending, wasRead: Bool) {
+        switch pending {
         case .answer(let origin, _, _), .refusal(let origin, _): self.fail(origin, .internalServer)
         case .catalog(let waiter): self.refuse(waiter)
         case .work(let origin, _):

@@ -41,6 +41,10 @@ struct Requests {
     /// Who began and ended to wait there, if the host wants to know.
     var waits: [WaitRecord] = []
     var changes = TableChanges()
+    /// Writes whose acknowledgement waits for the global indexes, in immediate mode.
+    var unindexed: [UnindexedWrite] = []
+    /// Changes of tables whose response waits for their completion, in immediate mode.
+    var tableWaits: [TableWait] = []
     /// What became of transactions that this node had to do with.
     var transactions = TransactionCounts()
     /// Partitions that are to put on record which tokens were used.
@@ -59,8 +63,11 @@ struct Requests {
     /// Whether no more can be taken in.
     var isFull: Bool {
         self.calls.count + self.parked.count + self.coordinators.count + self.awaiting.count
-            + self.changes.waitingCount >= NodeLimits.requestsMax
+            + self.changes.waitingCount + self.unindexed.count + self.tableWaits.count
+            >= NodeLimits.requestsMax
     }
+
+    var hasHeldResponses: Bool { !self.unindexed.isEmpty || !self.tableWaits.isEmpty }
 
     /// Notes what a node is about to be asked; returns the number that its answer names.
     mutating func call(

@@ -50,6 +50,8 @@ public struct ClusterPlan: Equatable, Sendable {
     public var syncTime: Nanoseconds = 0
     /// How long changes wait before they are sent to other regions.
     public var replicationDelay = ReplicationDelay.none
+    /// Whether the nodes run in immediate mode.
+    public var isImmediate = false
     /// How much faster the rules of hours and days run.
     public var time = TimeScale.real
     /// How long the machine had been running when the cluster was made.

@@ -163,7 +163,7 @@ extension ClusterPlan {
             "syncTime": .integer(self.syncTime), "uptime": .integer(self.uptime),
             "replicationDelay": .integer(self.replicationDelay.delay),
             "replicationJitter": .integer(self.replicationDelay.jitter),
-            "time": .integer(self.time.factor),
+            "time": .integer(self.time.factor), "immediate": .bool(self.isImmediate),
         ]
     }
 
@@ -198,6 +198,7 @@ extension ClusterPlan {
         self.uptime = json["uptime"]?.uint64 ?? 0
         self.replicationDelay.delay = json["replicationDelay"]?.uint64 ?? 0
         self.replicationDelay.jitter = json["replicationJitter"]?.uint64 ?? 0
+        self.isImmediate = json["immediate"] == .bool(true)
         self.time = json["time"]?.uint64.flatMap(TimeScale.init(factor:)) ?? .real
         guard self.links.count == regions.count,
             self.links.allSatisfy({ $0.count == regions.count })

@@ -24,6 +24,8 @@ public struct Swarm: Sendable {
         public var throttles: Bool?
         /// Whether tables are archived and restored; nil: in some seeds.
         public var archives: Bool?
+        /// Whether the nodes run in immediate mode.
+        public var isImmediate = false
         /// Clients ask through caches; also where faults of those are asked for by name.
         public var caches = false
         /// The table is a strong one; a plan that is given has three regions.
@@ -136,6 +138,7 @@ public struct Swarm: Sendable {
         Self.makeStrong(&scenario, given)
         Self.addCaches(&scenario, given)
         Self.addDenials(&scenario, given)
+        if given.isImmediate { scenario.plan.isImmediate = true }
         scenario.fitTimesAway()
         return scenario
     }

@@ -17,6 +17,7 @@ extension World {
             seed: self.nodeRandom.next()
         )
         settings.replicationDelay = self.plan.replicationDelay
+        settings.isImmediate = self.plan.isImmediate
         settings.time = self.plan.time
         settings.expiryPeriod = min(settings.expiryPeriod, self.plan.time.span(of: .expiry))
         settings.shards.ageMax = self.plan.time.span(of: .shardAge)
