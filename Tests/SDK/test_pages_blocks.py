@@ -250,4 +250,4 @@ def test_an_experiment_holds_in_virtual_time_or_is_read(clone, block):
 def test_the_lines_of_histories_are_read(clone):
     (clone.directory / "it.jsonl").write_text("".join(block.text for block in of_kind("history")))
     printed = clone.run("atoll history check it.jsonl")
-    assert "2 operations and 1 page on 3 keys, 1 decision, 1 final state" in printed, printed
+    assert "2 operations and 1 page on 3 keys, 1 replica event, 1 final state" in printed, printed
