@@ -29,6 +29,9 @@ public enum CommandCatalog {
         [TOPOLOGY]: a file, or a name under topologies/ (default three-regions)
         --detach: run in the background and return when the cluster is ready
         (--detached): run as the background process of --detach
+        --immediate: table changes need no waiter, and reads see their region's writes
+        (--local ORIGINS): run as "atoll local", with this CORS allow list
+        (--warn-shared): with --local: warn when a second access key or region appears
         --attach: use the nodes that agents run on the topology's hosts
         --fresh: delete the cluster's existing data first
         --fresh-region REGION: delete only this region's data; may be repeated

@@ -96,7 +96,7 @@ public final class Doorkeeper: Door {
     ) throws(SignatureFault) -> Caller {
         let claim = try Claim(request, bytes, self.headers)
         let terms = SignatureTerms(
-            region: visit.isProxied ? nil : visit.region,
+            region: visit.signingRegion,
             service: visit.signingName,
             clockDifference: self.settings.clockDifference
         )

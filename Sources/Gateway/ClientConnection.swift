@@ -30,6 +30,8 @@ final class ClientConnection {
     let isProxied: Bool
     /// Where the proxy sent its latest request.
     private var routedTo: Region?
+    /// Whether the current request is signed for another name of the default region.
+    @exclusivity(unchecked) private(set) var isSignedForAlias = false
     private var parser = RequestParser()
     private(set) var pace: ClientPace
     private var state = State.idle
@@ -110,6 +112,12 @@ final class ClientConnection {
 
     // MARK: Answers
 
+    /// The CORS headers of the response to the current request.
+    var corsHeaders: [UInt8] {
+        guard let cors = self.gateway.local?.cors, let request = self.request else { return [] }
+        return cors.headers(for: request, self.parser.bytes)
+    }
+
     /// Passes a node's response on, and goes on with the next request.
     func answer(_ response: HTTPResponse, from parser: ResponseParser) {
         self.record.take()?.answered(response, parser.bytes)
@@ -128,8 +136,13 @@ final class ClientConnection {
                 body: parser.bytes[response.body],
                 at: self.gateway.loop.now
             )
-        self.stream.write {
-            parser.appendRelayed(response, keepsAlive: self.keepsAlive, to: &$0)
+        let cors = self.corsHeaders
+        self.stream.write { out in
+            parser.appendRelayed(response, keepsAlive: self.keepsAlive, to: &out)
+            // Before the two line breaks that end the head.
+            if !cors.isEmpty {
+                out.insert(contentsOf: cors, at: out.count - response.body.count - 4)
+            }
         }
         self.finish()
     }
@@ -178,6 +191,7 @@ final class ClientConnection {
         var head = ResponseHead(status: status, contentType: type, keepsAlive: self.keepsAlive)
         head.isHead = self.method == .head
         var id: ArraySlice<UInt8> = []
+        let fields = fields + self.corsHeaders
         self.stream.write { out in
             let start = out.count
             self.gateway.writer.append(head, body: body, fields: fields, to: &out)
@@ -345,6 +359,10 @@ final class ClientConnection {
             }
             return self.gateway.control(self)
         }
+        if self.gateway.local != nil, let request = self.request {
+            if self.respondsAsLocal(to: request) { return }
+            self.gateway.local?.noteIdentity(of: request, self.parser.bytes)
+        }
         guard let region = self.targetRegion() else { return }
         if self.passesToService(in: region) { return }
         // It meets what clients meet, and is in no figure or history of theirs.
@@ -432,6 +450,7 @@ final class ClientConnection {
     /// Where the request goes: the region of the port, of the signature, or the default one.
     private func targetRegion() -> Region? {
         if let region = self.portRegion { return region }
+        self.isSignedForAlias = false
         let scope = self.request?.credentialRegion ?? 0..<0
         if self.isProxied, let request = self.request,
             ServiceRelay.service(of: request, self.parser.bytes) == nil
@@ -443,8 +462,10 @@ final class ClientConnection {
         if let region = self.gateway.regions.first(where: { $0.nameBytes.elementsEqual(name) }) {
             return region
         }
-        let known = self.gateway.regions.map(\.name)
-        self.answer(.unknownRegion(String(decoding: name, as: UTF8.self), known: known))
+        let text = String(decoding: name, as: UTF8.self)
+        self.isSignedForAlias = self.gateway.isAliasOfDefaultRegion(text)
+        if self.isSignedForAlias { return self.gateway.regions[0] }
+        self.answer(.unknownRegion(text, known: self.gateway.regions.map(\.name)))
         return nil
     }
 

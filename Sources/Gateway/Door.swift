@@ -55,8 +55,10 @@ public struct Visit {
     /// What the ranges of ``request`` index.
     public var bytes: [UInt8] { self.client.bytes }
     public var region: String { self.target.name }
-    /// The global endpoint has chosen the region: the client could not sign for it.
-    public var isProxied: Bool { self.client.isProxied }
+    /// The region that the signature must name; nil if the gateway chose the region.
+    public var signingRegion: String? {
+        self.client.isProxied || self.client.isSignedForAlias ? nil : self.region
+    }
     /// It has come by TLS.
     public var isSecure: Bool { self.client.stream.isSecure }
     /// From the cluster's own user on this machine, and from no page in a browser.

@@ -130,9 +130,17 @@ public struct ErrorAnswer: Equatable, Sendable {
             400,
             self.coral + "InvalidSignatureException",
             "Credential should be scoped to a valid region: '\(region)' is not in this cluster, "
-                + "which has \(known.joined(separator: ", "))."
+                + "which has \(known.joined(separator: ", ")). Add it to 'regions' in the topology "
+                + "file and run 'atoll cluster apply', or use the topology 'local', which serves "
+                + "every region name."
         )
     }
+
+    static let missingToken = ErrorAnswer(
+        400,
+        ErrorAnswer.dynamoDB + "MissingAuthenticationToken",
+        "Request must contain either a valid (registered) AWS access key ID or X.509 certificate."
+    )
 
     /// The type without its namespace.
     var name: String { self.type.split(separator: "#").last.map(String.init) ?? self.type }

@@ -42,6 +42,7 @@ public final class Gateway {
     let requestBytes = RequestBytes()
     let services: ServiceRelay?
     let global: GlobalEndpoint?
+    @exclusivity(unchecked) var local: LocalEndpoint?
 
     public init(
         _ configuration: GatewayConfiguration,
@@ -60,6 +61,7 @@ public final class Gateway {
         self.writer = ResponseWriter(seed: loop.now)
         self.recorder = recorder
         self.door = door
+        self.local = configuration.local
         self.services = configuration.servicesPort.map {
             ServiceRelay(port: $0, loop, configuration)
         }
@@ -167,6 +169,15 @@ public final class Gateway {
             throw .unknownRegion(name, known: self.regions.map(\.name))
         }
         return region
+    }
+
+    /// Whether the default region serves requests that are signed for a region of another name.
+    func isAliasOfDefaultRegion(_ name: String) -> Bool {
+        // Clients of a removed region must not write to another region unnoticed.
+        guard !(self.regions + self.former).contains(where: { $0.name == name }) else {
+            return false
+        }
+        return self.configuration.servesAnyRegion || !RegionName.isOfAWS(name)
     }
 
     private func listen(for region: Region) throws(LoopError) {

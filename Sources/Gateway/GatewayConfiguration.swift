@@ -81,6 +81,10 @@ public struct GatewayConfiguration: Sendable {
     /// Where spans go; nil for nowhere.
     public var traces: TraceSettings?
     public var routes: Routes?
+    /// Whether the first region also serves the AWS regions that the cluster lacks.
+    public var servesAnyRegion = false
+    /// Nil unless the gateway replaces DynamoDB Local.
+    public var local: LocalEndpoint?
     /// Reads regions and routes anew when `POST /_atoll/reload` says that they have changed.
     public var reload: (@Sendable () throws(GatewayError) -> GatewayConfiguration)?
 
@@ -154,6 +158,10 @@ public struct GatewayLimits: Sendable {
     public var healthInterval: UInt64 = 200_000_000
     /// Between attempts to reach a node that is down.
     public var retryInterval: UInt64 = 50_000_000
+    /// How long requests wait for a node that is still starting, instead of failing.
+    public var startupGrace: UInt64 = 0
+    /// The interval between attempts to reach a node during ``startupGrace``.
+    var startupRetryInterval: UInt64 = 2_000_000
     /// A node without an answer for so long gets no more requests while others do answer.
     public var suspectAfter: UInt64 = 600_000_000
     /// A node without an answer for so long is given up, and what it was asked is answered with

@@ -20,6 +20,8 @@ final class HealthCheck {
     /// When the timer should fire.
     private var dueAt: UInt64 = 0
     private var timer: LoopTimer?
+    /// The end of the startup grace period; zero once the node has been ready.
+    private var graceEndsAt: UInt64 = 0
 
     init(
         _ port: UInt16,
@@ -33,7 +35,10 @@ final class HealthCheck {
         self.report = report
     }
 
-    func start() { self.ask() }
+    func start() {
+        self.graceEndsAt = self.loop.now + self.limits.startupGrace
+        self.ask()
+    }
 
     func stop() {
         self.isStopped = true
@@ -90,9 +95,7 @@ final class HealthCheck {
                 tcp.onRead = { self.received($0) }
                 tcp.onClose = { _ in self.closed() }
                 if self.isStopped { tcp.abort() } else { self.ask() }
-            case .failure:
-                self.report(.down)
-                self.again(after: self.limits.retryInterval)
+            case .failure: self.retry(reporting: .down)
             }
         }
     }
@@ -106,13 +109,23 @@ final class HealthCheck {
             // A node that is cut off from its region says 503: others are better, it is better
             // than none, since it still answers eventually consistent reads.
             let isIsolated = response.status == 503
+            guard isReady else { return self.retry(reporting: isIsolated ? .suspect : .down) }
+            self.graceEndsAt = 0
             let isPartial = self.parser.bytes[response.body].starts(with: Self.partial)
-            let ready = isPartial ? NodePool.Health.partial : .healthy
-            self.report(isReady ? ready : isIsolated ? .suspect : .down)
-            self.again(after: isReady ? self.limits.healthInterval : self.limits.retryInterval)
+            self.report(isPartial ? .partial : .healthy)
+            self.again(after: self.limits.healthInterval)
         } catch {
             self.tcp?.abort()
         }
+    }
+
+    /// During the grace period the node's health stays unknown, which keeps requests queued.
+    private func retry(reporting health: NodePool.Health) {
+        guard self.loop.now >= self.graceEndsAt else {
+            return self.again(after: self.limits.startupRetryInterval)
+        }
+        self.report(health)
+        self.again(after: self.limits.retryInterval)
     }
 
     private func closed() {

@@ -41,6 +41,8 @@ public struct NodeOptions: Sendable {
     public var replicationDelay: ReplicationDelay?
     /// Goes over what the topology says.
     public var time: TimeScale?
+    /// Turns immediate mode on, whatever the topology says.
+    public var isImmediate = false
     /// Where the topology names hosts: at which address the node lets the others in.
     public var address = ListenAddress.every
     /// Added to the machine's monotonic clock, so that it shows what those of other hosts show.

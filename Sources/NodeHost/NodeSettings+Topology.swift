@@ -13,16 +13,18 @@ extension NodeSettings {
         _ member: Topology.Node,
         _ incarnation: UInt32
     ) {
+        let topology = topology.immediate(if: options.isImmediate)
         self.init(
             id: member.id,
             incarnation: incarnation,
             layout: charter.layout,
             replicationFactor: topology.replicationFactor,
-            partitionsPerTable: topology.partitionsPerTable,
+            partitionsPerTable: topology.partitionsPerNewTable,
             stampsAreHybrid: topology.stamps == .hybrid,
             seed: UInt64(member.id.index) &+ processSeed()
         )
         self.replicationDelay = options.replicationDelay ?? topology.replication
+        self.isImmediate = topology.tables.isImmediate
         self.controlPlaneDelay = topology.tables.controlPlaneDelay
         let scaled = topology.scaled(by: options.time).tables
         self.time = scaled.time

@@ -15,6 +15,24 @@ public enum StoppedNode {
         return Charter(text: identity.charter)
     }
 
+    /// Compacts an unencrypted store; returns its size in bytes before and after, or nil if the
+    /// directory has none.
+    public static func compact(in directory: String) throws(NodeHostError)
+        -> (before: Int, after: Int)?
+    {
+        do throws(StoreError) {
+            guard let identity = try StoreIdentity.read(from: directory) else { return nil }
+            var disk = try NodeDisk(directory, identity, create: false, isSynced: false, keys: nil)
+            defer { disk.close() }
+            guard let items = disk.items else { return nil }
+            let before = items.diskBytes
+            items.compactAndWait()
+            return (before, items.diskBytes)
+        } catch {
+            throw NodeHostError(error)
+        }
+    }
+
     /// A node's copy of its region's catalog: tables with the regions that they are in.
     public struct Catalog: Sendable {
         public var version: UInt64

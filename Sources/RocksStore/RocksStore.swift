@@ -244,6 +244,12 @@ public final class RocksStore: ItemStore {
         return true
     }
 
+    /// Rewrites all tables without deleted data, and blocks until that is done.
+    public func compactAndWait() {
+        guard let database = self.database else { return }
+        rocksdb_compact_range(database.pointer, nil, 0, nil, 0)
+    }
+
     /// Bytes of tables on disk.
     public var diskBytes: Int { self.database?.measure("rocksdb.total-sst-files-size") ?? 0 }
 }

@@ -9,7 +9,7 @@ extension Topology {
         "ttl-sweep", "item-collection-limit", "eventual-reads", "shard-age", "stream-retention",
         "stream-limit", "kinesis", "split-size", "split-read-units", "split-write-units",
         "split-after", "merge-after", "capacity", "backup-limit", "s3", "export-period", "dax",
-        "global-endpoint", "time", "security", "hosts",
+        "global-endpoint", "time", "security", "hosts", "immediate", "any-region",
     ]
 
     /// Every key at every level, each once; the manual names them all.
@@ -141,6 +141,7 @@ extension TopologyReader {
         topology.security = self.security(fields["security"])
         self.checkHosts(fields["hosts"], with: topology.security)
         topology.tables = self.tables(fields)
+        self.readModes(fields, into: &topology)
         topology.replication = self.replication(fields["replication"])
         guard self.faults.isEmpty else { return nil }
         topology.number(self.regions, ports: ports, clocks: clocks, hosts: hosts)

@@ -125,6 +125,10 @@ public struct Topology: Equatable, Sendable {
     /// Nil when it has no global endpoint.
     public internal(set) var routing: RoutingSettings?
     public internal(set) var security = SecuritySettings()
+    /// Whether the default region also serves the AWS regions that the cluster lacks.
+    public internal(set) var servesAnyRegion = false
+    /// Whether the topology uses a key or an option that binaries without immediate mode reject.
+    public internal(set) var needsImmediateSupport = false
 
     // MARK: Lookup
 
@@ -207,6 +211,8 @@ public struct Topology: Equatable, Sendable {
 
 /// What a topology says of tables.
 public struct TableTopology: Equatable, Sendable {
+    /// Whether table changes respond when complete, and reads observe their region's writes.
+    public internal(set) var isImmediate = false
     /// How long tables and indexes stay in states that pass.
     public internal(set) var controlPlaneDelay: Nanoseconds = 0
     /// How much faster the rules of hours and days run.

@@ -21,6 +21,8 @@ enum GatewayCommand {
             --traces ADDRESS: as for "atoll up"
             --trace-share PERCENT: as for "atoll up"
             --global-endpoint VALUE: as for "atoll up"
+            (--local ORIGINS): as for "atoll up"
+            (--warn-shared): as for "atoll up"; the warning goes to file descriptor 3
             --routes JSON: which regions are switched off, and whether health checks run
             --endpoints JSON: endpoint faults that are active at startup
             --keys FILE: users, roles and access keys, if signatures are checked
@@ -44,6 +46,12 @@ enum GatewayCommand {
         let (topology, first) = try files.read()
         var configuration = first
         configuration.traces = traces
+        configuration.local = LocalCommand.endpoint(for: command)
+        configuration.servesAnyRegion = topology.servesAnyRegion
+        if topology.servesAnyRegion, topology.nodes.count == 1 {
+            // Tools for DynamoDB Local take an open port to mean that the server is ready.
+            configuration.limits.startupGrace = .seconds(10)
+        }
         configuration.hosts = topology.hosts(portOffset: files.portOffset)
         configuration.isClosedInside = topology.security.inside == .closed
         if topology.security.tls != .off {

@@ -21,6 +21,7 @@ enum NodeCommand {
             (--apply-log FILE): deprecated; use --record FOLDER
             --recording ID: the ID in the header of each file of the recording
             --replication DELAY: as for "atoll up"
+            --immediate: as for "atoll up"
             --time FACTOR: as for "atoll up"
             --traces ADDRESS: as for "atoll up"
             --functions FOLDER: the definitions of trigger functions
@@ -58,6 +59,7 @@ enum NodeCommand {
         options.vault = command.value("--vault")
         options.clusterKey = command.value("--cluster-key")
         options.storageKeys = command.value("--storage-keys")
+        options.isImmediate = command.has("--immediate")
         options.time = try command.timeScale()
         options.traces = try command.traces()
         options.lastStart = command.value("--last-start").flatMap { UInt32($0) } ?? 0

@@ -52,6 +52,7 @@ enum OwnCommands {
     private static func version(asJSON: Bool) -> String {
         var json = Program.own.json
         json["version"] = .string(Atoll.version)
+        json["features"] = .array(Program.own.features.map { .string($0) })
         return (asJSON ? json.pretty() : "atoll \(Atoll.version), \(Program.own.text)") + "\n"
     }
 

@@ -62,7 +62,7 @@ struct TopologyCommandTests {
         #expect(
             result.output
                 == "topology 'three-region': not found; specify a file or one of "
-                + "cached, closed, five-regions, global-ten, "
+                + "cached, closed, five-regions, global-ten, local, "
                 + "one-region, three-hosts, three-regions, two-small; "
                 + "did you mean 'three-regions'?\n"
         )

@@ -34,7 +34,7 @@ public struct StartCommand: Sendable {
     public var settings: [String] {
         ["--replication", "--time", "--global-endpoint", "--listen", "--traces", "--trace-share"]
             .flatMap { name in self.command.value(name).map { [name, $0] } ?? [] }
-            + (self.command.has("--attach") ? ["--attach"] : [])
+            + ["--attach", "--immediate"].filter(self.command.has)
     }
 
     private var words: [String] {

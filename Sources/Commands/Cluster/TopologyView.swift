@@ -10,10 +10,11 @@ extension Topology {
     public var table: String {
         var text = "\(self.name)  (\(self.path))\n"
         text += "  replication factor \(self.replicationFactor), "
-        text += "\(self.partitionsPerTable) partitions per table, "
+        text += "\(Figures.count(self.partitionsPerNewTable, "partition")) per table, "
         text += "durability \(self.durability.rawValue), stamps \(self.stamps.rawValue)\n"
         text += "  gateway http://127.0.0.1:\(self.gatewayPort), control port \(self.controlPort), "
         text += "default region \(self.region(self.defaultRegion).name)\n"
+        for line in self.modeLines { text += "  \(line)\n" }
         if !self.replication.isNone {
             text +=
                 "  added replication lag: "
@@ -146,7 +147,8 @@ extension Topology {
             "name": .string(self.name),
             "path": .string(self.path),
             "replicationFactor": .integer(self.replicationFactor),
-            "partitionsPerTable": .integer(self.partitionsPerTable),
+            "partitionsPerTable": .integer(self.partitionsPerNewTable),
+            "immediate": .bool(self.tables.isImmediate), "anyRegion": .bool(self.servesAnyRegion),
             "durability": .string(self.durability.rawValue),
             "stamps": .string(self.stamps.rawValue),
             "defaultRegion": .string(self.region(self.defaultRegion).name),

@@ -38,7 +38,7 @@ enum ChangeRequest {
                 throw ClusterError(error.description, hint: "Check it: atoll topology check FILE")
             }
             if let delay = options.replication { wish = wish.replicating(after: delay) }
-            wish = wish.scaled(by: options.time)
+            wish = wish.scaled(by: options.time).immediate(if: options.isImmediate)
             self = .file(wish, text: bytes, .all, givesReplicas: json["replicas"]?.bool ?? true)
         case let kind:
             throw ClusterError(

@@ -29,10 +29,15 @@ import Topology
 
     private mutating func checkPrograms() {
         let programs = self.fleet.programs
-        let older = self.fleet.members.map(\.name).filter { !programs.program(of: $0).throttles }
-        guard self.file.tables.capacity != nil, !older.isEmpty else { return }
+        let missing = self.fleet.members.compactMap { node in
+            programs.program(of: node.name).missingFeature(for: self.file).map {
+                (node: node.name, feature: $0.name)
+            }
+        }
+        guard let feature = missing.first?.feature else { return }
+        let older = missing.filter { $0.feature == feature }.map(\.node)
         self.refuse(
-            "the binary on \(NameList.text(older, max: 4)) does not support throttling",
+            "the binary on \(NameList.text(older, max: 4)) does not support \(feature)",
             wayOut: "Upgrade all nodes first: atoll cluster upgrade"
         )
     }

@@ -25,6 +25,7 @@ public enum AttachedLimits {
         let ways: KeyValuePairs = [
             "--replication": "Set 'replication' in the topology file on every host.",
             "--time": "Set 'time' in the topology file on every host.",
+            "--immediate": "Set 'immediate: true' in the topology file on every host.",
             "--traces": "Tracing requires a cluster that runs on one machine.",
             "--snapshot": "Stop all agents and restore copies of their data directories.",
             "--fresh-region": "You can only erase all regions together: --fresh",

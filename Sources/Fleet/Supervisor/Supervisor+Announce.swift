@@ -76,6 +76,7 @@ extension Supervisor {
             for line in doors.split(separator: "\n") { self.say("  " + line) }
         }
         self.tellOfDoors()
+        for line in self.topology.modeLines { self.say("  " + line) }
         if !trips.isEmpty { self.say(self.roundTripText(trips)) }
         if let traces = self.options.traces {
             self.say(

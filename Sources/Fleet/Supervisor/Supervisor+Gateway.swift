@@ -59,7 +59,10 @@ extension Supervisor {
                 let json = JSONValue.array(faults).serialized()
                 arguments += ["--endpoints", String(decoding: json, as: UTF8.self)]
             }
-            let command = ChildProcess.Command(program, arguments, output: log)
+            arguments += self.options.localWords
+            // Under `atoll local` the gateway prints a warning that the user must see.
+            let terminal = self.options.localWords.isEmpty ? nil : STDERR_FILENO
+            let command = ChildProcess.Command(program, arguments, output: log, shared: terminal)
             return try self.loop.spawn(command) { status, signal in
                 onExit(ChildProcess.end(status: status, signal: signal))
             }

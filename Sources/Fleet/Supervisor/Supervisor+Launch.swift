@@ -152,6 +152,8 @@ extension Supervisor {
             if chosen.formats.newest >= Formats.capacityAndTraces {
                 arguments += self.options.traces?.nodeWords ?? []
             }
+            // Upgrades reject a binary that does not know this option.
+            if self.options.isImmediate { arguments.append("--immediate") }
             if isTogether { arguments.append("--together") }
             if chosen.formats.newest >= Formats.backups {
                 arguments += ["--vault", self.directory.vault]
@@ -297,7 +299,7 @@ extension Supervisor {
                     hint: "Their logs: \(self.directory.path)/nodes/*/node.log"
                 )
             }
-            await self.loop.sleep(milliseconds: 20)
+            await self.loop.sleep(milliseconds: self.nodes.count == 1 ? 4 : 20)
         }
         let dead = Set(
             self.settled.filter { $0.condition != .ready && !$0.isDamaged }.map(\.region)

@@ -32,6 +32,10 @@ struct SupervisorOptions: Sendable {
     var time: TimeScale?
     /// Where gateway and nodes send spans.
     var traces: TraceSettings?
+    /// Whether `--immediate` overrides the topology file.
+    var isImmediate = false
+    /// The options that `atoll local` passes on to the gateway; empty for any other start.
+    var localWords: [String] = []
     /// The processes must be gone so soon after they were asked to stop.
     var graceMilliseconds: UInt64 = 5_000
     var readyMilliseconds: UInt64 = 60_000

@@ -20,6 +20,7 @@ public struct UpCommand {
         try self.checkCanRun(file)
         let time = try self.timeScale()
         let topology = try self.routed(self.delayed(file)).scaled(by: time)
+            .immediate(if: self.command.has("--immediate"))
         let (offset, traces) = (try self.portOffset(), try self.traces())
         _ = try ClusterPorts.checked(topology, offset: offset)
         let name = self.command.value("--cluster") ?? topology.name
@@ -71,7 +72,9 @@ public struct UpCommand {
             replication: self.command.has("--replication") ? topology.replication : nil,
             routing: self.command.value("--global-endpoint"),
             time: time,
-            traces: traces
+            traces: traces,
+            isImmediate: self.command.has("--immediate"),
+            localWords: self.localWords
         )
         let ports = try ClusterPorts.checked(
             topology.numbered(by: admission.charter),
@@ -79,6 +82,11 @@ public struct UpCommand {
         )
         if self.command.has("--detach") { return try Detachment.run(options, self.console) }
         return try self.supervise(topology, ports, options)
+    }
+
+    private var localWords: [String] {
+        guard let origins = self.command.value("--local") else { return [] }
+        return ["--local", origins] + ["--warn-shared"].filter(self.command.has)
     }
 
     private func file() throws(ClusterError) -> Topology {
@@ -160,6 +168,7 @@ public struct UpCommand {
         _ options: SupervisorOptions
     ) throws(ClusterError) -> Int32 {
         let style = self.console.style
+        defer { if self.command.has("--local") { TemporaryRoot.remove(ClusterDirectory.root) } }
         return try FleetLoop.run { loop in
             await Supervisor(topology, ports, options, style: style, on: loop).run()
         }

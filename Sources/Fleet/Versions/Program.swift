@@ -3,19 +3,23 @@ import EventLoop
 import Glibc
 public import HTTP
 public import Primitives
+import Topology
 
 /// A binary of Atoll, as `atoll version --json` tells it.
 public struct Program: Equatable, Sendable {
     /// Twelve hexadecimal digits that tell one binary from another.
     public var build: String
     public var formats: Formats
+    /// The settings that it supports beyond those that its formats imply.
+    public private(set) var features: [String]
 
     private static let buildDigits = 12
     private static let patience: UInt64 = 30_000_000_000
 
-    public static let own = Program(build: Self.ownBuild(), formats: .own)
+    public static let own = Program(build: Self.ownBuild(), formats: .own, features: ["immediate"])
 
-    public init(build: String, formats: Formats) {
+    public init(build: String, formats: Formats, features: [String] = []) {
+        self.features = features
         self.build = build
         self.formats = formats
     }
@@ -29,6 +33,7 @@ public struct Program: Equatable, Sendable {
         else { return nil }
         self.build = build
         self.formats = Formats(oldest: numbers[0], written: numbers[1], newest: numbers[2])
+        self.features = json?.texts("features") ?? []
     }
 
     /// Builds name folders, and come from outside.
@@ -106,6 +111,16 @@ public struct Program: Equatable, Sendable {
 }
 
 extension Program {
-    /// Whether it knows the messages by which nodes share capacity.
-    var throttles: Bool { self.formats.newest >= Formats.capacityAndTraces }
+    /// A feature that the topology uses and this binary lacks, and how to do without it.
+    func missingFeature(for topology: Topology) -> (name: String, hint: String)? {
+        if topology.tables.capacity != nil, self.formats.newest < Formats.capacityAndTraces {
+            let hint = "Remove 'capacity' from the topology, then run: atoll cluster apply"
+            return ("throttling", hint)
+        }
+        guard topology.needsImmediateSupport, !self.features.contains("immediate") else {
+            return nil
+        }
+        let hint = "Restart the cluster without these topology keys and without --immediate."
+        return ("'immediate' or 'any-region'", hint)
+    }
 }

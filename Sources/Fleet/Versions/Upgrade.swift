@@ -121,10 +121,10 @@ import Views
     }
 
     private func check(_ program: Program, beside sight: ClusterSight) throws(FaultError) {
-        guard program.throttles || self.fleet.topology.tables.capacity == nil else {
+        if let feature = program.missingFeature(for: self.fleet.topology) {
             throw FaultError(
-                "build \(program.build) does not support throttling, which this cluster uses",
-                hint: "Remove 'capacity' from the topology, then run: atoll cluster apply"
+                "build \(program.build) does not support \(feature.name), which this cluster uses",
+                hint: feature.hint
             )
         }
         guard let objection = sight.objection(to: program) else { return }

@@ -99,10 +99,11 @@ extension Topology {
             Setting(key: "default-region", text: self.region(self.defaultRegion).name),
             Setting(
                 key: "partitions-per-table",
-                text: "\(self.partitionsPerTable)",
+                text: "\(self.partitionsPerNewTable)",
                 remark: "applies to new tables"
             ),
             Setting(key: "control-plane-delay", text: time(tables.controlPlaneDelay)),
+            Setting(key: "immediate", text: "\(tables.isImmediate)"),
             Setting(key: "capacity", text: tables.capacity?.text ?? "off"),
             Setting(key: "time", text: tables.time.text),
             Setting(key: "ttl-sweep", text: time(tables.expiryPeriod)),
@@ -124,6 +125,7 @@ extension Topology {
             ("item-collection-limit", "\(tables.collectionBytesMax)"),
             ("kinesis", tables.kinesisPort.map { "http://localhost:\($0)" } ?? "none"),
             ("global-endpoint", self.routing == nil ? "off" : "on"),
+            ("any-region", "\(self.servesAnyRegion)"),
             ("security", self.security.text),
             ("durability", self.durability.rawValue),
             ("stamps", self.stamps.rawValue),

@@ -1,0 +1,37 @@
+extension Topology {
+    /// The partitions that a new table starts with; its stream has one open shard for each.
+    public var partitionsPerNewTable: Int { self.tables.isImmediate ? 1 : self.partitionsPerTable }
+
+    /// Returns the same cluster in immediate mode, or unchanged if `isRequested` is false.
+    public func immediate(if isRequested: Bool) -> Topology {
+        guard isRequested else { return self }
+        var topology = self
+        topology.tables.isImmediate = true
+        topology.tables.controlPlaneDelay = 0
+        topology.needsImmediateSupport = true
+        return topology
+    }
+
+    /// The lines that describe `immediate` and `any-region` to the user, if these are on.
+    public var modeLines: [String] {
+        let immediate = [
+            "immediate mode: table changes respond when complete; reads see their region's writes;",
+            "                one partition per new table; no control-plane delay",
+        ]
+        let anyRegion = ["\(self.region(self.defaultRegion).name) serves all other region names"]
+        return (self.tables.isImmediate ? immediate : []) + (self.servesAnyRegion ? anyRegion : [])
+    }
+}
+
+extension TopologyReader {
+    /// Applies the keys `immediate` and `any-region`, after the table settings have been read.
+    mutating func readModes(_ fields: FileFields, into topology: inout Topology) {
+        topology.needsImmediateSupport = fields["immediate"] != nil || fields["any-region"] != nil
+        topology.servesAnyRegion = self.isOn(fields, "any-region")
+        topology = topology.immediate(if: self.isOn(fields, "immediate"))
+    }
+
+    private mutating func isOn(_ fields: FileFields, _ key: String) -> Bool {
+        self.parsed(fields[key], of: key, allowed: "true or false") { Bool($0) } ?? false
+    }
+}

@@ -1,0 +1,153 @@
+import CommandKit
+import EventLoop
+import Fleet
+import Gateway
+import Glibc
+import NodeHost
+
+/// `atoll local`: translates DynamoDB Local's flags into a topology, then becomes `atoll up`.
+struct LocalCommand {
+    static let all = CommandSpec.all(
+        in: """
+            local: replace DynamoDB Local: one node in the foreground, with the same flags
+            -port PORT: the port for requests (default 8000)
+            -inMemory: discard the data on exit
+            -dbPath FOLDER: keep the data in FOLDER/.atoll (default: the current directory)
+            -sharedDb: all access keys and regions see the same tables (always on)
+            -cors ORIGINS: the web origins that may send requests, comma-separated (default *)
+            -delayTransientStatuses: keep tables and indexes in statuses such as CREATING for 2s
+            -optimizeDbBeforeStartup: compact the data first; needs -dbPath
+            -disableTelemetry: no effect; Atoll sends no telemetry
+            (-help): the same as --help
+            (-version): print the version
+            --listen ADDRESS: listen on this address, such as 0.0.0.0 (default: loopback only)
+            $ atoll local -inMemory -sharedDb # an empty database on port 8000
+            $ atoll local -sharedDb -dbPath . -port 8001 # keep the data
+            """
+    )
+
+    private let options: LocalOptions
+    private let console: Console
+
+    static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
+        if command.has("-help") {
+            let help = HelpText(commands: self.all, style: console.style)
+            console.print(try help.text(for: command.spec.path, isWhole: true))
+        } else if command.has("-version") {
+            console.print("atoll \(Atoll.version)\n")
+        } else {
+            try LocalCommand(options: LocalOptions(command), console: console).start()
+        }
+        return ExitCode.done
+    }
+
+    /// The gateway's part of this mode; nil if `atoll local` did not start the gateway.
+    static func endpoint(for gateway: ParsedCommand) -> LocalEndpoint? {
+        guard let cors = gateway.value("--local").flatMap({ CORSPolicy($0) }) else { return nil }
+        guard gateway.has("--warn-shared") else {
+            return LocalEndpoint(cors: cors, onSecondIdentity: nil)
+        }
+        return LocalEndpoint(cors: cors) {
+            let warning = """
+                atoll: warning: a client uses a second access key or region, and sees the same \
+                tables
+                  DynamoDB Local would give it a separate database. For that, run another \
+                "atoll local";
+                  to accept shared tables, pass -sharedDb.
+
+                """
+            let supervisorStandardError: Int32 = 3
+            _ = Files.write(Array(warning.utf8), to: supervisorStandardError)
+        }
+    }
+
+    private func start() throws(ClusterError) -> Never {
+        let ports = try self.choosePorts()
+        try self.chooseRoot()
+        let directory = ClusterDirectory(cluster: self.options.cluster)
+        let lock = try DirectoryLock.take(directory) {
+            "atoll local -port \(self.options.port) -dbPath OTHER_FOLDER"
+        }
+        try self.waitForOrphans(in: directory)
+        if self.options.compacts { try self.compact(directory) }
+        let file = directory.path + "/local.yaml"
+        do throws(FileError) {
+            try Files.write(Array(self.options.topology(ports: ports).utf8), to: file)
+        } catch {
+            throw ClusterError(error)
+        }
+        for note in self.options.notes { self.console.print("  \(note)\n") }
+        var words = [UpCommand.program, "up", file, "--cluster", self.options.cluster]
+        words += ["--local", self.options.origins, "--listen", self.options.address.text]
+        if !self.options.isShared { words.append("--warn-shared") }
+        lock.passOn()
+        execv(words[0], words.map { strdup($0) } + [nil])
+        throw ClusterError(FileError("run", words[0]))
+    }
+
+    /// Checks the public port, and has the kernel pick the others so that no fixed port clashes.
+    private func choosePorts() throws(ClusterError) -> [String] {
+        let (port, address) = (self.options.port, self.options.address)
+        return try FleetLoop.run { (loop) throws(ClusterError) in
+            if let taken = await PortCheck(on: loop).taken([(port, "-port")], at: address).first {
+                throw ClusterError(taken.text, hint: "Free the port, or choose another with -port.")
+            }
+            let keys = ["regions", "control", "nodes", "peers"]
+            var listeners: [TCPListener] = []
+            defer { for listener in listeners { listener.close() } }
+            do throws(LoopError) {
+                // One spare, because the kernel may pick the public port.
+                for _ in 0...keys.count {
+                    listeners.append(try loop.listen(port: 0) { $0.abort() })
+                }
+            } catch {
+                throw ClusterError(error)
+            }
+            return zip(keys, listeners.filter { $0.port != port }).map { "\($0): \($1.port)" }
+        }
+    }
+
+    /// Sets `ATOLL_DIR`, which is also how other commands find the cluster of this process.
+    private func chooseRoot() throws(ClusterError) {
+        if self.options.isInMemory {
+            let root = try TemporaryRoot.create()
+            setenv("ATOLL_DIR", root.path, 1)
+            let place = root.isInMemory ? "in memory" : "on disk (/dev/shm has too little room)"
+            self.console.print("  the data is \(place) and is deleted on exit\n")
+            return
+        }
+        let folder = Files.withoutLinks(self.options.folder ?? ".")
+        if self.options.folder != nil { setenv("ATOLL_DIR", folder + "/.atoll", 1) }
+        let foreign = Files.names(in: folder).first {
+            $0 == "shared-local-instance.db" || $0.hasSuffix(".db") && $0.contains("_" as Character)
+        }
+        guard let foreign else { return }
+        self.console.error(
+            "warning: \(folder)/\(foreign) looks like a database of DynamoDB Local",
+            hint: "Atoll neither reads nor changes it. Load its tables through the DynamoDB API."
+        )
+    }
+
+    /// The node of a killed supervisor holds its store, and its port, until it has shut down.
+    private func waitForOrphans(in directory: ClusterDirectory) throws(ClusterError) {
+        guard let state = ClusterState.read(from: directory) else { return }
+        let ports = state.nodes.filter { $0.pid != nil }.map { (port: $0.port, purpose: $0.name) }
+        _ = try FleetLoop.run { loop in await PortCheck(on: loop).taken(ports) }
+    }
+
+    private func compact(_ directory: ClusterDirectory) throws(ClusterError) {
+        for node in Files.names(in: directory.nodesDirectory) {
+            do throws(NodeHostError) {
+                guard let size = try StoppedNode.compact(in: directory.dataDirectory(node)) else {
+                    continue
+                }
+                self.console.print("  compacted from \(size.before) to \(size.after) bytes\n")
+            } catch {
+                throw ClusterError(
+                    "cannot compact the data: \(error.description)",
+                    hint: "Start without -optimizeDbBeforeStartup."
+                )
+            }
+        }
+    }
+}

@@ -1,0 +1,101 @@
+import CommandKit
+import EventLoop
+import Gateway
+import Topology
+
+/// DynamoDB Local's flags, validated.
+struct LocalOptions {
+    private static let defaultPort: UInt16 = 8_000
+    private static let transientDelay = "2s"
+
+    let port: UInt16
+    let address: ListenAddress
+    let folder: String?
+    let origins: String
+    let isInMemory: Bool
+    let isShared: Bool
+    let delaysStatuses: Bool
+    let compacts: Bool
+
+    init(_ command: ParsedCommand) throws(UsageError) {
+        let text = command.value("-port") ?? "\(Self.defaultPort)"
+        guard let port = UInt16(text), TopologyLimits.ports.contains(Int(port)) else {
+            throw UsageError("-port \(text) is invalid", hint: "Use a port from 1024 to 65535.")
+        }
+        let host = command.value("--listen") ?? "127.0.0.1"
+        guard let address = ListenAddress(host) else {
+            throw UsageError(
+                "--listen \(host) is not an IPv4 address",
+                hint: "Use an address of this machine, or 0.0.0.0 for all of them."
+            )
+        }
+        self.port = port
+        self.address = address
+        self.folder = command.value("-dbPath")
+        self.origins = command.value("-cors") ?? "*"
+        self.isInMemory = command.has("-inMemory")
+        self.isShared = command.has("-sharedDb")
+        self.delaysStatuses = command.has("-delayTransientStatuses")
+        self.compacts = command.has("-optimizeDbBeforeStartup")
+        try self.validate()
+    }
+
+    private func validate() throws(UsageError) {
+        if self.isInMemory, self.folder != nil {
+            throw UsageError("-dbPath and -inMemory cannot be combined", hint: "Remove one.")
+        }
+        if self.compacts, self.folder == nil {
+            throw UsageError("-optimizeDbBeforeStartup needs -dbPath", hint: "Add -dbPath FOLDER.")
+        }
+        if let folder = self.folder, !Files.isDirectory(folder) {
+            throw UsageError("-dbPath \(folder) is not a directory", hint: "Create it first.")
+        }
+        guard CORSPolicy(self.origins) != nil else {
+            throw UsageError(
+                "-cors is not a list of origins of at most \(CORSPolicy.bytesMax) bytes",
+                hint: "For example: -cors http://localhost:3000,example.com or -cors '*'"
+            )
+        }
+    }
+
+    /// Stored data keeps one name on any port; temporary clusters are told apart by their ports.
+    var cluster: String {
+        self.isInMemory && self.port != Self.defaultPort ? "local-\(self.port)" : "local"
+    }
+
+    /// The topology `local` with these options; `ports` are the entries of its other listeners.
+    func topology(ports: [String]) -> String {
+        let delayed = """
+            control-plane-delay: \(Self.transientDelay)
+            partitions-per-table: 1
+            """
+        return """
+            # "atoll local" overwrites this file at every start.
+            regions: [{name: us-east-1, nodes: 1}]
+            replication-factor: 1
+            any-region: true
+            \(self.delaysStatuses ? delayed : "immediate: true")
+            ports: {gateway: \(self.port), \(ports.joined(separator: ", "))}
+
+            """
+    }
+
+    /// The lines of the banner that explain these options and any difference from DynamoDB Local.
+    var notes: [String] {
+        var notes = [
+            self.origins == "*"
+                ? "CORS: any web page can read and write this data; -cors restricts that"
+                : "CORS: \(self.origins)"
+        ]
+        if !self.isShared {
+            notes.append("-sharedDb is always on: all access keys and regions see the same tables")
+        }
+        if self.delaysStatuses {
+            notes.append(
+                "transient statuses last \(Self.transientDelay), also for tables (DynamoDB Local "
+                    + "delays only global indexes)"
+            )
+        }
+        return notes
+    }
+}
