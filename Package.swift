@@ -272,7 +272,7 @@ let package = Package(
         module("Buckets", ["CCrypto", "Primitives", "EventLoop", "HTTP", "CommandKit"]),
         module(
             "Snapshots",
-            ["EventLoop", "HTTP", "CommandKit", "Fleet", "Primitives", "Topology"]
+            ["EventLoop", "HTTP", "CommandKit", "Compression", "Fleet", "Primitives", "Topology"]
         ),
         module(
             "Jobs",

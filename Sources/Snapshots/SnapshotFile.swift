@@ -5,31 +5,32 @@ import HTTP
 
 /// A snapshot as one file: a tar archive of its manifest, and of what that lists in its order.
 ///
-/// `tar` never makes a file here: it prints the members one after the other, and the manifest tells
-/// where each goes. So no name, link, device or mode in an archive means anything.
+/// The manifest alone decides which files are created. Names, links, devices and modes in the
+/// archive are ignored.
 struct SnapshotFile {
     /// Absolute.
     let path: String
 
     /// Packs a copy of a cluster, and replaces the file in one step.
     func pack(_ root: String, _ manifest: Manifest) throws(ClusterError) {
-        let (list, packed) = (root + "/members", root + "/packed")
-        let members = [Manifest.fileName] + manifest.folders + manifest.files.map(\.path)
+        let packed = root + "/packed"
         try attempt {
             let line = manifest.json.serialized() + [0x0A]
             try Files.write(line, to: root + "/" + Manifest.fileName)
-            try Files.write(members.flatMap { Array($0.utf8) + [0] }, to: list)
-        }
-        let tar = try Tar([
-            "--create", "--file", packed, "--directory", root, "--owner=0", "--group=0",
-            "--numeric-owner", "--warning=no-file-changed", "--no-recursion", "--null",
-            "--files-from", list,
-        ])
-        if let complaint = try tar.end() {
-            throw ClusterError("cannot write \(self.path): \(complaint)", hint: "")
+            let tar = try TarWriter(path: packed)
+            try tar.addFile(Manifest.fileName, size: line.count, in: root)
+            for folder in manifest.folders { try tar.addDirectory(folder) }
+            for file in manifest.files {
+                if let first = file.sameAs {
+                    try tar.addHardLink(file.path, to: first)
+                } else {
+                    try tar.addFile(file.path, size: file.bytes, in: root)
+                }
+            }
+            try tar.finish()
         }
         let beside = "\(self.path).\(getpid())"
-        defer { for path in [list, packed, beside] { unlink(path) } }
+        defer { for path in [packed, beside] { unlink(path) } }
         try attempt {
             if link(packed, beside) != 0 {
                 try FileTree.copy(packed, bytes: Files.size(packed), to: beside)
@@ -66,40 +67,38 @@ struct SnapshotFile {
                     if link(root + "/" + first, path) != 0 { throw FileError("write", path) }
                     continue
                 }
-                let isWhole = try FileTree.make(path, bytes: file.bytes) {
-                    Int(fread($0, 1, $1, tar.output))
+                let isWhole = try FileTree.make(path, bytes: file.bytes) { target, limit in
+                    tar.read(upTo: limit).withUnsafeBytes { bytes in
+                        UnsafeMutableRawBufferPointer(start: target, count: limit)
+                            .copyMemory(from: bytes)
+                        return bytes.count
+                    }
                 }
                 guard isWhole else {
-                    throw ClusterError.damaged(self.path, "the file is truncated")
+                    throw ClusterError.damaged(self.path, tar.failure ?? "the file is truncated")
                 }
             }
             let line = manifest.json.serialized()
             try Files.write(line, to: root + "/" + Manifest.fileName)
         }
-        guard fgetc(tar.output) == EOF else {
+        guard tar.read(upTo: 1).isEmpty else {
             throw .damaged(self.path, "it contains more data than its manifest lists")
         }
-        if let complaint = try tar.end() { throw .damaged(self.path, complaint) }
+        if let failure = tar.failure { throw .damaged(self.path, failure) }
         if let flaw = manifest.flaw(in: root, byChecksums: true) {
             throw .damaged(self.path, "\(CellText.line(flaw)) does not match its checksum")
         }
         return manifest
     }
 
-    private func begin() throws(ClusterError) -> (tar: Tar, manifest: Manifest) {
-        guard access(self.path, R_OK) == 0 else {
-            throw ClusterError(file: FileError("read", self.path))
-        }
-        let tar = try Tar(["--extract", "--to-stdout", "--file", self.path])
+    private func begin() throws(ClusterError) -> (tar: TarReader, manifest: Manifest) {
+        let tar = try attempt { try TarReader(path: self.path) }
         var line: [UInt8] = []
         while line.count < Manifest.bytesMax, line.first ?? 0x7B == 0x7B {
-            let byte = fgetc(tar.output)
-            guard byte != 0x0A else { return (tar, try Manifest(line, of: self.path)) }
-            guard byte != EOF else {
-                _ = try tar.end()
-                break
-            }
-            line.append(UInt8(byte))
+            let bytes = tar.read(upTo: Manifest.bytesMax - line.count)
+            if bytes.isEmpty { break }
+            line += bytes
+            if line.last == 0x0A { return (tar, try Manifest(line.dropLast(), of: self.path)) }
         }
         throw .foreign(self.path)
     }

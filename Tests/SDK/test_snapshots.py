@@ -3,6 +3,7 @@ import concurrent.futures
 import io
 import itertools
 import json
+import random
 import shutil
 import subprocess
 import tarfile
@@ -207,6 +208,18 @@ def test_a_load_that_was_killed_is_finished_by_the_next_start(seeded):
     seeded.start()
     is_as_seeded(seeded, seeded)
     wait_until(lambda: not (directory / "former").exists(), 60, "the end of the former files")
+
+
+def test_long_names_are_read_by_tar_and_by_atoll(seeded, tmp_path):
+    name, data = "buckets/empty/" + "é" * 100, random.Random(1).randbytes(700_001)
+    (seeded.cluster_directory / name).write_bytes(data)
+    seeded.atoll("snapshot", "save", tmp_path / "saved.tar.zst")
+    (seeded.cluster_directory / name).unlink()
+    subprocess.run(["tar", "-xf", "saved.tar.zst"], cwd=tmp_path, check=True)
+    assert (tmp_path / name).read_bytes() == data
+    # A copy is not in the cache of unpacked snapshots, so Atoll has to read the archive.
+    seeded.atoll("snapshot", "load", shutil.copy(tmp_path / "saved.tar.zst", tmp_path / "copy.tar.zst"))
+    assert (seeded.cluster_directory / name).read_bytes() == data
 
 
 def repacked(file, change):

@@ -148,6 +148,7 @@ import Testing
         ],
         "Snapshots": [
             "EventLoop", "HTTP", "CommandKit", "Fleet", "Primitives", "Topology", "Glibc",
+            "Compression",
         ],
         "Porter": [
             "CSQLite", "Buckets", "Compression", "DataModel", "EventLoop", "CommandKit", "HTTP",
