@@ -139,8 +139,131 @@ END
 BEGIN("report.html")
 #embed "../Experiments/Reports/Data/report.html"
 END
-BEGIN("strong-or-fast.yaml")
+BEGIN("topologies/cached.yaml")
+#embed "../../topologies/cached.yaml"
+END
+BEGIN("topologies/closed.yaml")
+#embed "../../topologies/closed.yaml"
+END
+BEGIN("topologies/five-regions.yaml")
+#embed "../../topologies/five-regions.yaml"
+END
+BEGIN("topologies/global-ten.yaml")
+#embed "../../topologies/global-ten.yaml"
+END
+BEGIN("topologies/local.yaml")
+#embed "../../topologies/local.yaml"
+END
+BEGIN("topologies/one-region.yaml")
+#embed "../../topologies/one-region.yaml"
+END
+BEGIN("topologies/three-hosts.yaml")
+#embed "../../topologies/three-hosts.yaml"
+END
+BEGIN("topologies/three-regions.yaml")
+#embed "../../topologies/three-regions.yaml"
+END
+BEGIN("topologies/two-small.yaml")
+#embed "../../topologies/two-small.yaml"
+END
+BEGIN("experiments/bad-deploy.yaml")
+#embed "../../scripts/experiments/bad-deploy.yaml"
+END
+BEGIN("experiments/clock-skew.yaml")
+#embed "../../scripts/experiments/clock-skew.yaml"
+END
+BEGIN("experiments/cut-and-heal.yaml")
+#embed "../../scripts/experiments/cut-and-heal.yaml"
+END
+BEGIN("experiments/double-email.yaml")
+#embed "../../scripts/experiments/double-email.yaml"
+END
+BEGIN("experiments/empty-dns-2025.yaml")
+#embed "../../scripts/experiments/empty-dns-2025.yaml"
+END
+BEGIN("experiments/failover-by-checks.yaml")
+#embed "../../scripts/experiments/failover-by-checks.yaml"
+END
+BEGIN("experiments/failover-by-hand.yaml")
+#embed "../../scripts/experiments/failover-by-hand.yaml"
+END
+BEGIN("experiments/github-2018.yaml")
+#embed "../../scripts/experiments/github-2018.yaml"
+END
+BEGIN("experiments/gray-link.yaml")
+#embed "../../scripts/experiments/gray-link.yaml"
+END
+BEGIN("experiments/late-consumer.yaml")
+#embed "../../scripts/experiments/late-consumer.yaml"
+END
+BEGIN("experiments/leader-killed.yaml")
+#embed "../../scripts/experiments/leader-killed.yaml"
+END
+BEGIN("experiments/lose-a-region.yaml")
+#embed "../../scripts/experiments/lose-a-region.yaml"
+END
+BEGIN("experiments/migration.yaml")
+#embed "../../scripts/experiments/migration.yaml"
+END
+BEGIN("experiments/one-way-cut.yaml")
+#embed "../../scripts/experiments/one-way-cut.yaml"
+END
+BEGIN("experiments/raw-clocks.yaml")
+#embed "../../scripts/experiments/raw-clocks.yaml"
+END
+BEGIN("experiments/recovery-window.yaml")
+#embed "../../scripts/experiments/recovery-window.yaml"
+END
+BEGIN("experiments/region-dead.yaml")
+#embed "../../scripts/experiments/region-dead.yaml"
+END
+BEGIN("experiments/region-errors.yaml")
+#embed "../../scripts/experiments/region-errors.yaml"
+END
+BEGIN("experiments/region-refuses.yaml")
+#embed "../../scripts/experiments/region-refuses.yaml"
+END
+BEGIN("experiments/region-slow.yaml")
+#embed "../../scripts/experiments/region-slow.yaml"
+END
+BEGIN("experiments/replica-denied.yaml")
+#embed "../../scripts/experiments/replica-denied.yaml"
+END
+BEGIN("experiments/rolling-restart.yaml")
+#embed "../../scripts/experiments/rolling-restart.yaml"
+END
+BEGIN("experiments/silent-alarm.yaml")
+#embed "../../scripts/experiments/silent-alarm.yaml"
+END
+BEGIN("experiments/slow-expiry.yaml")
+#embed "../../scripts/experiments/slow-expiry.yaml"
+END
+BEGIN("experiments/stale-cache.yaml")
+#embed "../../scripts/experiments/stale-cache.yaml"
+END
+BEGIN("experiments/step-in-load.yaml")
+#embed "../../scripts/experiments/step-in-load.yaml"
+END
+BEGIN("experiments/strong-or-fast.yaml")
 #embed "../../scripts/experiments/strong-or-fast.yaml"
+END
+BEGIN("experiments/strong-replica-lost.yaml")
+#embed "../../scripts/experiments/strong-replica-lost.yaml"
+END
+BEGIN("experiments/tombstones.yaml")
+#embed "../../scripts/experiments/tombstones.yaml"
+END
+BEGIN("experiments/two-failures.yaml")
+#embed "../../scripts/experiments/two-failures.yaml"
+END
+BEGIN("experiments/agreement/paused-replication.yaml")
+#embed "../../scripts/experiments/agreement/paused-replication.yaml"
+END
+BEGIN("experiments/agreement/replica-under-load.yaml")
+#embed "../../scripts/experiments/agreement/replica-under-load.yaml"
+END
+BEGIN("experiments/clusters/raw-clocks.yaml")
+#embed "../../scripts/experiments/clusters/raw-clocks.yaml"
 END
     {0, 0},
 };

@@ -184,7 +184,7 @@ import Topology
         guard !self.isClosed else { throw ClusterError("the demonstration is over", hint: "") }
         let line = "run \(name) --consistency \(kind.rawValue)"
         try? Files.write(
-            EmbeddedFiles.bytes(of: name + ".yaml"),
+            EmbeddedFiles.bytes(of: "experiments/\(name).yaml"),
             to: "\(self.directory.path)/\(name)"
         )
         self.screen.command("atoll " + line)

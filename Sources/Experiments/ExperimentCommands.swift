@@ -8,12 +8,14 @@ public enum ExperimentCommands {
     public static let all = CommandSpec.all(
         in: """
             run: inject faults while a program runs, measure RPO and RTO, and give a verdict
-            [EXPERIMENT]: a file, an AWS FIS template, or a name under scripts/experiments/ \
+            [EXPERIMENT]: a file, an AWS FIS template, or a built-in name \
             (default: the busiest region goes silent for 30 s)
             -- PROGRAM …: the program to test; replaces the file's program
             --cluster NAME: use a cluster started with --record (default: start a new one)
             --expect LIMIT: replace the file's limits, such as "rto < 5s"; may be repeated
             --wait: wait for the program to exit after all faults are healed
+            --isolate: give the program dummy AWS credentials instead of yours
+            --immediate: immediate mode: no table waiters, no stale reads within a region
             --minute DURATION: FIS templates: length of one template minute, such as 2s
             --region REGION: FIS templates: region to start in (default: from its ARNs)
             --time FACTOR: speed up long timeouts, such as x1000; overrides the file
@@ -46,12 +48,15 @@ public enum ExperimentCommands {
             = PASS: every expectation was met
             = FAIL: an expectation was not met
             = INCONCLUSIVE: not enough data for a verdict
+
+            \(ExecCommand.specification)
             """
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console, version: String) throws
         -> Int32
     {
+        if command.spec.name == "exec" { return try ExecCommand.run(command, console) }
         guard command.spec.name == "run" else {
             return try ReportCommand(command: command, console: console, version: version).run()
         }

@@ -6,14 +6,14 @@ public struct TopologyFiles: Sendable {
     /// Folders with topologies, the first one first.
     public var folders: [String]
 
-    /// `topologies` below `$ATOLL_HOME`, then below the current directory.
+    /// `topologies` below `$ATOLL_HOME`, then below the current directory, then the built-in ones.
     public static var standard: TopologyFiles {
         var folders: [String] = []
         if let home = getenv("ATOLL_HOME") {
             let path = String(cString: home)
             if !path.isEmpty { folders.append(path + "/topologies") }
         }
-        folders.append("topologies")
+        folders += ["topologies", BuiltInFiles.topologies]
         return TopologyFiles(folders: folders)
     }
 
@@ -42,6 +42,7 @@ public struct TopologyFiles: Sendable {
     public var names: [String] {
         var names: Set<String> = []
         for folder in self.folders {
+            names.formUnion(BuiltInFiles.names(in: folder).map { String($0.dropLast(5)) })
             guard let stream = opendir(folder) else { continue }
             defer { closedir(stream) }
             while let entry = readdir(stream) {
@@ -73,6 +74,7 @@ public struct TopologyFiles: Sendable {
 
     /// All bytes of a file, or one byte more than is allowed, which the parser then refuses.
     public static func bytes(of path: String) throws(TopologyError) -> [UInt8] {
+        if let bytes = BuiltInFiles.bytes(at: path) { return bytes }
         guard let file = fopen(path, "rb") else {
             throw TopologyError(path: path, "cannot be opened: \(Self.errorText())")
         }
@@ -97,6 +99,7 @@ public struct TopologyFiles: Sendable {
 
     /// Nil when there is nothing.
     private static func isFolder(_ path: String) -> Bool? {
+        if BuiltInFiles.contains(path) { return false }
         var information = stat()
         guard stat(path, &information) == 0 else { return nil }
         return information.st_mode & S_IFMT == S_IFDIR

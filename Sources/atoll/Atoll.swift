@@ -32,6 +32,7 @@ import Terminal
                 CommandCatalog.all,
                 { try FleetCommands.run(SnapshotCommands.prepare($0, $1, .stores), $1, .stores) }
             ),
+            (LocalCommand.all, LocalCommand.run),
             (TopCommand.all, TopCommand.run),
             (SQLCommand.all, SQLCommand.run),
             (ExperimentCommands.all, { try ExperimentCommands.run($0, $1, version: self.version) }),
@@ -78,6 +79,7 @@ import Terminal
             case .help(let path): console.print(try help.text(for: path))
             case .manual(let path): console.print(try help.text(for: path, isWhole: true))
             case .run(let command):
+                ClusterSearch.follow(command, console)
                 let door = self.doors.first {
                     $0.commands.contains { $0.path == command.spec.path }
                 }

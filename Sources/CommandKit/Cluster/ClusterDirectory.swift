@@ -146,13 +146,13 @@ extension ClusterDirectory {
             guard let state = ClusterState.read(from: ClusterDirectory(cluster: name)) else {
                 throw ClusterError(
                     "there is no cluster \(name) in \(self.root)",
-                    hint: "Start it: atoll up --cluster \(name)"
+                    hint: "Start it: atoll up --cluster \(name)" + ClusterSearch.hint(for: name)
                 )
             }
             guard state.isRunning else {
                 throw ClusterError(
                     "cluster \(name) is not running",
-                    hint: "Start it: \(state.start)"
+                    hint: "Start it: \(state.start)" + ClusterSearch.hint(for: name)
                 )
             }
             return state

@@ -10,7 +10,7 @@ public enum Neighbours {
     /// The cluster that a process supervises; nil for any other process.
     public static func cluster(of pid: Int32) -> ClusterState? {
         let words = self.words("/proc/\(pid)/cmdline")
-        guard words.count > 1, words[1] == "up",
+        guard words.count > 1, ["up", "local"].contains(words[1]),
             let directory = linkTarget("/proc/\(pid)/cwd")
         else { return nil }
         let prefix = "ATOLL_DIR="
@@ -26,6 +26,11 @@ public enum Neighbours {
         return Files.names(in: root).lazy.compactMap {
             ClusterState.read(from: ClusterDirectory(path: root + "/" + $0))
         }.first { $0.pid == pid && $0.isRunning }
+    }
+
+    /// Whether a supervisor stops with the process that started it.
+    static func isTemporary(_ pid: Int32) -> Bool {
+        self.words("/proc/\(pid)/cmdline").contains("--die-with-parent")
     }
 
     private static func words(_ path: String) -> [String] {

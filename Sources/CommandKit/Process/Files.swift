@@ -1,5 +1,6 @@
 public import EventLoop
 import Glibc
+import Topology
 
 /// A file operation that failed, with what the system said.
 public struct FileError: Error, Equatable, Sendable, CustomStringConvertible {
@@ -24,8 +25,12 @@ public struct FileError: Error, Equatable, Sendable, CustomStringConvertible {
 }
 
 /// The few file operations that commands need, without Foundation.
+///
+/// `exists`, `size`, `read`, `names` and `absolute` also accept the paths of `BuiltInFiles`.
 public enum Files {
-    public static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
+    public static func exists(_ path: String) -> Bool {
+        BuiltInFiles.contains(path) || access(path, F_OK) == 0
+    }
 
     /// Whether there is nothing for certain, and not only nothing that this process can see now.
     public static func isGone(_ path: String) -> Bool {
@@ -52,6 +57,7 @@ public enum Files {
 
     /// Bytes of a file, behind links too; zero for a device, and where there is none.
     public static func size(_ path: String) -> Int {
+        if let bytes = BuiltInFiles.bytes(at: path) { return bytes.count }
         var status = stat()
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
             ? Int(status.st_size) : 0
@@ -65,6 +71,7 @@ public enum Files {
 
     /// The whole file.
     public static func read(_ path: String) throws(FileError) -> [UInt8] {
+        if let bytes = BuiltInFiles.bytes(at: path) { return bytes }
         guard let bytes = fileBytes(path) else { throw FileError("read", path) }
         return bytes
     }
@@ -207,7 +214,7 @@ public enum Files {
 
     /// What a directory holds, sorted; nothing when it cannot be read.
     public static func names(in directory: String) -> [String] {
-        directoryEntries(directory).sorted()
+        (BuiltInFiles.names(in: directory) + directoryEntries(directory)).sorted()
     }
 
     /// The one path of a file that is there, whatever links lead to it; else the path as given.
@@ -225,6 +232,7 @@ public enum Files {
 
     /// The path from the root directory, for processes that may run elsewhere.
     public static func absolute(_ path: String) -> String {
-        path.hasPrefix("/") ? path : self.currentDirectory + "/" + path
+        path.hasPrefix("/") || BuiltInFiles.contains(path)
+            ? path : self.currentDirectory + "/" + path
     }
 }

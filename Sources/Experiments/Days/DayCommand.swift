@@ -35,6 +35,7 @@ enum DayCommand {
     {
         let others = [
             "--cluster", "--wait", "--repeat", "--seeds", "--both", "--minute", "--region",
+            "--immediate",
         ]
         if let other = command.program.isEmpty
             ? others.first(where: { command.has($0) }) : "a program"

@@ -10,10 +10,11 @@ struct ExperimentFiles {
     /// The first one first.
     var folders: [String]
 
-    /// `scripts/experiments` below `$ATOLL_HOME`, then below the current directory.
+    /// `scripts/experiments` below `$ATOLL_HOME`, then below the current directory, then built in.
     static var standard: ExperimentFiles {
         let home = getenv("ATOLL_HOME").map { [String(cString: $0) + "/"] } ?? []
-        return ExperimentFiles(folders: (home + [""]).map { $0 + "scripts/experiments" })
+        let folders = (home + [""]).map { $0 + "scripts/experiments" }
+        return ExperimentFiles(folders: folders + [BuiltInFiles.experiments])
     }
 
     /// The file that a word means: itself when it is one, else the experiment of that name.
@@ -25,7 +26,7 @@ struct ExperimentFiles {
         let hint = Suggestion.clause(for: word, among: self.names, otherwise: list)
         let fault = TopologyFault(
             path: word,
-            message: "no such file or built-in experiment\(self.names.isEmpty ? "" : hint)"
+            message: "no such file or built-in experiment\(hint)"
         )
         throw TopologyError(faults: [fault])
     }

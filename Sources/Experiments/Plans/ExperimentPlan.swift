@@ -76,6 +76,10 @@ public struct ExperimentPlan: Sendable {
     public var traffic: Traffic?
     /// The run does not end before its program.
     var waitsForProgram = false
+    /// Whether `--immediate` was given; the topology can also turn immediate mode on.
+    var isImmediate = false
+    /// Whether programs get dummy AWS credentials instead of the user's.
+    var isIsolated = false
     public var steps: [Step] = []
     var alarms: [PlannedAlarm] = []
     public var expectations: [Expectation] = []
@@ -83,6 +87,14 @@ public struct ExperimentPlan: Sendable {
     var expectationsByKind: [Consistency: [Expectation]] = [:]
 
     var time: TimeScale { self.topology.tables.time }
+
+    /// Whether the run starts any of the user's programs.
+    var runsPrograms: Bool {
+        switch self.traffic {
+        case .program, .command: true
+        case .load, nil: self.setup != nil || self.steps.contains { $0.action == .run }
+        }
+    }
 
     /// When the last fault is over.
     public var end: Nanoseconds { self.steps.map { $0.at + $0.duration }.max() ?? 0 }

@@ -88,7 +88,7 @@ public struct PlanReader: FileReader {
         var plan = ExperimentPlan(
             name: name,
             title: self.text(fields["title"], of: "title", allowed: "a string") ?? name,
-            directory: directory,
+            directory: BuiltInFiles.contains(self.path) ? Files.currentDirectory : directory,
             topology: topology,
             topologyText: text
         )

@@ -93,8 +93,14 @@ import Topology
             try await self.cluster.awaitChecks()
         }
         await self.cluster.beginTraffic()
+        let requestsBefore = await self.cluster.requestCount()
         try self.startTraffic()
         await self.waitForFirstRequest()
+        if self.program?.end != nil, !self.isInterrupted,
+            await self.cluster.isUnused(since: requestsBefore)
+        {
+            self.progress.console.warnOfNoRequests()
+        }
         self.state = .running
         if self.events.firstRequest != nil { await self.takeSteps() }
         self.state = .settling
@@ -173,6 +179,9 @@ import Topology
             self.progress.say(
                 "programs use root credentials: the environment has no access key for this cluster"
             )
+        }
+        if self.plan.runsPrograms, let source = self.environment.realCredentialSource {
+            self.progress.console.warnOfRealCredentials(from: source)
         }
         try self.runbook.use([])
         let maker = TableMaker(self.cluster.state, on: self.loop)

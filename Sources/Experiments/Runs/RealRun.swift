@@ -72,7 +72,12 @@ struct RealRun {
                 let count = Figures.count(self.plan.topology.regions.count, "region")
                 self.progress.say("starting \(count)")
                 try self.prepare(directory)
-                cluster = try await RunCluster.start(self.plan.topology, in: directory, on: loop)
+                cluster = try await RunCluster.start(
+                    self.plan.topology,
+                    in: directory,
+                    isImmediate: self.plan.isImmediate,
+                    on: loop
+                )
             }
             self.progress.say("watch  http://127.0.0.1:\(cluster.state.controlPort)")
             let run = ExperimentRun(self.plan, directory, cluster, self.progress, on: loop)

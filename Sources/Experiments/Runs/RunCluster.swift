@@ -50,14 +50,33 @@ public import Topology
         _ topology: Topology,
         in directory: RunDirectory,
         isRecorded: Bool = true,
+        isImmediate: Bool = false,
         on loop: EventLoop
     ) async throws(ClusterError) -> RunCluster {
-        var offset = Int(getpid()) % 20 * 500
+        let launch = ClusterLaunch(
+            topologyFile: directory.topology,
+            name: topology.name,
+            root: directory.cluster,
+            log: directory.clusterLog,
+            record: directory.record,
+            isRecorded: isRecorded,
+            isImmediate: isImmediate,
+            firstPortOffset: Int(getpid()) % 20 * 500
+        )
+        return try await self.start(topology, launch, on: loop)
+    }
+
+    static func start(
+        _ topology: Topology,
+        _ launch: ClusterLaunch,
+        on loop: EventLoop
+    ) async throws(ClusterError) -> RunCluster {
+        var offset = launch.firstPortOffset
         var last = ClusterError("no ports are free", hint: "List running clusters: atoll status")
         for _ in 0..<self.attemptsMax {
             guard let free = ClusterPorts.freeOffset(topology, from: offset) else { break }
             do throws(ClusterError) {
-                return try await self.start(topology, at: free, in: directory, isRecorded, on: loop)
+                return try await self.start(topology, launch, at: free, on: loop)
             } catch {
                 // Somebody may have been quicker.
                 last = error
@@ -69,21 +88,14 @@ public import Topology
 
     private static func start(
         _ topology: Topology,
+        _ launch: ClusterLaunch,
         at offset: Int,
-        in directory: RunDirectory,
-        _ isRecorded: Bool,
         on loop: EventLoop
     ) async throws(ClusterError) -> RunCluster {
-        let log = open(directory.clusterLog, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        let log = open(launch.log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
         defer { close(log) }
-        let name = topology.name
-        var words = [
-            "up", directory.topology, "--cluster", name, "--fresh", "--port-offset", "\(offset)",
-            "--die-with-parent",
-        ]
-        words += ["--time", topology.tables.time.text]
-        if isRecorded { words += ["--record", directory.record] }
-        let environment = ClientEnvironment.current.setting(["ATOLL_DIR": directory.cluster])
+        let words = launch.arguments(portOffset: offset) + ["--time", topology.tables.time.text]
+        let environment = ClientEnvironment.current.setting(["ATOLL_DIR": launch.root])
         let command = ChildProcess.Command(
             UpCommand.program,
             words,
@@ -97,11 +109,11 @@ public import Topology
         } catch {
             throw ClusterError(error.description, hint: "")
         }
-        let place = ClusterDirectory(path: "\(directory.cluster)/\(name)")
+        let place = ClusterDirectory(path: "\(launch.root)/\(launch.name)")
         let deadline = loop.now + Self.startNanoseconds
         while !hasEnded, loop.now < deadline {
             if let state = ClusterState.read(from: place), state.phase == .ready {
-                return RunCluster(state, Recording(directory.record), on: loop, process)
+                return RunCluster(state, Recording(launch.record), on: loop, process)
             }
             await loop.sleep(milliseconds: 20)
         }
@@ -109,12 +121,12 @@ public import Topology
             try? process.kill(SIGTERM)
             throw ClusterError(
                 "the cluster was not ready after \(Figures.duration(Self.startNanoseconds))",
-                hint: "Check free disk space (df -h \(directory.path)) and the log: "
-                    + "\(directory.clusterLog)"
+                hint: "Check free disk space (df -h \(Files.directory(of: launch.log))) and the "
+                    + "log: \(launch.log)"
             )
         }
-        let text = String(decoding: Files.tail(directory.clusterLog, limit: 2_000), as: UTF8.self)
-        throw Detachment.failure(text, log: directory.clusterLog)
+        let text = String(decoding: Files.tail(launch.log, limit: 2_000), as: UTF8.self)
+        throw Detachment.failure(text, log: launch.log)
     }
 
     /// Ends it in good order, so that its record has its end; one that is not its own goes on.
@@ -206,6 +218,19 @@ public import Topology
             timeoutMilliseconds: 1_000
         )
         return try? await self.http.send(request).get().status
+    }
+
+    /// The number of requests that the gateway has routed, or nil if it does not respond.
+    func requestCount() async -> Int? {
+        await Self.gatewayStatus(self.state, self.http)?.list("regions")
+            .reduce(0) { $0 + ($1["requests"]?.int ?? 0) }
+    }
+
+    /// Whether it is certain that no request was routed since ``requestCount()`` returned `count`.
+    func isUnused(since count: Int?) async -> Bool {
+        // A restarted gateway counts from zero, for example after a snapshot is loaded.
+        guard let count, ProcessTable.isAlive(self.state.gatewayPid ?? 0) else { return false }
+        return await self.requestCount() == count
     }
 
     /// Whether a node is at work on a request; false when the gateway does not tell.

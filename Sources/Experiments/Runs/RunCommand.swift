@@ -115,6 +115,8 @@ struct RunCommand {
         plan.topology = plan.topology.scaled(by: time)
         if !command.program.isEmpty { plan.traffic = .command(command.program) }
         plan.waitsForProgram = plan.waitsForProgram || command.has("--wait")
+        plan.isImmediate = command.has("--immediate")
+        plan.isIsolated = command.has("--isolate")
         return plan
     }
 
@@ -178,6 +180,12 @@ struct RunCommand {
                 hint: "Omit --cluster, or add --both to compare a simulated run with a real one."
             )
         }
+        if self.command.has("--cluster"), self.plan.isImmediate {
+            throw UsageError(
+                "--immediate cannot change a running cluster",
+                hint: "Omit it here, and start the cluster with it: atoll up --immediate"
+            )
+        }
         let seeds = try self.seeds()
         guard isBoth, seeds.lowerBound != seeds.upperBound else { return }
         throw UsageError("--both compares one seed", hint: "For example: --both --seeds 7")
@@ -215,7 +223,7 @@ struct RunCommand {
             words += self.command.values(option).flatMap { [option, $0] }
         }
         if let choice = self.plan.consistency { words += ["--consistency", choice.rawValue] }
-        if self.command.has("--wait") { words.append("--wait") }
+        words += ["--wait", "--immediate", "--isolate"].filter(self.command.has)
         if !self.command.program.isEmpty { words += ["--"] + self.command.program }
         return words.map(StartCommand.quoted).joined(separator: " ")
     }

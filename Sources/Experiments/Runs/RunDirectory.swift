@@ -105,10 +105,10 @@ public struct RunDirectory: Sendable {
     }
 
     /// One that nobody keeps.
-    public static func temporary() throws(ClusterError) -> RunDirectory {
+    public static func temporary(_ name: String = "demo") throws(ClusterError) -> RunDirectory {
         let wish = getenv("TMPDIR").map { String(cString: $0) } ?? ""
         let parent = wish.isEmpty ? "/tmp" : Files.absolute(wish)
-        var path = Array("\(parent)/atoll-demo-XXXXXX".utf8CString)
+        var path = Array("\(parent)/atoll-\(name)-XXXXXX".utf8CString)
         guard mkdtemp(&path) != nil else {
             throw ClusterError(
                 "cannot create a folder in \(parent): \(String(cString: strerror(errno)))",
@@ -116,7 +116,7 @@ public struct RunDirectory: Sendable {
             )
         }
         let bytes = path.dropLast().map { UInt8(bitPattern: $0) }
-        return RunDirectory(name: "demo", number: 0, path: String(decoding: bytes, as: UTF8.self))
+        return RunDirectory(name: name, number: 0, path: String(decoding: bytes, as: UTF8.self))
     }
 
     /// `lose-a-region-3`.

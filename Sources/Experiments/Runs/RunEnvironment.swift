@@ -12,6 +12,8 @@ import Topology
     let commands: ClientEnvironment
     /// The cluster asks for a key, and whoever has started the run had none of it.
     let isKeyLacking: Bool
+    /// Where programs would find credentials that AWS may accept, or nil if there are none.
+    let realCredentialSource: String?
 
     init(_ plan: ExperimentPlan, _ cluster: RunCluster, _ directory: RunDirectory) {
         let state = cluster.state
@@ -23,7 +25,13 @@ import Topology
         let own = ClientEnvironment.current
         let region = plan.topology.region(plan.topology.defaultRegion).name
         let folder = Files.directory(of: UpCommand.program)
-        let shared = door.granted(to: own).pointing(to: address, region: region)
+        // A cluster that checks signatures supplies its own key, which AWS rejects.
+        let hasClusterKey = topology.security.signatures == .checked
+        var granted = door.granted(to: own)
+        if plan.isIsolated {
+            granted = (hasClusterKey ? granted : granted.withDummyKey).withoutCredentialProviders
+        }
+        let shared = granted.pointing(to: address, region: region)
             .setting([
                 // Commands of the program mean this cluster, in whichever folder they begin.
                 "ATOLL_DIR": cluster.isOwn ? directory.cluster : ClusterDirectory.root,
@@ -36,5 +44,7 @@ import Topology
             "AWS_ENDPOINT_URL_KMS": own["AWS_ENDPOINT_URL_KMS"] ?? address
         ])
         self.isKeyLacking = door.isKeyLacking(in: own)
+        self.realCredentialSource =
+            (hasClusterKey ? shared.withDummyKey : shared).realCredentialSource
     }
 }

@@ -87,11 +87,13 @@ public import Topology
             ? "exec \(line)" : "trap 'exit $?' INT TERM; \(line)"
     }
 
-    private static func isThere(_ word: String, _ path: String, _ directory: String) -> Bool {
-        if word.contains("/") {
-            return access(word.hasPrefix("/") ? word : "\(directory)/\(word)", X_OK) == 0
-        }
-        return path.split(separator: ":").contains { access("\($0)/\(word)", X_OK) == 0 }
+    /// Whether `word` names an executable file, on the search path or relative to `directory`.
+    nonisolated static func isThere(_ word: String, _ path: String, _ directory: String) -> Bool {
+        let folders = path.split(separator: ":", omittingEmptySubsequences: false)
+        let files =
+            word.contains("/") ? [word] : folders.map { $0.isEmpty ? word : "\($0)/\(word)" }
+        return files.map { $0.hasPrefix("/") ? $0 : "\(directory)/\($0)" }
+            .contains { access($0, X_OK) == 0 && !Files.isDirectory($0) }
     }
 
     /// Nil while it runs.

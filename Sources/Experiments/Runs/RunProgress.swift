@@ -4,7 +4,8 @@ import Primitives
 
 /// Tells people how a run goes, beside what its program prints.
 @FleetLoop public final class RunProgress {
-    private nonisolated let style: TextStyle
+    nonisolated let console: Console
+    private nonisolated var style: TextStyle { self.console.errorStyle }
     /// Programs read standard output: then everything for people goes to the other one.
     let isForPrograms: Bool
     private var lastGlance: Nanoseconds = 0
@@ -12,7 +13,7 @@ import Primitives
     private static let glanceEvery: Nanoseconds = .seconds(5)
 
     public nonisolated init(_ console: Console, isForPrograms: Bool) {
-        self.style = console.errorStyle
+        self.console = console
         self.isForPrograms = isForPrograms
     }
 

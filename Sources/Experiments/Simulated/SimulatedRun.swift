@@ -36,7 +36,9 @@ struct SimulatedRun {
         }
         self.plan = plan
         self.load = load
-        self.cluster = ClusterPlan(plan.topology)
+        var cluster = ClusterPlan(plan.topology)
+        if plan.isImmediate { cluster.isImmediate = true }
+        self.cluster = cluster
         let simulated = SimulatedFaults(plan.topology)
         var faults: [PlannedFault] = []
         do throws(FaultError) {

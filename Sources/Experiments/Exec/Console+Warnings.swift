@@ -1,0 +1,21 @@
+import CommandKit
+
+/// Warnings about a program that may be calling AWS instead of the cluster.
+extension Console {
+    func warnOfRealCredentials(from source: String) {
+        self.error(
+            "warning: the program inherits AWS credentials from \(source), so an SDK that ignores "
+                + "AWS_ENDPOINT_URL_DYNAMODB would reach real AWS",
+            hint: "Add --isolate to give it dummy credentials."
+        )
+    }
+
+    func warnOfNoRequests() {
+        self.error(
+            "warning: the program exited, and no request reached a region of the cluster",
+            hint: "Some SDKs (JavaScript v2, Java v1, Java v2 before 2.28) ignore "
+                + "AWS_ENDPOINT_URL_DYNAMODB and call real AWS.\n  "
+                + "Pass that variable's value to the client as its endpoint."
+        )
+    }
+}

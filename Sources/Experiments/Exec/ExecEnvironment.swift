@@ -1,0 +1,64 @@
+import CommandKit
+import EventLoop
+import Topology
+
+/// Builds the environment of the command that `atoll exec` runs.
+struct ExecEnvironment {
+    let topology: Topology
+    let state: ClusterState
+    let keepsCredentials: Bool
+    /// Whether the caller is `with-atoll`, which leaves DAX and the default profile's region alone.
+    let isWrapped: Bool
+
+    private let inherited = ClientEnvironment.current
+
+    /// The variables for a cluster in `root`, which also has `atoll` in its folder `bin`.
+    func variables(root: String) -> ClientEnvironment {
+        let access = Admittance(
+            self.topology.security,
+            directory: self.state.directory,
+            read: fileBytes
+        )
+        let region = self.topology.region(self.topology.defaultRegion).name
+        var result = self.inherited.pointing(
+            to: access.address(self.state.gatewayPort),
+            region: self.isWrapped ? self.state.regions[0].name : region
+        )
+        if !self.keepsCredentials {
+            result = access.granted(to: result.withDummyKey.withoutCredentialProviders)
+        } else if self.inherited.realCredentialSource != nil {
+            result = self.restoring(["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"], in: result)
+        }
+        if self.isWrapped {
+            result = self.restoring(["AWS_ENDPOINT_URL_DAX"], in: result)
+            if result.defaultProfileSettings.contains("region") {
+                result = self.restoring(["AWS_REGION", "AWS_DEFAULT_REGION"], in: result)
+            }
+        }
+        return self.bypassingProxies(result).setting([
+            "ATOLL_DIR": root, "PATH": "\(root)/bin:\(self.inherited.searchPath)",
+        ])
+    }
+
+    private func restoring(_ names: [String], in other: ClientEnvironment) -> ClientEnvironment {
+        names.reduce(other) { result, name in
+            self.inherited[name].map { result.setting([name: $0]) } ?? result.without(name)
+        }
+    }
+
+    /// A proxy cannot reach this machine's loopback address.
+    private func bypassingProxies(_ other: ClientEnvironment) -> ClientEnvironment {
+        func value(_ name: String) -> String? {
+            [other[name], other[name.uppercased()]].compactMap { $0 }.first { !$0.isEmpty }
+        }
+        let hasProxy = ["http_proxy", "https_proxy", "all_proxy"].contains { value($0) != nil }
+        guard hasProxy, value("no_proxy") != "*" else { return other }
+        let hosts = (value("no_proxy") ?? "localhost") + ",127.0.0.1"
+        return other.setting(["no_proxy": hosts, "NO_PROXY": hosts])
+    }
+}
+
+extension ClientEnvironment {
+    /// `PATH`, or the C library's default.
+    var searchPath: String { self["PATH"] ?? "/bin:/usr/bin" }
+}
