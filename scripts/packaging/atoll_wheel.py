@@ -1,0 +1,106 @@
+"""Packs a release tree's programs and the pytest plugin as a wheel (PEP 427).
+
+Usage: python3 atoll_wheel.py TREE FOLDER
+"""
+
+import base64
+import hashlib
+import os
+import platform
+import re
+import stat
+import sys
+import time
+import zipfile
+from pathlib import Path
+
+if sys.version_info >= (3, 11):
+    import tomllib
+else:
+    import tomli as tomllib
+
+ROOT = Path(__file__).resolve().parents[2]
+PLUGIN = ROOT / "scripts/python"
+# The binary is static, so the system's C library does not matter.
+PLATFORMS = [f"{name}_{platform.machine()}" for name in ("manylinux2014", "manylinux_2_17")]
+# 1980-01-01, the earliest time that a zip file can store.
+ZIP_EPOCH = 315_532_800
+
+
+def version() -> str:
+    source = (ROOT / "Sources/atoll/Atoll.swift").read_text(encoding="utf-8")
+    [number] = re.findall(r'static let version = "(.+)"', source)
+    return str(number)
+
+
+def release_name() -> str:
+    return f"atoll-{version()}"
+
+
+def metadata_files() -> dict[str, str]:
+    """The .dist-info files. Requirements and entry points are the plugin's."""
+    plugin = tomllib.loads((PLUGIN / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    metadata = [
+        "Metadata-Version: 2.2",
+        "Name: atoll",
+        f"Version: {version()}",
+        "Summary: DynamoDB global tables on one machine, with a pytest plugin",
+        f"Requires-Python: {plugin['requires-python']}",
+        *(f"Requires-Dist: {requirement}" for requirement in plugin["dependencies"]),
+    ]
+    for extra, requirements in plugin["optional-dependencies"].items():
+        metadata.append(f"Provides-Extra: {extra}")
+        metadata += [f'Requires-Dist: {each}; extra == "{extra}"' for each in requirements]
+    entry_points = []
+    for group, entries in plugin["entry-points"].items():
+        entry_points += [f"[{group}]", *(f"{name} = {value}" for name, value in entries.items())]
+    wheel = ["Wheel-Version: 1.0", "Generator: atoll", "Root-Is-Purelib: false"]
+    wheel += [f"Tag: py3-none-{name}" for name in PLATFORMS]
+    files = {"METADATA": metadata, "WHEEL": wheel, "entry_points.txt": entry_points}
+    return {name: "\n".join(lines) + "\n" for name, lines in files.items()}
+
+
+def members(tree: Path) -> dict[str, bytes]:
+    """The wheel's files by path, with RECORD last."""
+    info, scripts = f"{release_name()}.dist-info", f"{release_name()}.data/scripts"
+    licences = tree / "share/doc/atoll/linked"
+    if not (tree / "bin/atoll").is_file() or not licences.is_dir():
+        sys.exit(
+            f"atoll: {tree} is not a release tree; "
+            "give the absolute path of the folder 'atoll' that scripts/release makes"
+        )
+    paths = {
+        str(path.relative_to(PLUGIN)): path
+        for path in sorted((PLUGIN / "pytest_atoll").rglob("*"))
+        if path.is_file() and path.suffix != ".pyc"
+    }
+    paths[f"{scripts}/atoll"] = tree / "bin/atoll"
+    paths[f"{scripts}/with-atoll"] = ROOT / "scripts/with-atoll"
+    paths |= {f"{info}/licenses/{path.name}": path for path in sorted(licences.iterdir())}
+    files = {name: path.read_bytes() for name, path in paths.items()}
+    files |= {f"{info}/{name}": text.encode() for name, text in metadata_files().items()}
+    record = ""
+    for name, data in files.items():
+        digest = base64.urlsafe_b64encode(hashlib.sha256(data).digest()).decode().rstrip("=")
+        record += f"{name},sha256={digest},{len(data)}\n"
+    return files | {f"{info}/RECORD": f"{record}{info}/RECORD,,\n".encode()}
+
+
+def write(tree: Path, folder: Path) -> str:
+    """Writes the wheel into the folder and returns its file name."""
+    files = members(tree)
+    wheel = folder / f"{release_name()}-py3-none-{'.'.join(PLATFORMS)}.whl"
+    modified = time.gmtime(max(ZIP_EPOCH, int(os.environ.get("SOURCE_DATE_EPOCH", "0"))))
+    with zipfile.ZipFile(wheel, "w") as archive:
+        for name, data in files.items():
+            member = zipfile.ZipInfo(name, modified[:6])
+            mode = 0o755 if ".data/scripts/" in name else 0o644
+            member.external_attr = (stat.S_IFREG | mode) << 16
+            archive.writestr(member, data, zipfile.ZIP_DEFLATED)
+    return wheel.name
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    print(write(Path(sys.argv[1]), Path(sys.argv[2])))
