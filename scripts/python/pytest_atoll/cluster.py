@@ -21,8 +21,11 @@ class Cluster:
     """`atoll up` as a child, with fresh data in a directory of its own."""
 
     process = None
+    # The number of regions that `regions` lists; None for all.
+    region_limit = None
 
-    def __init__(self, directory, topology="three-regions"):
+    def __init__(self, directory, topology="three-regions", immediate=False):
+        self.options = ["--immediate"] if immediate else []
         self.directory = pathlib.Path(directory)
         self.program = program.find()
         self.settings = {**os.environ, "ATOLL_DIR": str(self.directory), "NO_COLOR": "1"}
@@ -61,7 +64,7 @@ class Cluster:
             self.process = subprocess.Popen(
                 [self.program, "up", topology, "--cluster", "tests", "--fresh",
                  "--record", str(self.directory / "record"), "--die-with-parent", "--port-offset",
-                 str(offset)],
+                 str(offset), *self.options],
                 env=self.settings, stdin=subprocess.PIPE, stdout=log, stderr=subprocess.STDOUT,
                 # Ctrl-C is for the tests, which may want to tidy up.
                 start_new_session=True)
@@ -117,7 +120,7 @@ class Cluster:
 
     @property
     def regions(self):
-        return [region["name"] for region in self.state["regions"]]
+        return [region["name"] for region in self.state["regions"]][:self.region_limit]
 
     @property
     def ports(self):

@@ -28,8 +28,9 @@ def variables(endpoint, region):
     profile = default_profile()
     if not (CREDENTIALS & os.environ.keys() or KEYS & profile):
         found |= {"AWS_ACCESS_KEY_ID": "local", "AWS_SECRET_ACCESS_KEY": "local"}
-    if not (set(REGION) & os.environ.keys() or "region" in profile):
-        found |= dict.fromkeys(REGION, region)
+    chosen = next(filter(None, map(os.environ.get, REGION)), None)
+    if "region" not in profile:
+        found |= {name: chosen or region for name in REGION if not os.environ.get(name)}
     return found | past_proxies()
 
 

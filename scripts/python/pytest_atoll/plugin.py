@@ -1,24 +1,85 @@
 """The pytest plugin: options, fixtures, and what happens around each test."""
 import contextlib
+import pathlib
+import shutil
+import tempfile
 import time
 
 import pytest
 
+from . import credentials, options
 from .atoll import Atoll
+from .notices import Notices
 from .program import AtollError
 from .story import tell
+from .suite import OTHER_ENDPOINTS, Suite
 
 CLUSTER = pytest.StashKey()
 VARIABLES = pytest.StashKey()
+NOTICES = pytest.StashKey()
+SUITE = pytest.StashKey()
+SUITE_TOPOLOGY = str(pathlib.Path(__file__).with_name("suite.yaml"))
 
 
 def pytest_addoption(parser):
-    about = "topology of the cluster: a name or a file (default: three-regions)"
-    parser.getgroup("atoll").addoption("--atoll-topology", metavar="TOPOLOGY", help=about)
-    parser.addini("atoll_topology", about, default="three-regions")
+    options.add(parser)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_load_initial_conftests(early_config, parser, args):
+    """Prepares the run before conftest.py is imported, because that may create clients."""
+    chosen = early_config.known_args_namespace
+    for name in options.unclaimed_aliases(parser, args).values():
+        setattr(chosen, name, True)
+    prepare(early_config, chosen)
+
+
+@pytest.hookimpl(hookwrapper=True, specname="pytest_load_initial_conftests")
+def pytest_add_aliases(parser, args):
+    """Defines the short options last, so that they cannot clash with those of conftest.py."""
+    yield
+    for alias, name in options.unclaimed_aliases(parser, args).items():
+        parser.getgroup("atoll").addoption(alias, action="store_true", dest=name)
+
+
+def prepare(config, chosen):
+    """Applies --atoll and --atoll-isolate, which last for the whole run."""
+    options.check(chosen)
+    config.stash[NOTICES] = Notices()
+    config.pluginmanager.register(config.stash[NOTICES], "atoll-notices")
+    if not (chosen.atoll or chosen.atoll_isolate):
+        return
+    directory = pathlib.Path(tempfile.mkdtemp(prefix="pytest-atoll-"))
+    config.add_cleanup(lambda: shutil.rmtree(directory, ignore_errors=True))
+    patch = pytest.MonkeyPatch()
+    config.add_cleanup(patch.undo)
+    try:
+        if not chosen.atoll_keep_credentials:
+            # Before the cluster starts, because its trigger functions inherit the environment.
+            credentials.isolate(patch, directory)
+        if chosen.atoll:
+            start_suite(config, chosen, directory)
+    except AtollError as error:
+        raise pytest.UsageError(str(error)) from None
+
+
+def start_suite(config, chosen, directory):
+    name = topology(config, chosen, SUITE_TOPOLOGY)
+    with on_terminal(config):
+        cluster = Atoll(directory, name, not chosen.atoll_no_immediate)
+    config.add_cleanup(cluster.stop)
+    if name == SUITE_TOPOLOGY:
+        cluster.region_limit = 3
+    if not chosen.atoll_keep_credentials:
+        credentials.set_default_region(directory, cluster.regions[0])
+    config.stash[SUITE] = Suite(cluster, config.stash[NOTICES], chosen)
+    config.stash[SUITE].install(config)
 
 
 def pytest_configure(config):
+    # A plugin that conftest.py loads has missed the earlier hook.
+    if NOTICES not in config.stash:
+        prepare(config, config.option)
     config.stash[CLUSTER] = None
     config.stash[VARIABLES] = pytest.MonkeyPatch()
     config.addinivalue_line(
@@ -38,15 +99,26 @@ def pytest_collection_modifyitems(items):
 def atoll(request, tmp_path_factory):
     """A multi-region cluster shared by the whole test session."""
     config = request.config
-    with plainly(), on_terminal(config):
-        cluster = Atoll(tmp_path_factory.mktemp("atoll"), topology(config))
+    suite = config.stash.get(SUITE, None)
+    cluster = suite.cluster if suite else start(config, tmp_path_factory.mktemp("atoll"))
     config.stash[CLUSTER] = cluster
     cluster.expect_tables([
         asked(item) for item in request.session.items if "atoll_table" in names(item)])
     begin(config, cluster)
     yield cluster
     config.stash[CLUSTER] = None
-    cluster.stop()
+    if not suite:
+        cluster.stop()
+
+
+def start(config, directory):
+    """Starts the fixtures' cluster in a run without --atoll."""
+    chosen = config.option
+    with plainly(), on_terminal(config):
+        is_decided = chosen.atoll_isolate or chosen.atoll_keep_credentials
+        if not is_decided and (source := credentials.real_source()):
+            config.stash[NOTICES].warn_of_credentials(source)
+        return Atoll(directory, topology(config, chosen, "three-regions"), chosen.atoll_immediate)
 
 
 @pytest.fixture(autouse=True)
@@ -94,8 +166,8 @@ def on_terminal(config):
     return capture.global_and_fixture_disabled() if capture else contextlib.nullcontext()
 
 
-def topology(config):
-    return beside(config, config.getoption("atoll_topology") or config.getini("atoll_topology"))
+def topology(config, chosen, default):
+    return beside(config, chosen.atoll_topology or config.getini("atoll_topology") or default)
 
 
 def beside(config, name):
@@ -113,7 +185,8 @@ def begin(config, cluster):
     """Programs find the cluster by their environment."""
     cluster.since = time.time()
     for name, value in cluster.environment().items():
-        config.stash[VARIABLES].setenv(name, value)
+        if SUITE not in config.stash or name in OTHER_ENDPOINTS:
+            config.stash[VARIABLES].setenv(name, value)
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -136,7 +209,8 @@ def pytest_runtest_call(item):
 def pytest_runtest_makereport(item, call):
     report = (yield).get_result()
     cluster = cluster_of(item)
-    if report.failed and cluster:
+    # A strict xfail that passes is a failure without an exception.
+    if report.failed and cluster and call.excinfo:
         failed_at = vars(call.excinfo.value).get("raised_at", call.stop)
         if story := tell(cluster, failed_at):
             report.sections.append(("Atoll events (seconds since the test started)", story))

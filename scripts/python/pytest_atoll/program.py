@@ -13,13 +13,14 @@ class AtollError(Exception):
 
 
 def find():
-    """What ATOLL_BINARY names, `atoll` on the PATH, or scripts/atoll of the project."""
+    """Tries ATOLL_BINARY, the wheel, the PATH, and the clone or package that pip installed from."""
     if named := os.environ.get("ATOLL_BINARY"):
         if not shutil.which(named):
             raise AtollError(f"ATOLL_BINARY is {named}, which is not an executable")
         return named
     here = project()
-    found = shutil.which("atoll") or (here and str(here / "scripts" / "atoll"))
+    found = (in_wheel() or shutil.which("atoll") or (here and str(here / "scripts" / "atoll"))
+             or in_package())
     if not found:
         raise AtollError(
             "Atoll was not found. Add your clone to PATH:\n"
@@ -28,12 +29,32 @@ def find():
     return found
 
 
+def in_wheel():
+    """The binary that was installed with this plugin. Its folder need not be on the PATH."""
+    site = pathlib.Path(__file__).parents[1]
+    for wheel in importlib.metadata.distributions(name="atoll", path=[str(site)]):
+        recorded = [file.locate() for file in wheel.files or [] if file.name == "atoll"]
+        # `pip install --target` moves scripts to bin after it has recorded their paths.
+        for path in (site / "bin" / "atoll", *recorded):
+            if shutil.which(path):
+                return os.path.realpath(path)
+    return None
+
+
+def in_package():
+    """PREFIX/bin/atoll, if the plugin was installed from PREFIX/share/atoll/python."""
+    folder = installed_from()
+    if folder and folder.parts[-3:] == ("share", "atoll", "python"):
+        return shutil.which(str(folder.parents[2] / "bin" / "atoll"))
+    return None
+
+
 def project():
     """The clone of Atoll that this package is in, or was installed from; None when it is gone."""
     folders = [pathlib.Path(__file__).resolve().parents[1], installed_from()]
     for folder in filter(None, folders):
-        if (folder.parents[1] / "scripts" / "atoll").is_file():
-            return folder.parents[1]
+        if (folder.parent.parent / "scripts" / "atoll").is_file():
+            return folder.parent.parent
     return None
 
 
@@ -46,4 +67,5 @@ def installed_from():
     url = urllib.parse.urlsplit(json.loads(text)["url"]) if text else None
     if not url or url.scheme != "file":
         return None
-    return pathlib.Path(urllib.request.url2pathname(url.path))
+    subdirectory = json.loads(text).get("subdirectory", "")
+    return pathlib.Path(urllib.request.url2pathname(url.path), subdirectory)

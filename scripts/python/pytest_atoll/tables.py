@@ -15,6 +15,8 @@ __tracebackhide__ = True
 # A region takes about a second to begin a replica, of one table as of many.
 MADE_AT_ONCE = 32
 PATIENCE = 20
+# Loopback requests bypass any configured proxy.
+DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Tables:
@@ -22,6 +24,8 @@ class Tables:
 
     def __init__(self, ports):
         self.ports = ports
+        # The number of requests that the plugin itself has sent.
+        self.sent = 0
         self.numbers = itertools.count(1)
         self.spare = collections.defaultdict(list)
         # The kinds that tests will ask for, in their order.
@@ -114,10 +118,9 @@ class Tables:
             f"http://127.0.0.1:{self.ports[region]}", json.dumps(body).encode(),
             {"X-Amz-Target": f"DynamoDB_20120810.{operation}",
              "Content-Type": "application/x-amz-json-1.0"})
-        # No proxy leads to this machine.
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        self.sent += 1
         try:
-            with direct.open(request, timeout=timeout) as answer:
+            with DIRECT.open(request, timeout=timeout) as answer:
                 return json.load(answer)
         except urllib.error.HTTPError as error:
             text = json.load(error).get("message")

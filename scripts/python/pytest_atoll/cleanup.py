@@ -1,0 +1,179 @@
+"""Deletes tables when the test, fixture or moto mock that created them ends."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import sys
+import time
+from collections.abc import Callable, Generator, Iterable
+from http.client import HTTPConnection, HTTPException
+from typing import Any, NamedTuple
+
+import pytest
+
+from .atoll import Atoll
+from .program import AtollError
+
+# Attempts are counted instead of timed, because a test may have frozen the clock.
+DELETE_ATTEMPTS = 100
+RETRY_SECONDS = 0.05
+LIST_HEADERS = {
+    "X-Amz-Target": "DynamoDB_20120810.ListTables",
+    "Content-Type": "application/x-amz-json-1.0",
+}
+
+
+class Table(NamedTuple):
+    region: str
+    name: str
+
+
+class Cleanup:
+    """A pytest plugin that compares table listings, so it covers tables of any client."""
+
+    def __init__(self, cluster: Atoll, patch: pytest.MonkeyPatch, warnings: list[str]):
+        self.cluster = cluster
+        self.patch = patch
+        self.warnings = warnings
+        # Tables that outlive the running test: those of imports and of wider-scoped fixtures.
+        self.kept: set[Table] = set()
+        # The tables that existed before the first CreateTable under the current moto mock.
+        self.before_mock: set[Table] | None = None
+        self.is_moto_patched = False
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_collection_finish(self) -> None:
+        self.kept = self.tables()
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> Generator[None, None, None]:
+        if request.scope == "function":
+            yield
+            return
+        created: set[Table] = set()
+        # Finalizers run in reverse order, so this one follows the fixture's own teardown.
+        request.addfinalizer(lambda: self.release(created))
+        before = self.tables()
+        yield
+        created |= self.tables() - before - self.kept
+        self.kept |= created
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_teardown(self) -> Generator[None, None, None]:
+        yield
+        self.before_mock = None
+        warning_count = len(self.warnings)
+        tables = self.tables()
+        # Only a complete listing proves that a test has deleted a kept table.
+        if not self.cluster.held and len(self.warnings) == warning_count:
+            self.kept &= tables
+        self.delete(tables - self.kept)
+
+    def release(self, tables: set[Table]) -> None:
+        """Deletes a fixture's tables now, since it may run again with its next parameter."""
+        self.kept -= tables
+        if tables:
+            self.delete(tables & self.tables())
+
+    def before_create(self) -> None:
+        """Ties the table that is about to be created to the active `mock_aws`, if there is one."""
+        moto = sys.modules.get("moto.core.models")
+        if moto is None or not hasattr(moto, "MockAWS") or not moto.botocore_stubber.enabled:
+            return
+        if self.before_mock is None:
+            self.before_mock = self.tables()
+        if self.is_moto_patched:
+            return
+        original = moto.MockAWS.reset
+
+        def reset(mock: Any) -> None:
+            original(mock)
+            self.after_mock()
+
+        self.patch.setattr(moto.MockAWS, "reset", reset)
+        self.is_moto_patched = True
+
+    def after_mock(self) -> None:
+        before, self.before_mock = self.before_mock, None
+        if before is not None:
+            self.delete(self.tables() - before - self.kept)
+
+    def tables(self, regions: Iterable[str] | None = None) -> set[Table]:
+        """Lists all tables except those prepared for `atoll_table`."""
+        spare = {name for names in self.cluster.tables.spare.values() for name in names}
+        found: set[Table] = set()
+        requests: dict[str, Any] = {region: {} for region in regions or self.cluster.tables.ports}
+        while requests:
+            pages, requests = self.list_pages(requests), {}
+            for region, page in pages.items():
+                found |= {Table(region, name) for name in set(page["TableNames"]) - spare}
+                if last := page.get("LastEvaluatedTableName"):
+                    requests[region] = {"ExclusiveStartTableName": last}
+        return found
+
+    def list_pages(self, requests: dict[str, Any]) -> dict[str, Any]:
+        """Sends ListTables to all regions before it reads any response.
+
+        A region that a fault makes unreachable is left out, and cleaned up after a later test.
+        """
+        connections, pages = {}, {}
+        for region, body in requests.items():
+            port = self.cluster.tables.ports[region]
+            connections[region] = HTTPConnection("127.0.0.1", port, timeout=self.timeout)
+            self.cluster.tables.sent += 1
+            with contextlib.suppress(OSError):
+                connections[region].request("POST", "/", json.dumps(body), LIST_HEADERS)
+        for region, connection in connections.items():
+            with contextlib.closing(connection), contextlib.suppress(OSError, HTTPException):
+                if connection.sock and (response := connection.getresponse()).status == 200:
+                    pages[region] = json.load(response)
+            if region not in pages and not self.cluster.held:
+                self.warnings.append(f"ListTables failed in {region}, so tables may have remained")
+        return pages
+
+    def delete(self, tables: set[Table]) -> None:
+        """Returns when the tables are gone. Tries only once while a fixture holds a fault."""
+        cause = "the deletion did not complete"
+        for attempt in range(DELETE_ATTEMPTS):
+            if not tables or (attempt and self.cluster.held):
+                return
+            if attempt:
+                time.sleep(RETRY_SECONDS)
+            for table in sorted(tables):
+                try:
+                    self.send("DeleteTable", table.region, TableName=table.name)
+                except AtollError as error:
+                    cause = str(error)
+                    with contextlib.suppress(AtollError):
+                        self.make_deletable(table)
+            tables = tables & self.tables({table.region for table in tables})
+        self.kept |= tables
+        for table in sorted(tables):
+            self.warnings.append(f"could not delete {table.name}, so later tests saw it: {cause}")
+
+    def make_deletable(self, table: Table) -> None:
+        """Turns deletion protection off, or else removes the other regions of an MRSC table."""
+        description = self.send("DescribeTable", table.region, TableName=table.name)["Table"]
+        changes: dict[str, Any] = {}
+        if description.get("DeletionProtectionEnabled"):
+            changes["DeletionProtectionEnabled"] = False
+        elif description.get("MultiRegionConsistency") == "STRONG":
+            for field, updates in (
+                ("Replicas", "ReplicaUpdates"),
+                ("GlobalTableWitnesses", "GlobalTableWitnessUpdates"),
+            ):
+                if members := description.get(field):
+                    changes[updates] = [
+                        {"Delete": {"RegionName": m["RegionName"]}} for m in members
+                    ]
+        if changes:
+            self.send("UpdateTable", table.region, TableName=table.name, **changes)
+
+    def send(self, operation: str, region: str, **body: Any) -> Any:
+        ask: Callable[..., Any] = self.cluster.tables.ask
+        return ask(operation, region, body, timeout=self.timeout)
+
+    @property
+    def timeout(self) -> int:
+        return 1 if self.cluster.held else 30

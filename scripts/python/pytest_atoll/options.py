@@ -1,0 +1,57 @@
+"""The plugin's command-line options."""
+
+from __future__ import annotations
+
+import argparse
+import urllib.parse
+
+import pytest
+
+FLAGS = {
+    "--atoll": "send all DynamoDB requests of the suite to a temporary cluster",
+    "--atoll-no-immediate": "with --atoll: keep transient table statuses and stale reads",
+    "--atoll-keep-credentials": "with --atoll: do not replace AWS credentials with dummy ones",
+    "--atoll-keep-tables": "with --atoll: do not delete the tables that a test created",
+    "--atoll-immediate": "without --atoll: run the fixtures' cluster in immediate mode",
+    "--atoll-isolate": "without --atoll: replace AWS credentials with dummy ones",
+}
+ALIASES = {"--keep-credentials": "atoll_keep_credentials", "--isolate": "atoll_isolate"}
+
+
+def add(parser: pytest.Parser) -> None:
+    group = parser.getgroup("atoll")
+    for flag, text in FLAGS.items():
+        group.addoption(flag, action="store_true", help=text)
+    group.addoption(
+        "--atoll-keep-endpoint",
+        action="append",
+        type=endpoint,
+        metavar="URL",
+        help="with --atoll: do not redirect requests for this endpoint (repeatable)",
+    )
+    text = (
+        "topology of the cluster: a name or a file "
+        "(default: three-regions; with --atoll, five regions with one node each)"
+    )
+    group.addoption("--atoll-topology", metavar="TOPOLOGY", help=text)
+    parser.addini("atoll_topology", text)
+
+
+def endpoint(text: str) -> str:
+    if not urllib.parse.urlsplit(text).netloc:
+        raise argparse.ArgumentTypeError(f"expected a URL such as http://localhost:9999: {text}")
+    return text
+
+
+def unclaimed_aliases(parser: pytest.Parser, arguments: list[str]) -> dict[str, str]:
+    """Returns the short forms on the command line that no plugin or conftest.py has defined."""
+    if not ALIASES.keys() & set(arguments):
+        return {}
+    _, unknown = parser.parse_known_and_unknown_args(arguments)
+    return {alias: name for alias, name in ALIASES.items() if alias in unknown}
+
+
+def check(options: argparse.Namespace) -> None:
+    for pair in (("immediate", "no-immediate"), ("isolate", "keep-credentials")):
+        if all(getattr(options, f"atoll_{name.replace('-', '_')}") for name in pair):
+            raise pytest.UsageError(f"--atoll-{pair[0]} contradicts --atoll-{pair[1]}; remove one")

@@ -1,0 +1,73 @@
+"""Sends botocore's DynamoDB requests to the cluster, whichever endpoint the client has."""
+
+from __future__ import annotations
+
+import urllib.parse
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+
+from .cluster import Cluster
+
+TARGETS = ("DynamoDB_20120810.", "DynamoDBStreams_20120810.")
+# In the default port layout, the global endpoint is this far above the shared endpoint.
+GLOBAL_ENDPOINT_DISTANCE = 50
+
+
+class Redirect:
+    """Rewrites the URL of each DynamoDB request in this process.
+
+    It patches `Endpoint.prepare_request`, which boto3, aiobotocore and PynamoDB all call, so it
+    covers existing clients too. moto chooses the requests to mock later, by their URL.
+    """
+
+    def __init__(self, cluster: Cluster, kept_urls: list[str], on_create: Callable[[], None]):
+        self.cluster = cluster
+        self.endpoint: str = cluster.endpoint
+        self.kept_hosts = {urllib.parse.urlsplit(url).netloc for url in kept_urls}
+        self.on_create = on_create
+        self.request_count = 0
+
+    def install(self, patch: pytest.MonkeyPatch) -> None:
+        try:
+            from botocore.endpoint import Endpoint
+        except ImportError:
+            # Other clients find the cluster through the environment.
+            return
+        original = Endpoint.prepare_request
+
+        def prepare_request(endpoint: Any, request: Any) -> Any:
+            self.rewrite(request)
+            return original(endpoint, request)
+
+        patch.setattr(Endpoint, "prepare_request", prepare_request)
+
+    def rewrite(self, request: Any) -> None:
+        target = request.headers.get("X-Amz-Target", "")
+        target = target.decode() if isinstance(target, bytes) else target
+        if not target.startswith(TARGETS):
+            return
+        url = urllib.parse.urlsplit(request.url)
+        if self.is_kept(url):
+            return
+        if not self.is_of_cluster(url):
+            request.url = f"{self.endpoint}/"
+        self.request_count += 1
+        if target.endswith(".CreateTable"):
+            self.on_create()
+
+    def is_kept(self, url: urllib.parse.SplitResult) -> bool:
+        """Tests provoke connection errors with ports such as 1 or 9, which no emulator uses."""
+        return url.netloc in self.kept_hosts or (url.port is not None and url.port < 80)
+
+    def is_of_cluster(self, url: urllib.parse.SplitResult) -> bool:
+        """Whether the client chose one of the cluster's endpoints, such as a region's own."""
+        if f"http://{url.netloc}" == self.endpoint:
+            return True
+        if url.hostname != "127.0.0.1":
+            return False
+        state = self.cluster.state
+        listeners = [*state["regions"], *state["nodes"], *state.get("dax", [])]
+        ports = {listener["port"] for listener in listeners}
+        return url.port in {*ports, state["gatewayPort"] + GLOBAL_ENDPOINT_DISTANCE}
