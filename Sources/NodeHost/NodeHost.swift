@@ -212,8 +212,8 @@ public final class NodeHost {
                 }
                 self.replicationOrders = [.pauseReplication(to: others)]
                 self.take(.pauseReplication(to: others))
-                self.take(.startedTogether)
             }
+            if self.options.startsTogether || self.electsAtOnce { self.take(.startedTogether) }
             self.readKeys()
             self.loop.acceptsOwnUserOnly = self.topology.security.inside == .closed
             self.front.refusesPages = self.topology.security.inside == .closed
@@ -237,6 +237,12 @@ public final class NodeHost {
         } catch {
             throw NodeHostError("\(error)")
         }
+    }
+
+    /// The only node of a region has no leader to disturb, so it can skip the election timeout.
+    private var electsAtOnce: Bool {
+        let isImmediate = self.options.isImmediate || self.topology.tables.isImmediate
+        return self.region.nodes.count == 1 && (isImmediate || self.topology.servesAnyRegion)
     }
 
     private func makeFront() -> ClientFront {

@@ -81,6 +81,8 @@ extension TopologyReader {
     ///
     /// A region that the data lack is a fault unless `round-trip` names all its pairs.
     private mutating func applyMeasured(except pairs: Set<[String]> = []) {
+        // Parsing the measurements would only delay the start of a single region.
+        guard self.regions.count > 1 else { return }
         for region in self.regions where !RegionDistances.regions.contains(region.name) {
             let others = self.regions.filter { $0.name != region.name }
             guard let other = others.first(where: { !pairs.contains([region.name, $0.name]) })
