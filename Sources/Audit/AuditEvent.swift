@@ -107,7 +107,7 @@ public struct AuditEvent: Sendable {
         guard let status else {
             return [
                 "errorCode": "ClientGone",
-                "errorMessage": "The client left before anybody was asked",
+                "errorMessage": "The client disconnected before the request was forwarded",
             ]
         }
         let type = answer?.errorName

@@ -22,7 +22,7 @@ struct ControlPages {
                 403,
                 [
                     "error":
-                        "browser requests are not allowed; a POST needs the header x-atoll-control: 1"
+                        "browser requests are rejected; a POST needs the header x-atoll-control: 1"
                 ]
             )
         }

@@ -138,7 +138,7 @@ public struct CacheNode: Sendable {
 
     private static let primaryLost = ServiceError(
         .internalServer,
-        "Internal server error: the cache's primary was lost, and may have made the write"
+        "Internal server error: the cache's primary failed; the write may have been applied"
     )
 
     /// Nobody shall wait for a primary that stands still: reads are made again, writes are unknown.

@@ -60,7 +60,7 @@ extension ParameterGroup {
     init(declared lifetimes: Lifetimes) {
         self.init(
             name: Self.declaredName,
-            description: "What the topology says under 'dax'",
+            description: "The topology's 'dax' settings",
             itemMilliseconds: (lifetimes.item + 999_999) / 1_000_000,
             pageMilliseconds: (lifetimes.page + 999_999) / 1_000_000
         )

@@ -5,24 +5,24 @@ public import Service
 extension ServiceError {
     /// The host looks for what other nodes have saved, and tries again.
     public static let unknownList = validation(
-        "The request names a list of attributes that this DAX cluster has not given out. "
-            + "If the cluster was made anew, make a new client too."
+        "The request names a list of attributes that is unknown to this DAX cluster. "
+            + "If the cluster was recreated, create a new client."
     )
 
-    static let malformed = ServiceError(.serialization, "The request is not of the DAX protocol")
-    static let messageTooLarge = validation("A request to DAX may have 16 MB at most")
+    static let malformed = ServiceError(.serialization, "The request is not a valid DAX request")
+    static let messageTooLarge = validation("A DAX request cannot exceed 16 MB")
 
     static let tooManyLists = validation(
-        "This DAX cluster knows too many different sets of top-level attribute names, and forgets "
-            + "none. Put names that vary into a map, and make the cluster anew."
+        "This DAX cluster has too many different sets of top-level attribute names. "
+            + "Put varying names in a map, and recreate the cluster."
     )
 
     static let otherKey = validation(
-        "The table has another key than this DAX node knew: it was made anew. Make a new client."
+        "The table was recreated with a different key. Create a new client."
     )
 
     static func unsupported(_ what: String) -> ServiceError {
-        ServiceError(.unknownOperation, "This DAX node does not know \(what)")
+        ServiceError(.unknownOperation, "This DAX node does not support \(what)")
     }
 
     init(_ error: ValueError) {

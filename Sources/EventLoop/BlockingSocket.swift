@@ -12,7 +12,7 @@ public final class BlockingSocket {
     public init(port: UInt16, timeoutMilliseconds: Int, ofAnyUser: Bool = false) throws(LoopError) {
         self.port = port
         let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC | O_NONBLOCK, 0)
-        if descriptor < 0 { throw systemError("make a socket") }
+        if descriptor < 0 { throw systemError("create a socket") }
         self.descriptor = descriptor
         var one: Int32 = 1
         setsockopt(

@@ -161,7 +161,7 @@ private final class ChildInput: LoopHandle {
     init(_ state: LoopState) throws(LoopError) {
         super.init(state, UV_NAMED_PIPE)
         guard let pipe = self.pointer(as: uv_pipe_t.self) else { return }
-        try check(uv_pipe_init(state.loop, pipe, 0), "make a pipe")
+        try check(uv_pipe_init(state.loop, pipe, 0), "create a pipe")
         self.register()
     }
 

@@ -49,7 +49,7 @@ extension EventLoop {
     public func alarm(_ body: @escaping () -> Void) throws(LoopError) -> LoopAlarm {
         let flags = Int32(TFD_NONBLOCK) | Int32(TFD_CLOEXEC)
         let descriptor = timerfd_create(CLOCK_MONOTONIC, flags)
-        try check(descriptor < 0 ? -errno : 0, "make a timer")
+        try check(descriptor < 0 ? -errno : 0, "create a timer")
         let alarm = LoopAlarm(self.state, descriptor, body)
         guard let handle = alarm.pointer(as: uv_poll_t.self) else { return alarm }
         let status = uv_poll_init(self.state.loop, handle, descriptor)

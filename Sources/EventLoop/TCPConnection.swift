@@ -48,7 +48,7 @@ public final class TCPConnection: LoopHandle {
     init(_ state: LoopState) throws(LoopError) {
         super.init(state, UV_TCP)
         guard let tcp = self.pointer(as: uv_tcp_t.self) else { return }
-        try check(uv_tcp_init(state.loop, tcp), "make a socket")
+        try check(uv_tcp_init(state.loop, tcp), "create a socket")
         self.register()
     }
 

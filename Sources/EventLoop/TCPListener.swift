@@ -16,7 +16,7 @@ public final class TCPListener: LoopHandle {
         self.onAccept = onAccept
         super.init(state, UV_TCP)
         guard let tcp = self.pointer(as: uv_tcp_t.self) else { return }
-        try check(uv_tcp_init(state.loop, tcp), "make a socket")
+        try check(uv_tcp_init(state.loop, tcp), "create a socket")
         self.register()
     }
 
@@ -51,7 +51,7 @@ public final class TCPListener: LoopHandle {
     private func share() throws(LoopError) {
         guard let tcp = self.pointer(as: uv_tcp_t.self) else { return }
         let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-        guard descriptor >= 0 else { throw LoopError(-errno, while: "make a socket") }
+        guard descriptor >= 0 else { throw LoopError(-errno, while: "create a socket") }
         var isOn: Int32 = 1
         let isSet = setsockopt(descriptor, SOL_SOCKET, SO_REUSEPORT, &isOn, 4) == 0
         let status = isSet ? uv_tcp_open(tcp, descriptor) : -errno
@@ -76,7 +76,7 @@ public final class TCPListener: LoopHandle {
         }
         try check(status, "listen on \(address.text):\(port)")
         guard let bound = self.address(by: uv_tcp_getsockname) else {
-            throw LoopError(-errno, while: "ask for a socket's port")
+            throw LoopError(-errno, while: "get a socket's port")
         }
         self.port = UInt16(bigEndian: bound.sin_port)
     }

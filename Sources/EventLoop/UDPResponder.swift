@@ -22,7 +22,7 @@ public final class UDPResponder: LoopHandle {
 
     fileprivate func listen(port: UInt16) throws(LoopError) {
         guard let udp = self.pointer(as: uv_udp_t.self) else { return }
-        try check(uv_udp_init(self.state.loop, udp), "make a socket")
+        try check(uv_udp_init(self.state.loop, udp), "create a socket")
         self.register()
         let status = withAddress(.loopback, port) { uv_udp_bind(udp, $0, 0) }
         try check(status, "listen on 127.0.0.1:\(port) for UDP")

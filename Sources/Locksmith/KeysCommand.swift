@@ -104,7 +104,7 @@ struct KeysCommand {
         let count = grants["policies"]?.members?.count ?? 0
         self.console.print(
             "\(isNew ? "created" : "updated") the \(isRole ? "role" : "user") \(name), with "
-                + "\(count == 0 ? "no policy" : count == 1 ? "one policy" : "\(count) policies")\n  "
+                + "\(count == 0 ? "no policy" : count == 1 ? "1 policy" : "\(count) policies")\n  "
                 + "act as \(name): eval \"$(atoll key env \(name)\(self.command.choice))\"\n"
         )
     }

@@ -167,7 +167,7 @@ struct SystemdManifest {
           "install 2")
             [[ ${ATOLL_HOSTS_KEY:-} =~ ^[0-9a-fA-F]{64}$ ]] ||
               refuse "ATOLL_HOSTS_KEY must be 64 hexadecimal digits: openssl rand -hex 32"
-            [ -f "$2" ] && [ -x "$2" ] || refuse "$2 is not an executable, such as .build/release/atoll"
+            [ -f "$2" ] && [ -x "$2" ] || refuse "$2 is not an executable file"
             libraries=$(ldd -- "$2" 2>/dev/null) || true  # A static one has none.
             stage=$(mktemp -d)
             trap 'rm -rf "$stage"' EXIT

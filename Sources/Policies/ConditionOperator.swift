@@ -84,7 +84,9 @@ struct ConditionOperator: Sendable {
             )
         }
         guard entry.comparison != .absence || name == base else {
-            throw element.fault("Null asks only whether a key is there; write it alone")
+            throw element.fault(
+                "Null only tests whether a key exists; use it without a prefix or suffix"
+            )
         }
         self.name = name
         self.quantifier = quantifier

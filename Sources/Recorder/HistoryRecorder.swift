@@ -163,7 +163,7 @@ public final class HistoryRecorder: TrafficRecorder {
                 request.proceed()
             case .unreachable:
                 self.noteFailure(request, unknown, "ServiceUnavailableException")
-                request.refuse("No node of \(region) tells the key of \(unknown).")
+                request.refuse("No node of \(region) returned the key schema of \(unknown).")
             }
         }
     }

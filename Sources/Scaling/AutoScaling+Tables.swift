@@ -82,7 +82,7 @@ extension AutoScaling {
             else {
                 continue
             }
-            self.fail(activity, "DynamoDB does not answer in \(self.region)", at: time)
+            self.fail(activity, "DynamoDB does not respond in \(self.region)", at: time)
         }
     }
 

@@ -81,7 +81,7 @@ struct Tags: Sendable {
             try Self.check(key: tag.name)
             guard let value = tag.value.string, value.unicodeScalars.count <= 256 else {
                 throw .invalid(
-                    "The value of the tag \(tag.name) is no text of up to 256 characters"
+                    "The value of the tag \(tag.name) must be a string of up to 256 characters"
                 )
             }
             tags[tag.name] = tag.value

@@ -69,7 +69,7 @@ public struct Certificates: Sendable {
             X509_sign(authority, signer, EVP_sha256()) > 0,
             Self.fill(server, named: "Atoll gateway", key: key, by: authority, ofServer),
             X509_sign(server, signer, EVP_sha256()) > 0
-        else { throw TLSError("make a certificate for \(names)") }
+        else { throw TLSError("create a certificate for \(names)") }
         try Self.write(self.key, mode: 0o600) {
             PEM_write_bio_PrivateKey($0, key, nil, nil, 0, nil, nil)
         }

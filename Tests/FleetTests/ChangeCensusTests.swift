@@ -145,17 +145,17 @@ private struct Node {
             (
                 true, 1,
                 """
-                us does not answer, last heard of 12.0 s ago; what it had written to global tables \
-                until then is elsewhere too
-                1 table of us is nowhere else: own-01
+                us does not respond, last seen 12.0 s ago; its writes to global tables \
+                until then have replicated
+                1 table exists only in us: own-01
 
                 """
             ),
             (
                 false, 12,
                 """
-                us does not answer, last heard of 12.0 s ago
-                12 tables of us are nowhere else: own-01, own-02, own-03, own-04, own-05, own-06, \
+                us does not respond, last seen 12.0 s ago
+                12 tables exist only in us: own-01, own-02, own-03, own-04, own-05, own-06, \
                 own-07, own-08 and 4 more
 
                 """

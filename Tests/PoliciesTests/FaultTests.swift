@@ -12,7 +12,7 @@ import Testing
         """
         [] → The policy: must be an object
         {} → The policy: needs Statement
-        {"Statements":[]} → Statements: unknown element; known are Version, Id, Statement
+        {"Statements":[]} → Statements: unknown element; expected one of Version, Id
         {"Version":"2012-10-18"} → Version: must be "2012-10-17"
         {"Statement":[]} → Statement: is empty
         {"Statement":{}} → Statement: needs Effect
@@ -32,12 +32,12 @@ import Testing
         "Action":["a:b","GetItem"] → .Action[1]: must be "*" or a service and an action
         "Action":7 → .Action: must be a string
         "Resource":"table/T" → .Resource: must be "*" or an ARN
-        "Resource":"arn:aws:s3:${a:b}::c" → .Resource: a variable may stand only behind
+        "Resource":"arn:aws:s3:${a:b}::c" → .Resource: a variable may appear only after
         "Resource":"arn:aws:s3:::${a" → .Resource: a variable is not closed
         "Resource":"arn:aws:s3:::${a, b}" → .Resource: a variable must be
         "Condition":[] → .Condition: must be an object
-        "Condition":{"StringEqual":{}} → .Condition.StringEqual: unknown operator; known are Arn
-        "Condition":{"NullIfExists":{}} → .Condition.NullIfExists: Null asks only
+        "Condition":{"StringEqual":{}} → .Condition.StringEqual: unknown operator; expected one of
+        "Condition":{"NullIfExists":{}} → .Condition.NullIfExists: Null only tests
         "Condition":{"Bool":{"k":"yes"}} → .Condition.Bool.k: "yes" is not true or false
         "Condition":{"Bool":{"k":null}} → .Condition.Bool.k: must be a string, a number or
         "Condition":{"NumericEquals":{"k":"${a}"}} → .Condition.NumericEquals.k: "${a}" is not

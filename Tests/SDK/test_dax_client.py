@@ -444,4 +444,4 @@ def test_a_client_that_does_not_wait_or_speak_the_protocol(cluster, dax):
         raw.sendall(b"gJ7yne5G\0\xf6\xa0\0" + get + b"\x41b\xf6" + (get + b"\x41a\xf6") * 500 + b"\1\5")
         answers = raw.makefile("rb").read()
     assert answers.startswith(b"\x80\xa0") and answers.count(b"x" * 20_000) == 500
-    assert b"does not know the method 5" in answers[-100:]
+    assert b"does not support the method 5" in answers[-100:]

@@ -152,7 +152,7 @@ def test_the_blackhole_is_silent_and_a_heal_by_hand_stops_the_experiment(cluster
     [silence] = [fault for fault in cluster.json("faults")["faults"] if fault["kind"] == "endpoint"]
     assert 0 < silence["remainingMs"] <= 600_000
     cluster.heal(silence)
-    assert f"{silence['id']} was healed by hand" in experiment.until("stopped")["state"]["reason"]
+    assert f"{silence['id']} was healed manually" in experiment.until("stopped")["state"]["reason"]
 
 
 def test_a_zone_is_cut_off_and_its_region_serves_on(cluster):

@@ -42,7 +42,7 @@ struct YAMLParserTests {
         arguments: [
             ("a: &x 1\n", 1, 4, "an anchor"), ("a: &x 1\nb: *x\n", 1, 4, "an anchor"),
             ("b: *x\n", 1, 4, "an alias"), ("a: !!int 1\n", 1, 4, "a tag"),
-            ("a: 1\n---\nb: 2\n", 2, 1, "a second YAML document"),
+            ("a: 1\n---\nb: 2\n", 2, 1, "found a second YAML"),
             ("[a]: 1\n", 1, 1, "a key must be a string"), ("a: [1, 2\n", 2, 1, "invalid YAML"),
             ("a:\n\t- b\n", 2, 1, "invalid YAML"), ("a: 'x\n", 2, 1, "invalid YAML"),
             ("a: b: c\n", 1, 5, "invalid YAML"), ("ok: 1\nx: \u{1}\n", 2, 4, "invalid character"),

@@ -55,7 +55,7 @@ extension ControlPlane {
     {
         guard table.isBeingLoaded else { return .answer(.noted) }
         guard placing == nil || placing == self.catalog.placing(of: table.id) else {
-            let text = "Table \(table.name) lost its partitions, and must be loaded anew"
+            let text = "Table \(table.name) lost its partitions, and must be loaded again"
             throw ServiceError(.resourceInUse, text)
         }
         var next = table

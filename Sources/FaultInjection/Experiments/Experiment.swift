@@ -189,7 +189,7 @@ struct Experiment: Sendable {
         case .expired: self.complete(index, at: now)
         case .healed:
             // Who mends the cluster does not want the next action to break it again.
-            let reason = "Fault \(fault) was healed by hand, or what it broke has left the cluster."
+            let reason = "Fault \(fault) was healed manually, or its target left the cluster."
             self.runs[index].become(.stopped, reason, at: now)
             self.stop(reason, at: now)
         }

@@ -27,13 +27,13 @@ struct ActionType: Sendable {
             case .region: "The Region to be cut off from."
             case .service: "dynamodb, which is an extension of Atoll; or ec2, or kinesis."
             case .operations: "The operations, separated by commas; * for all."
-            case .percentage: "How many of a hundred calls fail."
+            case .percentage: "The percentage of calls that fail."
             case .alarmArns: "At most five alarms, separated by commas."
             case .alarmStates: "Of OK, ALARM and INSUFFICIENT_DATA, separated by commas."
             case .documentArn: "The automation document."
             case .documentVersion: "Its version."
             case .documentParameters: "Its parameters, as JSON."
-            case .maxDuration: "The longest that it may take."
+            case .maxDuration: "The maximum duration."
             }
         }
     }
@@ -62,7 +62,7 @@ struct ActionType: Sendable {
         ActionType(
             id: "aws:network:disrupt-connectivity",
             kind: .disrupt,
-            description: "Silences this Region's endpoint of DynamoDB, or cuts off one zone.",
+            description: "Silences this Region's DynamoDB endpoint, or cuts off one zone.",
             required: [.duration, .scope],
             optional: [.prefixListIdentifier],
             target: ("Subnets", .subnet)
@@ -72,7 +72,8 @@ struct ActionType: Sendable {
         ActionType(
             id: "aws:ssm:start-automation-execution",
             kind: .automation,
-            description: "Does what the document \(impairment) does; no other is known.",
+            description:
+                "Does what the document \(impairment) does; other documents are unsupported.",
             required: [.documentArn, .maxDuration],
             optional: [.documentVersion, .documentParameters]
         ),
@@ -82,7 +83,7 @@ struct ActionType: Sendable {
         ActionType(
             id: "aws:fis:inject-api-\(word)-error",
             kind: .apiError(error),
-            description: "Answers calls of DynamoDB with \(error).",
+            description: "Fails DynamoDB calls with \(error).",
             required: [.duration, .service, .operations, .percentage],
             target: ("Roles", .role)
         )

@@ -37,7 +37,7 @@ extension Node {
         let name = self.settings.layout.name(of: region)
         return ServiceError(
             .internalServer,
-            "Internal server error: region \(name) does not answer, so no replica was added there"
+            "Internal server error: region \(name) does not respond, so no replica was added there"
         )
     }
 

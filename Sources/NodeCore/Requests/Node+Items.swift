@@ -346,7 +346,7 @@ extension ServiceError {
     init(_ error: ProposalError) {
         switch error {
         case .backlogFull:
-            self.init(.throttling, "Too many writes wait to be replicated; try again")
+            self.init(.throttling, "Too many writes are waiting to be replicated; try again")
         case .payloadTooLarge, .notLeader, .transferring, .configurationPending,
             .configurationInvalid, .learnerBehind, .notVoter:
             self = .internalServer
@@ -374,7 +374,7 @@ extension ServiceError {
         case .collectionTooLarge: self = .collectionTooLarge
         case .held, .outrun: self = .transactionConflict
         case .tooManyMarks:
-            self = ServiceError(.throttling, "Too many transactions are undecided; try again")
+            self = ServiceError(.throttling, "Too many transactions are in progress; try again")
         case .shareTooLarge:
             self = .validation("The items that the transaction writes are too large together")
         case .store: self = .internalServer

@@ -13,7 +13,7 @@ extension Node {
         if self.isReplaced { return self.fail(origin, .internalServer) }
         self.turn.askedAt = self.turn.now
         guard !self.requests.isFull else {
-            let text = "Too many requests wait in this node"
+            let text = "Too many requests are queued on this node"
             return self.fail(origin, ServiceError(.throttling, text))
         }
         self.route(operation, origin, retryUntil: self.turn.now + NodeLimits.requestPatience)

@@ -84,7 +84,7 @@ struct DissolveDesk {
 extension ServiceError {
     static let noSurvivor = ServiceError(
         .internalServer,
-        "Internal server error: the strong table's regions have not agreed that this one keeps it; "
-            + "it reaches no quorum, or a region that asked before is away"
+        "Internal server error: the MRSC table's regions have not agreed that this one keeps it; "
+            + "it has no quorum, or a region with an earlier request is down"
     )
 }

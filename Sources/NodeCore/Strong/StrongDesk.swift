@@ -209,7 +209,7 @@ extension StrongDesk.Request {
 extension ServiceError {
     fileprivate static let noQuorum = ServiceError(
         .internalServer,
-        "Internal server error: this region reaches no quorum of the strong table's regions, or "
+        "Internal server error: this region cannot reach a quorum of the MRSC table's regions, or "
             + "has not caught up with them"
     )
 }

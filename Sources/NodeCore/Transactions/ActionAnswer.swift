@@ -49,7 +49,10 @@ extension ActionAnswer {
             self.holder = holder
         case .outrun: self.reason = .conflict
         case .tooManyMarks:
-            self.reason = .init(.throttlingError, "Too many transactions are undecided; try again")
+            self.reason = .init(
+                .throttlingError,
+                "Too many transactions are in progress; try again"
+            )
         case .collectionTooLarge:
             self.reason = .init(
                 .itemCollectionSizeLimitExceeded,

@@ -121,7 +121,7 @@ struct AssignmentReader {
         case .foreign(let name):
             let name = String(decoding: name, as: UTF8.self)
             throw self.values.failure("Unsupported token in expression: \(name)", at: term.place)
-        default: throw StatementError("A statement is no value", at: term.place)
+        default: throw StatementError("A statement cannot be used as a value", at: term.place)
         }
     }
 

@@ -91,7 +91,7 @@ public enum KinesisRecords {
     ) -> FunctionAnswer {
         guard status == 200, let json = try? JSONValue(parsing: body) else {
             let text = String(decoding: body.prefix(300), as: UTF8.self)
-            return .failed("Kinesis answers HTTP \(status): \(text)")
+            return .failed("Kinesis returned HTTP \(status): \(text)")
         }
         let failed = (json["Records"]?.array ?? []).firstIndex { $0["ErrorCode"]?.string != nil }
         guard let failed, changes.indices.contains(failed) else {

@@ -5,7 +5,8 @@ extension Registry {
         var text = """
             # Operations
 
-            This page lists every operation in the AWS API models. Atoll supports \(self.all.count) of \
+            This page lists every operation in the AWS API models. \
+            Atoll supports \(self.all.count) of \
             \(self.all.count + absent); the others
             return `UnknownOperationException`. The permissions are those that policies must \
             allow, where they are enforced ([security](../how-to/security.md)).

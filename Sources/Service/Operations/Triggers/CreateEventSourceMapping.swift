@@ -23,7 +23,7 @@ extension ResourceName {
     fileprivate init(source arn: String) throws(ServiceError) {
         guard let source = try? ResourceName(stream: arn) else {
             throw .invalidTrigger(
-                "Unrecognized event source: \(arn) is no stream of a table (LatestStreamArn of "
+                "Unrecognized event source: \(arn) is not a table's stream (LatestStreamArn of "
                     + "DescribeTable names it)"
             )
         }
