@@ -86,8 +86,11 @@ def members(tree: Path) -> dict[str, bytes]:
     return files | {f"{info}/RECORD": f"{record}{info}/RECORD,,\n".encode()}
 
 
-def write(tree: Path, folder: Path) -> str:
-    """Writes the wheel into the folder and returns its file name."""
+def write(tree: Path, folder: Path, compression_level: int = 1) -> str:
+    """Writes the wheel into the folder and returns its file name.
+
+    The default level is the fastest, because pip unpacks the wheel that it builds at once.
+    """
     files = members(tree)
     wheel = folder / f"{release_name()}-py3-none-{'.'.join(PLATFORMS)}.whl"
     modified = time.gmtime(max(ZIP_EPOCH, int(os.environ.get("SOURCE_DATE_EPOCH", "0"))))
@@ -96,11 +99,11 @@ def write(tree: Path, folder: Path) -> str:
             member = zipfile.ZipInfo(name, modified[:6])
             mode = 0o755 if ".data/scripts/" in name else 0o644
             member.external_attr = (stat.S_IFREG | mode) << 16
-            archive.writestr(member, data, zipfile.ZIP_DEFLATED)
+            archive.writestr(member, data, zipfile.ZIP_DEFLATED, compression_level)
     return wheel.name
 
 
 if __name__ == "__main__":
     if len(sys.argv) != 3:
         sys.exit(__doc__)
-    print(write(Path(sys.argv[1]), Path(sys.argv[2])))
+    print(write(Path(sys.argv[1]), Path(sys.argv[2]), compression_level=6))
