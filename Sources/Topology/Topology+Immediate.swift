@@ -32,6 +32,7 @@ extension TopologyReader {
     }
 
     private mutating func isOn(_ fields: FileFields, _ key: String) -> Bool {
-        self.parsed(fields[key], of: key, allowed: "true or false") { Bool($0) } ?? false
+        self.parsed(fields[key], of: key, allowed: "true or false") { Bool($0.lowercased()) }
+            ?? false
     }
 }

@@ -41,6 +41,10 @@ public enum DownCommand {
             )
         }
         let directory = ClusterDirectory(cluster: state.name)
+        guard !Files.isGone(directory.path) else {
+            console.print("stopped \(state.name); its data was deleted\n")
+            return ExitCode.done
+        }
         let end = ClusterState.read(from: directory) ?? state
         console.print(self.text(end, directory: directory.path))
         return ExitCode.done

@@ -24,10 +24,14 @@ public enum TemporaryRoot {
         return (path, isInMemory)
     }
 
-    /// Deletes the folder if it is a temporary root of this user.
+    /// Deletes the folder if it is a temporary root of this user, but keeps saved snapshots.
     static func remove(_ path: String) {
-        // After a failure the next start tries again.
-        if self.isTemporary(path) { try? Files.remove(path) }
+        guard self.isTemporary(path) else { return }
+        for name in Files.names(in: path) where (try? UpCommand.check(clusterName: name)) != nil {
+            // After a failure the next start tries again.
+            try? Files.remove("\(path)/\(name)")
+        }
+        rmdir(path)
     }
 
     private static func isTemporary(_ path: String) -> Bool {
