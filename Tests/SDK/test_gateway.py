@@ -137,9 +137,9 @@ def test_an_unsigned_request_goes_to_the_default_region(three_regions, table):
 
 
 def test_a_signature_for_a_region_that_is_not_here_names_those_that_are(three_regions):
-    answer = ask(three_regions.state["gatewayPort"], "ListTables", {}, region="mars-north-1")
+    answer = ask(three_regions.state["gatewayPort"], "ListTables", {}, region="eu-north-1")
     assert (answer.status, answer.error) == (400, "InvalidSignatureException")
-    assert "mars-north-1" in answer.json["message"]
+    assert "eu-north-1" in answer.json["message"]
     assert all(region in answer.json["message"] for region in REGIONS)
 
 

@@ -80,6 +80,11 @@ def refusal(cluster, binary):
     return done.stderr
 
 
+def test_a_binary_without_immediate_mode_cannot_join_a_cluster_that_uses_it(cluster_factory, earlier):
+    cluster = cluster_factory("one-region", options=["--immediate"])
+    assert "does not support 'immediate'" in refusal(cluster, earlier)
+
+
 def failures(load):
     return sum(count for (_, how), count in dict(load.outcomes).items() if how not in HARMLESS)
 

@@ -1,0 +1,257 @@
+"""`atoll local`: DynamoDB Local's flags, CORS, and the entry points of the container image."""
+
+import contextlib
+import http.client
+import json
+import os
+import pathlib
+import re
+import shutil
+import socket
+import subprocess
+
+import boto3
+import pytest
+from botocore.config import Config
+from conftest import BINARY, ROOT, end_with_parent, is_running, port_offset, typed, wait_until
+from test_immediate import create
+
+IMAGE = ROOT / "scripts" / "release.d"
+ITEM = typed({"pk": "a", "color": "red"})
+LIST_TABLES = {
+    "X-Amz-Target": "DynamoDB_20120810.ListTables",
+    "Content-Type": "application/x-amz-json-1.0",
+    "Authorization": "AWS4-HMAC-SHA256 Credential=key/20260101/local/dynamodb/aws4_request, "
+    "SignedHeaders=host, Signature=0",
+}
+PREFLIGHT = {
+    "Access-Control-Request-Method": "POST",
+    "Access-Control-Request-Headers": "authorization,x-amz-target",
+}
+
+
+def send(port, method, headers, path="/"):
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, 30)) as connection:
+        connection.request(method, path, "{}" if method == "POST" else None, headers)
+        response = connection.getresponse()
+        return response.status, response.headers, response.read()
+
+
+class Local:
+    """One `atoll local` process, started without ATOLL_HOME."""
+
+    def __init__(self, command, port, log):
+        self.port, self.log = port, log
+        environment = {k: v for k, v in os.environ.items() if not k.startswith("ATOLL_")}
+        environment["PATH"] = f"{BINARY.parent}:{environment['PATH']}"
+        with log.open("w") as output:
+            self.process = subprocess.Popen(
+                [*command, "-port", str(port)],
+                cwd=log.parent,
+                env=environment,
+                stdout=output,
+                stderr=output,
+                preexec_fn=end_with_parent,
+            )
+
+    def output(self):
+        return self.log.read_text()
+
+    def ready(self):
+        wait_until(lambda: "Ctrl-C stops it" in self.output() or self.process.poll() is not None)
+        assert self.process.poll() is None, self.output()
+        return self
+
+    def is_listening(self):
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", self.port)) == 0
+
+    def failure(self):
+        return self.process.wait(30), self.output()
+
+    @property
+    def directory(self):
+        return pathlib.Path(re.search("data in (.*);", self.output())[1])
+
+    def client(self, region="local", key="key"):
+        return boto3.client(
+            "dynamodb",
+            region_name=region,
+            endpoint_url=f"http://127.0.0.1:{self.port}",
+            aws_access_key_id=key,
+            aws_secret_access_key="secret",
+            config=Config(retries={"total_max_attempts": 1}),
+        )
+
+    def fill(self):
+        client = self.client()
+        assert create(client, "things")["TableStatus"] == "ACTIVE"
+        client.put_item(TableName="things", Item=ITEM)
+
+    def items(self, **identity):
+        return self.client(**identity).scan(TableName="things", IndexName="by-color")["Items"]
+
+    def stop(self):
+        self.process.terminate()
+        return self.process.wait(30)
+
+
+@pytest.fixture
+def start(tmp_path):
+    servers, first_port = [], 8000 + port_offset()
+
+    def start(*flags, offset=0, program=(BINARY, "local")):
+        log = tmp_path / f"{len(servers)}.log"
+        servers.append(Local([*program, *flags], first_port + offset, log))
+        return servers[-1]
+
+    yield start
+    for server in servers:
+        server.stop()
+
+
+def test_the_first_request_after_the_port_opens_succeeds(start):
+    server = start("-inMemory", "-disableTelemetry")
+    wait_until(server.is_listening)
+    status, _, body = send(server.port, "POST", LIST_TABLES)
+    assert (status, json.loads(body)) == (200, {"TableNames": []})
+
+
+@pytest.mark.parametrize(("flags", "warnings"), [(["-sharedDb"], 0), ([], 1)])
+def test_all_keys_and_regions_share_tables_with_a_warning_unless_requested(start, flags, warnings):
+    server = start("-inMemory", *flags).ready()
+    warning = "a second access key or region"
+    server.fill()
+    assert warning not in server.output()
+    for region in ("localhost", "ddblocal", "us-west-2", "us-east-1"):
+        assert server.items(region=region, key="other") == [ITEM]
+    assert server.output().count(warning) == warnings
+    assert server.output().count("-sharedDb is always on") == warnings
+
+
+def test_two_run_at_once_on_adjacent_ports_and_leave_nothing(start, tmp_path):
+    one, two = start("-inMemory"), start("-inMemory", offset=1)
+    one.ready().fill()
+    assert two.ready().client().list_tables()["TableNames"] == []
+    status, output = start("-inMemory").failure()
+    assert status == 1 and "choose another with -port" in output
+    assert one.items() == [ITEM]
+    for server in (one, two):
+        assert server.directory.exists()
+        assert server.stop() == 0
+        assert not server.directory.parent.exists()
+    assert {path.suffix for path in tmp_path.iterdir()} == {".log"}
+
+
+def test_down_reports_that_the_data_is_deleted_and_keeps_snapshots(start):
+    server = start("-inMemory").ready()
+    root = server.directory.parent
+    environment = os.environ | {"ATOLL_DIR": str(root)}
+    subprocess.check_call([BINARY, "snapshot", "save", "kept"], env=environment)
+    assert b"its data was deleted" in subprocess.check_output([BINARY, "down"], env=environment)
+    assert not server.directory.exists()
+    assert (root / "snapshots.d" / "kept.tar.zst").exists()
+    shutil.rmtree(root)
+
+
+def test_a_kill_leaves_no_process_and_the_next_start_frees_the_memory(start):
+    killed = start("-inMemory").ready()
+    killed.fill()
+    state = json.loads((killed.directory / "cluster.json").read_text())
+    killed.process.kill()
+    wait_until(lambda: not any(map(is_running, [state["gatewayPid"], state["nodes"][0]["pid"]])))
+    assert start("-inMemory").ready().client().list_tables()["TableNames"] == []
+    assert not killed.directory.parent.exists()
+
+
+def test_stored_data_survives_a_kill_a_new_port_and_compaction(start, tmp_path):
+    foreign = tmp_path / "shared-local-instance.db"
+    foreign.write_text("theirs")
+    first = start().ready()
+    assert "looks like a database of DynamoDB Local" in first.output()
+    first.fill()
+    status, output = start(offset=1).failure()
+    assert status == 1 and "already running" in output
+    first.process.kill()
+    first.process.wait()
+    second = start("-dbPath", ".", offset=1)
+    wait_until(second.is_listening)
+    assert second.items() == [ITEM]
+    assert second.ready().stop() == 0
+    third = start("-dbPath", ".", "-optimizeDbBeforeStartup").ready()
+    before, after = re.search(r"compacted from (\d+) to (\d+)", third.output()).groups()
+    assert int(after) < int(before)
+    assert third.items() == [ITEM]
+    assert foreign.read_text() == "theirs"
+
+
+def test_transient_statuses_can_be_delayed(start):
+    client = start("-inMemory", "-delayTransientStatuses").ready().client()
+    assert create(client, "slow")["GlobalSecondaryIndexes"][0]["IndexStatus"] == "CREATING"
+    wait_until(lambda: client.describe_table(TableName="slow")["Table"]["TableStatus"] == "ACTIVE")
+
+
+@pytest.mark.parametrize(
+    ("flags", "message"),
+    [
+        ("-inMemory -dbPath .", "cannot be combined"),
+        ("-optimizeDbBeforeStartup", "needs -dbPath"),
+        ("-dbPath missing", "is not a directory"),
+        ("-port 70000", "from 1024 to 65535"),
+        ("-cors ,", "not a list of origins"),
+        ("-cors -sharedDb", "not a list of origins"),
+        ("-shareddb", 'Did you mean "-sharedDb"'),
+    ],
+)
+def test_invalid_flags_are_rejected_before_anything_is_written(tmp_path, flags, message):
+    command = [BINARY, "local", *flags.split()]
+    done = subprocess.run(
+        command, cwd=tmp_path, capture_output=True, text=True, timeout=30, check=False
+    )
+    assert done.returncode == 2 and message in done.stderr
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_cors_follows_the_allow_list_and_excludes_control_routes(start):
+    port = start("-inMemory", "-cors", "http://localhost:3000, app.test").ready().port
+    for origin in ("http://localhost:3000", "https://app.test:8443"):
+        page = {"Origin": origin}
+        status, headers, _ = send(port, "OPTIONS", page | PREFLIGHT)
+        assert (status, headers["Access-Control-Allow-Origin"]) == (200, origin)
+        assert headers["Access-Control-Allow-Headers"] == "authorization,x-amz-target"
+        status, headers, body = send(port, "POST", page | LIST_TABLES)
+        assert (status, headers["Access-Control-Allow-Origin"]) == (200, origin)
+        assert json.loads(body) == {"TableNames": []}
+        assert "Access-Control-Allow-Origin" not in send(port, "GET", page, "/_atoll/status")[1]
+    for origin in ("http://localhost:3001", "https://app.test.other.test", "null"):
+        status, headers, _ = send(port, "OPTIONS", {"Origin": origin} | PREFLIGHT)
+        assert (status, headers["Access-Control-Allow-Origin"]) == (403, None)
+
+
+def test_the_topology_local_is_the_same_without_cors_and_status_400(start, cluster_factory):
+    server, cluster = start("-inMemory").ready(), cluster_factory("local")
+    origin = "http://app.test"
+    for port, expected in [(server.port, (400, origin)), (8000 + cluster.offset, (200, None))]:
+        headers = send(port, "OPTIONS", {"Origin": origin} | PREFLIGHT)[1]
+        assert (send(port, "GET", {})[0], headers["Access-Control-Allow-Origin"]) == expected
+    plan = cluster.json("cluster", "plan", server.directory / "local.yaml", check=False)
+    assert [difference["what"] for difference in plan["differences"]] == ["ports"]
+    assert create(cluster.client("us-west-2"), "things")["TableStatus"] == "ACTIVE"
+
+
+@pytest.mark.parametrize(
+    ("line", "folder"),
+    [
+        ("entrypoint -jar DynamoDBLocal.jar -sharedDb -dbPath ./data", "data"),
+        ("java -Djava.library.path=./DynamoDBLocal_lib -jar DynamoDBLocal.jar", "."),
+        ("entrypoint local", "."),
+    ],
+    ids=["compose", "testcontainers-go", "atoll"],
+)
+def test_the_image_accepts_the_command_lines_of_dynamodb_local(start, tmp_path, line, folder):
+    (tmp_path / "data").mkdir()
+    script, *words = line.split()
+    server = start(*words, "--listen", "127.0.0.1", program=[IMAGE / script]).ready()
+    server.fill()
+    assert server.directory == tmp_path / folder / ".atoll" / "local"
+    assert server.stop() == 0
