@@ -4,8 +4,11 @@ import pty
 import re
 import select
 import shlex
+import shutil
 import signal
 import subprocess
+import sys
+import sysconfig
 
 import boto3
 import pytest
@@ -52,6 +55,7 @@ def test_the_binary_runs_where_nothing_else_is(installed, tmp_path):
     os.link(installed.usr / "bin" / "atoll", tmp_path / "atoll")
     alone = ["unshare", "--pid", "--fork", "--mount-proc", f"--root={tmp_path}"]
     assert installed.run(*alone, "/atoll", "version").startswith("atoll ")
+    assert "9 nodes" in installed.run(*alone, "/atoll", "topology", "check", "three-regions")
 
 
 def test_the_archive_holds_what_the_package_does(installed):
@@ -59,6 +63,65 @@ def test_the_archive_holds_what_the_package_does(installed):
     installed.run("tar", "-xf", archive)
     installed.run("diff", "-r", "atoll", installed.usr)
     subprocess.run(["sha256sum", "--check", "SHA256SUMS"], cwd=installed.dist, check=True)
+
+
+SUITE = """
+import boto3
+
+def test_a_snapshot_restores_an_item(atoll):
+    client = boto3.client("dynamodb")
+    client.create_table(
+        TableName="notes", BillingMode="PAY_PER_REQUEST",
+        KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+        AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}])
+    client.put_item(TableName="notes", Item={"id": {"S": "kept"}})
+    atoll.save("./one.tar.zst")
+    client.delete_item(TableName="notes", Key={"id": {"S": "kept"}})
+    atoll.load("./one.tar.zst")
+    assert client.scan(TableName="notes")["Items"] == [{"id": {"S": "kept"}}]
+"""
+PIP = ["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-index"]
+
+
+@pytest.mark.parametrize("source", ["wheel", "git", "tarball"])
+def test_an_installation_runs_a_suite_outside_the_checkout(installed, tmp_path, source):
+    def run(*words, **variables):
+        done = subprocess.run(
+            words, cwd=tmp_path, env=installed.environment | {"PATH": "/usr/bin:/bin"} | variables,
+            text=True, capture_output=True)
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done.stdout
+
+    # The environment borrows pip, pytest and boto3 from this one, and is never activated.
+    run(sys.executable, "-m", "venv", "--without-pip", "venv")
+    [packages] = tmp_path.glob("venv/lib/*/site-packages")
+    (packages / "borrowed.pth").write_text(sysconfig.get_path("purelib"))
+    python, programs = tmp_path / "venv/bin/python", tmp_path / "venv/bin"
+    if source == "wheel":
+        run(python, *PIP, *installed.dist.glob("*manylinux*.whl"))
+    elif source == "git":
+        run(python, *PIP, f"git+{ROOT.as_uri()}", ATOLL_RELEASE_TREE=str(installed.dist / "atoll"))
+    else:
+        run("tar", "-xf", *installed.dist.glob("*.tar.gz"))
+        run(python, *PIP, "--no-build-isolation", "./atoll/share/atoll/python")
+        programs = tmp_path / "atoll/bin"
+    (tmp_path / "test_suite.py").write_text(SUITE)
+    # No system program, such as tar or zstd, is on this PATH.
+    assert "1 passed" in run(python, "-m", "pytest", "--atoll", "-q", PATH=str(tmp_path))
+    cut = ["atoll", "fault", "partition", "us-east-1", "eu-west-1"]
+    assert "f1" in run(programs / "with-atoll", "two-small", "--", *cut)
+
+
+def test_a_source_install_names_everything_that_is_missing(tmp_path):
+    for name in ("bash", "dirname", "realpath", "grep", "id", "dpkg-query"):
+        (tmp_path / name).symlink_to(shutil.which(name))
+    # An empty package database, and no swift on the PATH.
+    (tmp_path / "status").touch()
+    done = subprocess.run(
+        [sys.executable, *PIP, "--no-deps", "--no-build-isolation", "--target", tmp_path / "out", ROOT],
+        env={"PATH": str(tmp_path), "DPKG_ADMINDIR": str(tmp_path)}, text=True, capture_output=True)
+    assert done.returncode == 1 and "install a Swift 6.3 toolchain" in done.stderr, done.stderr
+    assert re.search(r"sudo apt-get install .*librocksdb-dev.*libsnappy-dev", done.stderr)
 
 
 def test_a_cluster_serves_and_is_broken_saved_and_healed(installed):
