@@ -75,7 +75,7 @@ def members(tree: Path) -> dict[str, bytes]:
         if path.is_file() and path.suffix != ".pyc"
     }
     paths[f"{scripts}/atoll"] = tree / "bin/atoll"
-    paths[f"{scripts}/with-atoll"] = ROOT / "scripts/with-atoll"
+    paths[f"{scripts}/with-atoll"] = ROOT / "scripts/packaging/with-atoll"
     paths |= {f"{info}/licenses/{path.name}": path for path in sorted(licences.iterdir())}
     files = {name: path.read_bytes() for name, path in paths.items()}
     files |= {f"{info}/{name}": text.encode() for name, text in metadata_files().items()}
