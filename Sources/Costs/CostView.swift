@@ -170,7 +170,7 @@ struct CostView {
         return "DAX in \(cache.region) \(verdict): \(cache.cost.text) for \(cache.nodes) nodes; it "
             + "would save \(cache.savedAtMost.text) at most, if every read were an "
             + "eventually consistent hit.\n  To break even, hits must serve \(from.figure) "
-            + "of the \(cache.readUnits.figure) read units per second\(rate).\n"
+            + "read units per second (the tables use \(cache.readUnits.figure))\(rate).\n"
     }
 
     // MARK: Notes

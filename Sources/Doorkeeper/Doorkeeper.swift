@@ -242,12 +242,12 @@ public final class Doorkeeper: Door {
 extension ServiceError {
     fileprivate static let notSecure = ServiceError(
         .accessDenied,
-        "This cluster takes requests by TLS alone: write https:// in its endpoint."
+        "This cluster requires TLS. Use https:// in the endpoint."
     )
 
     fileprivate static let noNodeTells = ServiceError(
         .serviceUnavailable,
-        "No node of the region says which policy the table has."
+        "Cannot read the table's policy: no node of the region responds."
     )
 }
 

@@ -49,7 +49,10 @@ struct OtherCall {
     /// What it must be allowed.
     func needed() throws(ServiceError) -> Call {
         guard let name = self.name else {
-            throw ServiceError(.unknownOperation, "The request is no operation of \(self.service).")
+            throw ServiceError(
+                .unknownOperation,
+                "The request is not an operation of \(self.service)."
+            )
         }
         let prefix = self.service == "monitoring" ? "cloudwatch" : self.service
         return Call(action: "\(prefix):\(name)", on: self.key(of: name), region: self.call.region)

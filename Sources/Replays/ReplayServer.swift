@@ -14,7 +14,7 @@ enum ReplayServer {
             do throws(LoopError) {
                 let nonce = PageGuard().token
                 let server = try HTTPServer(loop, port: 0) { self.answer($0, film, nonce: nonce) }
-                console.print("watch  http://127.0.0.1:\(server.port)\n")
+                console.print("dashboard  http://127.0.0.1:\(server.port)\n")
                 while !stop.haveCome { await loop.sleep(milliseconds: 100) }
                 server.close()
             } catch {

@@ -302,7 +302,7 @@ def test_what_cannot_go_well_is_refused_before_anything_is_touched(cluster_facto
     cluster = cluster_factory(text=regions_text(US, nodes=3))
     own = about(BINARY)["formats"]
     assert "there is no file" in refusal(cluster, tmp_path / "absent")
-    assert "does not answer \"version --json\" as Atoll does" in refusal(cluster, "/bin/true")
+    assert "does not respond to \"version --json\" as Atoll does" in refusal(cluster, "/bin/true")
     assert "cannot be used" in refusal(cluster, ROOT / "Tests" / "SDK" / "requirements.txt")
     later = {**own, "written": 99, "newest": 99}
     assert f"it writes format 99, and {US}-a reads" in refusal(cluster, pretender(tmp_path, later))

@@ -79,7 +79,7 @@ struct RealRun {
                     on: loop
                 )
             }
-            self.progress.say("watch  http://127.0.0.1:\(cluster.state.controlPort)")
+            self.progress.say("dashboard  http://127.0.0.1:\(cluster.state.controlPort)")
             let run = ExperimentRun(self.plan, directory, cluster, self.progress, on: loop)
             do throws(ClusterError) {
                 let events = try await run.run()

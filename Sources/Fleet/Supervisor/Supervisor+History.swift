@@ -125,7 +125,7 @@ extension Supervisor {
         else {
             self.say(
                 self.style.yellow("warning: ")
-                    + "the gateway is unavailable; the history in \(recording.path) may be truncated"
+                    + "the gateway is down; the history in \(recording.path) may be truncated"
             )
             return
         }

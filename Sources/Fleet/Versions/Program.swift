@@ -104,7 +104,7 @@ public struct Program: Equatable, Sendable {
         throw ClusterError(
             json?["version"]?.string != nil
                 ? "this version of Atoll does not support rolling upgrades"
-                : "it does not answer \"version --json\" as Atoll does",
+                : "it does not respond to \"version --json\" as Atoll does",
             hint: ""
         )
     }
