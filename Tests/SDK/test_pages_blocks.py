@@ -40,6 +40,7 @@ UNTRIED = {
 ELSEWHERE = {
     "SDK/test_hosts.py": {"hosts": ["round trips measured"]},
     "SDK/test_streams.py": {"streams": ["import boto3, sys"]},
+    "SDK/test_terraform.py": {"terraform": ["terraform {"]},
     "SDK/test_triggers.py": {"streams": ["import boto3\n"]},
     "TopologyTests/TopologyDocumentTests.swift": {"topology": ["mine.yaml:3"]},
 }

@@ -90,7 +90,7 @@ def mistake(words):
         return None if f'"{words[-1]}" needs a value' in done.stderr else done.stderr
     # Help does not count the words before the options, so a wrong verb could pass for one of them.
     usage = re.search(r"^usage: atoll (.*?)( \[options\].*)?$", done.stdout, re.MULTILINE)
-    given = next((at for at, word in enumerate(words) if word.startswith("--")), len(words))
+    given = next((at for at, word in enumerate(words) if re.match("-.", word)), len(words))
     if usage and "…" not in usage[1] and given > len(usage[1].split()):
         return f"more words than in {usage[0]}"
     return None
