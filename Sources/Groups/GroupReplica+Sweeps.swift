@@ -52,6 +52,12 @@ extension GroupReplica {
         return true
     }
 
+    /// Schedules the first search for expired items one period from now, instead of at once.
+    public func deferFirstExpiry(_ turn: inout Turn) {
+        guard self.expiry.nextAt == .zero else { return }
+        self.expiry.nextAt = turn.now + turn.settings.expiryPeriod
+    }
+
     /// - Returns: false when no more can be proposed now.
     private func delete(
         _ key: ItemKey,
