@@ -114,7 +114,7 @@ final class ClientConnection {
 
     /// The CORS headers of the response to the current request.
     var corsHeaders: [UInt8] {
-        guard let cors = self.gateway.local?.cors, let request = self.request else { return [] }
+        guard let cors = self.gateway.cors, let request = self.request else { return [] }
         return cors.headers(for: request, self.parser.bytes)
     }
 
@@ -359,9 +359,8 @@ final class ClientConnection {
             }
             return self.gateway.control(self)
         }
-        if self.gateway.local != nil, let request = self.request {
+        if self.gateway.cors != nil, let request = self.request {
             if self.respondsAsLocal(to: request) { return }
-            self.gateway.local?.noteIdentity(of: request, self.parser.bytes)
         }
         guard let region = self.targetRegion() else { return }
         if self.passesToService(in: region) { return }
@@ -411,18 +410,25 @@ final class ClientConnection {
 
     /// Hands the request to whoever carries it out.
     func pass(to region: Region, service: String?) {
+        if let databases = self.gateway.databases, let request = self.request {
+            if databases.takes(request, of: self, service: service) { return }
+        }
+        self.deliver(to: region, self.gateway.services, service: service)
+    }
+
+    /// Sends the request to a node of the region, or through `relay` to their supervisor.
+    func deliver(to region: Region, _ relay: ServiceRelay?, service: String?) {
         if let service, let request = self.request {
             self.isSent = true
-            self.gateway.services?
-                .pass(request, self.parser.bytes, to: service, in: region.name, for: self)
-        } else if !self.passesToBackups(in: region) {
+            relay?.pass(request, self.parser.bytes, to: service, in: region.name, for: self)
+        } else if !self.passesToBackups(in: region, relay) {
             region.dispatch(self)
         }
     }
 
     /// Hands an operation on backups, which the endpoint's faults have let pass, to the supervisor.
-    private func passesToBackups(in region: Region) -> Bool {
-        guard let target = self.request?.operation, let relay = self.gateway.services,
+    private func passesToBackups(in region: Region, _ relay: ServiceRelay?) -> Bool {
+        guard let target = self.request?.operation, let relay,
             relay.isOfBackups(target, self.parser.bytes), self.isWaiting,
             let request = self.request, request.method == .post
         else { return false }

@@ -42,7 +42,9 @@ public final class Gateway {
     let requestBytes = RequestBytes()
     let services: ServiceRelay?
     let global: GlobalEndpoint?
-    @exclusivity(unchecked) var local: LocalEndpoint?
+    /// Nil unless the gateway replaces DynamoDB Local.
+    let cors: CORSPolicy?
+    let databases: LocalDatabases?
 
     public init(
         _ configuration: GatewayConfiguration,
@@ -61,7 +63,10 @@ public final class Gateway {
         self.writer = ResponseWriter(seed: loop.now)
         self.recorder = recorder
         self.door = door
-        self.local = configuration.local
+        self.cors = configuration.local?.cors
+        self.databases = configuration.local?.databases.map {
+            LocalDatabases($0, configuration, on: loop)
+        }
         self.services = configuration.servicesPort.map {
             ServiceRelay(port: $0, loop, configuration)
         }
@@ -126,6 +131,7 @@ public final class Gateway {
             for node in region.nodes { node.stop() }
         }
         for client in self.clients.values { client.tcp.abort() }
+        self.databases?.stop()
         self.tracer?.close()
         guard self.recorder != nil || self.door != nil else { return }
         self.loop.onTurnEnd = nil

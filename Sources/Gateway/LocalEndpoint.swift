@@ -3,21 +3,12 @@ import HTTP
 /// The behavior that a gateway adds when it replaces DynamoDB Local.
 public struct LocalEndpoint: Sendable {
     let cors: CORSPolicy
-    private var onSecondIdentity: (@Sendable () -> Void)?
-    private var firstIdentity: (key: [UInt8], region: [UInt8])?
+    /// Nil if all access keys and regions share the main cluster.
+    let databases: (any DatabaseStore)?
 
-    /// `onSecondIdentity` runs once, when a second pair of access key and region appears.
-    public init(cors: CORSPolicy, onSecondIdentity: (@Sendable () -> Void)?) {
+    public init(cors: CORSPolicy, databases: (any DatabaseStore)?) {
         self.cors = cors
-        self.onSecondIdentity = onSecondIdentity
-    }
-
-    /// Compares the request's access key and region with those of the first signed request.
-    mutating func noteIdentity(of request: HTTPRequest, _ bytes: [UInt8]) {
-        guard self.onSecondIdentity != nil, !request.accessKey.isEmpty else { return }
-        let identity = (Array(bytes[request.accessKey]), Array(bytes[request.credentialRegion]))
-        guard let first = self.firstIdentity else { return self.firstIdentity = identity }
-        if first != identity { self.onSecondIdentity.take()?() }
+        self.databases = databases
     }
 }
 

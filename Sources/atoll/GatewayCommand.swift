@@ -22,7 +22,7 @@ enum GatewayCommand {
             --trace-share PERCENT: as for "atoll up"
             --global-endpoint VALUE: as for "atoll up"
             (--local ORIGINS): as for "atoll up"
-            (--warn-shared): as for "atoll up"; the warning goes to file descriptor 3
+            (--separate-databases): as for "atoll up"
             --routes JSON: which regions are switched off, and whether health checks run
             --endpoints JSON: endpoint faults that are active at startup
             --keys FILE: users, roles and access keys, if signatures are checked
@@ -46,7 +46,7 @@ enum GatewayCommand {
         let (topology, first) = try files.read()
         var configuration = first
         configuration.traces = traces
-        configuration.local = LocalCommand.endpoint(for: command)
+        configuration.local = LocalCommand.endpoint(for: command, topology)
         configuration.servesAnyRegion = topology.servesAnyRegion
         if topology.servesAnyRegion, topology.nodes.count == 1 {
             // Tools for DynamoDB Local take an open port to mean that the server is ready.

@@ -4,6 +4,7 @@ import Fleet
 import Gateway
 import Glibc
 import NodeHost
+import Topology
 
 /// `atoll local`: translates DynamoDB Local's flags into a topology, then becomes `atoll up`.
 struct LocalCommand {
@@ -13,11 +14,12 @@ struct LocalCommand {
             -port PORT: the port for requests (default 8000)
             -inMemory: discard the data on exit
             -dbPath FOLDER: keep the data in FOLDER/.atoll (default: the current directory)
-            -sharedDb: all access keys and regions see the same tables (always on)
+            -sharedDb: all access keys and regions see the same tables
             -cors ORIGINS: the web origins that may send requests, comma-separated (default *)
             -delayTransientStatuses: keep tables and indexes in statuses such as CREATING for 2s
             -optimizeDbBeforeStartup: compact the data first; needs -dbPath
             -disableTelemetry: no effect; Atoll sends no telemetry
+            (--database FOLDER): serve one further database of another "atoll local"
             (-help): the same as --help
             (-version): print the version
             --listen ADDRESS: listen on this address, such as 0.0.0.0 (default: loopback only)
@@ -42,26 +44,18 @@ struct LocalCommand {
     }
 
     /// The gateway's part of this mode; nil if `atoll local` did not start the gateway.
-    static func endpoint(for gateway: ParsedCommand) -> LocalEndpoint? {
+    static func endpoint(for gateway: ParsedCommand, _ topology: Topology) -> LocalEndpoint? {
         guard let cors = gateway.value("--local").flatMap({ CORSPolicy($0) }) else { return nil }
-        guard gateway.has("--warn-shared") else {
-            return LocalEndpoint(cors: cors, onSecondIdentity: nil)
-        }
-        return LocalEndpoint(cors: cors) {
-            let warning = """
-                atoll: warning: a client uses a second access key or region, and sees the same \
-                tables
-                  DynamoDB Local would give it a separate database. For that, run another \
-                "atoll local";
-                  to accept shared tables, pass -sharedDb.
-
-                """
-            let supervisorStandardError: Int32 = 3
-            _ = Files.write(Array(warning.utf8), to: supervisorStandardError)
-        }
+        let folders = DatabaseFolders(
+            main: ClusterDirectory(path: Files.directory(of: topology.path)),
+            delaysStatuses: !topology.tables.isImmediate
+        )
+        let isSeparate = gateway.has("--separate-databases")
+        return LocalEndpoint(cors: cors, databases: isSeparate ? folders : nil)
     }
 
     private func start() throws(ClusterError) -> Never {
+        if let path = self.options.database { try self.waitForLock(ClusterDirectory(path: path)) }
         let ports = try self.choosePorts()
         try self.chooseRoot()
         let directory = ClusterDirectory(cluster: self.options.cluster)
@@ -69,17 +63,21 @@ struct LocalCommand {
             "atoll local -port \(self.options.port) -dbPath OTHER_FOLDER"
         }
         try self.waitForOrphans(in: directory)
-        if self.options.compacts { try self.compact(directory) }
+        if self.options.compacts { try self.compactDatabases(of: directory) }
         let file = directory.path + "/local.yaml"
         do throws(FileError) {
             try Files.write(Array(self.options.topology(ports: ports).utf8), to: file)
         } catch {
             throw ClusterError(error)
         }
-        for note in self.options.notes { self.console.print("  \(note)\n") }
         var words = [UpCommand.program, "up", file, "--cluster", self.options.cluster]
-        words += ["--local", self.options.origins, "--listen", self.options.address.text]
-        if !self.options.isShared { words.append("--warn-shared") }
+        if self.options.database == nil {
+            for note in self.options.notes { self.console.print("  \(note)\n") }
+            words += ["--local", self.options.origins, "--listen", self.options.address.text]
+            if !self.options.isShared { words.append("--separate-databases") }
+        } else {
+            words.append("--die-with-parent")
+        }
         lock.passOn()
         execv(words[0], words.map { strdup($0) } + [nil])
         throw ClusterError(FileError("run", words[0]))
@@ -88,11 +86,13 @@ struct LocalCommand {
     /// Checks the public port, and has the kernel pick the others so that no fixed port clashes.
     private func choosePorts() throws(ClusterError) -> [String] {
         let (port, address) = (self.options.port, self.options.address)
+        let isPublic = self.options.database == nil
         return try FleetLoop.run { (loop) throws(ClusterError) in
-            if let taken = await PortCheck(on: loop).taken([(port, "-port")], at: address).first {
+            let fixed = isPublic ? [(port: port, purpose: "-port")] : []
+            if let taken = await PortCheck(on: loop).taken(fixed, at: address).first {
                 throw ClusterError(taken.text, hint: "Free the port, or choose another with -port.")
             }
-            let keys = ["regions", "control", "nodes", "peers"]
+            let keys = ["gateway", "regions", "control", "nodes", "peers"]
             var listeners: [TCPListener] = []
             defer { for listener in listeners { listener.close() } }
             do throws(LoopError) {
@@ -103,12 +103,17 @@ struct LocalCommand {
             } catch {
                 throw ClusterError(error)
             }
-            return zip(keys, listeners.filter { $0.port != port }).map { "\($0): \($1.port)" }
+            let ports = fixed.map(\.port) + listeners.map(\.port).filter { $0 != port }
+            return zip(keys, ports).map { "\($0): \($1)" }
         }
     }
 
     /// Sets `ATOLL_DIR`, which is also how other commands find the cluster of this process.
     private func chooseRoot() throws(ClusterError) {
+        if let database = self.options.database {
+            setenv("ATOLL_DIR", Files.directory(of: database), 1)
+            return
+        }
         if self.options.isInMemory {
             let root = try TemporaryRoot.create()
             setenv("ATOLL_DIR", root.path, 1)
@@ -133,6 +138,22 @@ struct LocalCommand {
         guard let state = ClusterState.read(from: directory) else { return }
         let ports = state.nodes.filter { $0.pid != nil }.map { (port: $0.port, purpose: $0.name) }
         _ = try FleetLoop.run { loop in await PortCheck(on: loop).taken(ports) }
+    }
+
+    /// After a kill, the cluster of a further database may still be shutting down.
+    private func waitForLock(_ directory: ClusterDirectory) throws(ClusterError) {
+        guard DirectoryLock.isHeld(directory) else { return }
+        _ = try FleetLoop.poll(for: 10_000_000_000, every: 20) {
+            DirectoryLock.isHeld(directory) ? nil : true
+        }
+    }
+
+    private func compactDatabases(of main: ClusterDirectory) throws(ClusterError) {
+        let folders = DatabaseFolders(main: main, delaysStatuses: self.options.delaysStatuses)
+        for directory in folders.all {
+            if directory != main { try self.waitForLock(directory) }
+            try self.compact(directory)
+        }
     }
 
     private func compact(_ directory: ClusterDirectory) throws(ClusterError) {

@@ -16,6 +16,8 @@ struct LocalOptions {
     let isShared: Bool
     let delaysStatuses: Bool
     let compacts: Bool
+    /// The cluster's directory, if it is a further database of another `atoll local`.
+    let database: String?
 
     init(_ command: ParsedCommand) throws(UsageError) {
         let text = command.value("-port") ?? "\(Self.defaultPort)"
@@ -37,6 +39,7 @@ struct LocalOptions {
         self.isShared = command.has("-sharedDb")
         self.delaysStatuses = command.has("-delayTransientStatuses")
         self.compacts = command.has("-optimizeDbBeforeStartup")
+        self.database = command.value("--database")
         try self.validate()
     }
 
@@ -60,10 +63,11 @@ struct LocalOptions {
 
     /// Stored data keeps one name on any port; temporary clusters are told apart by their ports.
     var cluster: String {
-        self.isInMemory && self.port != Self.defaultPort ? "local-\(self.port)" : "local"
+        if let name = self.database?.split(separator: "/").last { return String(name) }
+        return self.isInMemory && self.port != Self.defaultPort ? "local-\(self.port)" : "local"
     }
 
-    /// The topology `local` with these options; `ports` are the entries of its other listeners.
+    /// The topology `local` with these options; `ports` are the entries of its listeners.
     func topology(ports: [String]) -> String {
         let delayed = """
             control-plane-delay: \(Self.transientDelay)
@@ -75,7 +79,7 @@ struct LocalOptions {
             replication-factor: 1
             any-region: true
             \(self.delaysStatuses ? delayed : "immediate: true")
-            ports: {gateway: \(self.port), \(ports.joined(separator: ", "))}
+            ports: {\(ports.joined(separator: ", "))}
 
             """
     }
@@ -88,7 +92,7 @@ struct LocalOptions {
                 : "CORS: \(self.origins)"
         ]
         if !self.isShared {
-            notes.append("-sharedDb is always on: all access keys and regions see the same tables")
+            notes.append("each access key and region has its own tables; -sharedDb shares them")
         }
         if self.delaysStatuses {
             notes.append(

@@ -7,12 +7,15 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import socket
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import boto3
 import pytest
 from botocore.config import Config
+from botocore.exceptions import ClientError
 from conftest import BINARY, ROOT, end_with_parent, is_running, port_offset, typed, wait_until
 from test_immediate import create
 
@@ -83,13 +86,21 @@ class Local:
             config=Config(retries={"total_max_attempts": 1}),
         )
 
-    def fill(self):
-        client = self.client()
+    def fill(self, **identity):
+        client = self.client(**identity)
         assert create(client, "things")["TableStatus"] == "ACTIVE"
         client.put_item(TableName="things", Item=ITEM)
 
     def items(self, **identity):
         return self.client(**identity).scan(TableName="things", IndexName="by-color")["Items"]
+
+    def tables(self, **identity):
+        return self.client(**identity).list_tables()["TableNames"]
+
+    def pids(self, clusters="**"):
+        files = self.directory.glob(f"{clusters}/cluster.json")
+        states = [json.loads(file.read_text()) for file in files]
+        return [pid for s in states for pid in (s["pid"], s["gatewayPid"], s["nodes"][0]["pid"])]
 
     def stop(self):
         self.process.terminate()
@@ -117,16 +128,67 @@ def test_the_first_request_after_the_port_opens_succeeds(start):
     assert (status, json.loads(body)) == (200, {"TableNames": []})
 
 
-@pytest.mark.parametrize(("flags", "warnings"), [(["-sharedDb"], 0), ([], 1)])
-def test_all_keys_and_regions_share_tables_with_a_warning_unless_requested(start, flags, warnings):
-    server = start("-inMemory", *flags).ready()
-    warning = "a second access key or region"
+def test_all_keys_and_regions_share_tables_with_shared_db(start):
+    server = start("-inMemory", "-sharedDb").ready()
     server.fill()
-    assert warning not in server.output()
     for region in ("localhost", "ddblocal", "us-west-2", "us-east-1"):
         assert server.items(region=region, key="other") == [ITEM]
-    assert server.output().count(warning) == warnings
-    assert server.output().count("-sharedDb is always on") == warnings
+
+
+def test_each_key_and_region_has_its_own_database_until_ctrl_c(start):
+    server = start("-inMemory").ready()
+    server.fill()
+    assert len(server.pids()) == 3
+    clients = [server.client(key="../../other"), server.client(region="us-east-2")]
+    with ThreadPoolExecutor(8) as pool:
+        assert list(pool.map(lambda c: c.list_tables()["TableNames"], clients * 4)) == [[]] * 8
+    assert create(clients[0], "things")["TableStatus"] == "ACTIVE"
+    assert (server.items(), server.items(key="../../other")) == ([ITEM], [])
+    assert server.tables(region="us-east-2") == []
+    clients[0].create_backup(TableName="things", BackupName="backup")
+    backups = [c.list_backups()["BackupSummaries"] for c in [*clients, server.client()]]
+    assert list(map(len, backups)) == [1, 0, 0]
+    assert {path.name for path in (server.directory / "databases").iterdir()} == {"db-1", "db-2"}
+    pids = server.pids()
+    assert sum(map(is_running, pids)) == 9
+    server.process.send_signal(signal.SIGINT)
+    assert server.process.wait(30) == 0
+    assert not any(map(is_running, pids))
+    assert not server.directory.parent.exists()
+
+
+def test_databases_keep_their_owners_after_kills(start):
+    first = start().ready()
+    assert first.tables() == []
+    first.fill(key="other")
+    supervisor = first.pids("databases/db-1")[0]
+    os.kill(supervisor, signal.SIGKILL)
+    wait_until(lambda: not pathlib.Path(f"/proc/{supervisor}").exists())
+    assert first.items(key="other") == [ITEM]
+    pids = first.pids()
+    first.process.kill()
+    first.process.wait()
+    second = start("-dbPath", ".", "-optimizeDbBeforeStartup").ready()
+    assert second.output().count("compacted from") == 2
+    assert second.items(key="other") == [ITEM]
+    assert second.tables() == []
+    wait_until(lambda: not any(map(is_running, pids)))
+
+
+def test_a_database_beyond_the_limit_or_unable_to_start_returns_an_error(start):
+    server = start("-inMemory").ready()
+    server.fill()
+    for number in range(1, 32):
+        folder = server.directory / "databases" / f"db-{number}"
+        folder.mkdir(parents=True)
+        (folder / "owner").write_text(f"key{number}/local")
+    with pytest.raises(ClientError, match=r"at most 32 databases.*-sharedDb"):
+        server.tables(key="key32")
+    (folder / "local.yaml").mkdir()
+    with pytest.raises(ClientError, match=r"Cannot open the database.*db-31/supervisor\.log"):
+        server.tables(key="key31")
+    (folder / "local.yaml").rmdir()
+    assert (server.tables(key="key31"), server.items()) == ([], [ITEM])
 
 
 def test_two_run_at_once_on_adjacent_ports_and_leave_nothing(start, tmp_path):
@@ -157,9 +219,11 @@ def test_down_reports_that_the_data_is_deleted_and_keeps_snapshots(start):
 def test_a_kill_leaves_no_process_and_the_next_start_frees_the_memory(start):
     killed = start("-inMemory").ready()
     killed.fill()
-    state = json.loads((killed.directory / "cluster.json").read_text())
+    killed.fill(key="other")
+    pids = killed.pids()
     killed.process.kill()
-    wait_until(lambda: not any(map(is_running, [state["gatewayPid"], state["nodes"][0]["pid"]])))
+    killed.process.wait()
+    wait_until(lambda: not any(map(is_running, pids)))
     assert start("-inMemory").ready().client().list_tables()["TableNames"] == []
     assert not killed.directory.parent.exists()
 
@@ -186,8 +250,9 @@ def test_stored_data_survives_a_kill_a_new_port_and_compaction(start, tmp_path):
 
 
 def test_transient_statuses_can_be_delayed(start):
-    client = start("-inMemory", "-delayTransientStatuses").ready().client()
-    assert create(client, "slow")["GlobalSecondaryIndexes"][0]["IndexStatus"] == "CREATING"
+    server = start("-inMemory", "-delayTransientStatuses").ready()
+    for client in (server.client(), server.client(key="other")):
+        assert create(client, "slow")["GlobalSecondaryIndexes"][0]["IndexStatus"] == "CREATING"
     wait_until(lambda: client.describe_table(TableName="slow")["Table"]["TableStatus"] == "ACTIVE")
 
 

@@ -60,9 +60,7 @@ extension Supervisor {
                 arguments += ["--endpoints", String(decoding: json, as: UTF8.self)]
             }
             arguments += self.options.localWords
-            // Under `atoll local` the gateway prints a warning that the user must see.
-            let terminal = self.options.localWords.isEmpty ? nil : STDERR_FILENO
-            let command = ChildProcess.Command(program, arguments, output: log, shared: terminal)
+            let command = ChildProcess.Command(program, arguments, output: log)
             return try self.loop.spawn(command) { status, signal in
                 onExit(ChildProcess.end(status: status, signal: signal))
             }

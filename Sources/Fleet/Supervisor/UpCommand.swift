@@ -86,7 +86,7 @@ public struct UpCommand {
 
     private var localWords: [String] {
         guard let origins = self.command.value("--local") else { return [] }
-        return ["--local", origins] + ["--warn-shared"].filter(self.command.has)
+        return ["--local", origins] + ["--separate-databases"].filter(self.command.has)
     }
 
     private func file() throws(ClusterError) -> Topology {

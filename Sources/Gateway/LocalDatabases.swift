@@ -1,0 +1,184 @@
+public import EventLoop
+import Glibc
+import HTTP
+
+/// Stores the databases of `atoll local` and starts their clusters; number 0 is the main cluster.
+public protocol DatabaseStore: Sendable {
+    /// Finds or creates the database of `KEY/REGION`.
+    func number(of identity: [UInt8]) throws(DatabaseError) -> Int
+    /// Starts the database's cluster, which must stop when its standard input closes.
+    func start(
+        _ number: Int,
+        on loop: EventLoop,
+        onExit: @escaping (DatabaseError) -> Void
+    ) throws(DatabaseError) -> ChildProcess
+    /// Nil until the cluster that this process supervises is ready.
+    func ports(of number: Int, pid: Int32) -> (node: UInt16, services: UInt16)?
+}
+
+/// Why a request cannot reach its database.
+public enum DatabaseError: Error {
+    case limitReached(String)
+    case unavailable(String)
+
+    fileprivate var answer: ErrorAnswer {
+        switch self {
+        // SDKs would retry LimitExceededException, although only the user can make room.
+        case .limitReached(let message): .refused(403, message)
+        case .unavailable(let message): .unavailable(message)
+        }
+    }
+}
+
+/// Gives each pair of access key and region its own database, as DynamoDB Local does.
+final class LocalDatabases {
+    fileprivate let store: any DatabaseStore
+    fileprivate let configuration: GatewayConfiguration
+    fileprivate let loop: EventLoop
+    /// `database` is nil for the owner of the main cluster.
+    private var known: [(key: [UInt8], region: [UInt8], database: LocalDatabase?)] = []
+
+    init(_ store: any DatabaseStore, _ configuration: GatewayConfiguration, on loop: EventLoop) {
+        self.store = store
+        self.configuration = configuration
+        self.loop = loop
+    }
+
+    /// Takes over the request, or returns false if it belongs to the main cluster.
+    func takes(_ request: HTTPRequest, of client: ClientConnection, service: String?) -> Bool {
+        // Atoll's own commands use the region's port or do not sign.
+        guard client.portRegion == nil, !request.accessKey.isEmpty else { return false }
+        do throws(DatabaseError) {
+            guard let database = try self.database(for: request, client.bytes) else { return false }
+            try database.pass(client, service: service)
+        } catch {
+            client.answer(error.answer)
+        }
+        return true
+    }
+
+    private func database(
+        for request: HTTPRequest,
+        _ bytes: [UInt8]
+    ) throws(DatabaseError) -> LocalDatabase? {
+        let (key, region) = (bytes[request.accessKey], bytes[request.credentialRegion])
+        for entry in self.known where entry.key[...] == key && entry.region[...] == region {
+            return entry.database
+        }
+        let number = try self.store.number(of: Array(key) + [UInt8(ascii: "/")] + region)
+        let isTaken = self.known.contains { $0.database?.number ?? 0 == number }
+        guard !isTaken else {
+            throw .unavailable("A database's files were deleted while in use. Restart atoll local.")
+        }
+        let database = number == 0 ? nil : LocalDatabase(number, of: self)
+        self.known.append((Array(key), Array(region), database))
+        return database
+    }
+
+    /// Starts one cluster at a time, because two that start together may pick the same free port.
+    fileprivate func startNext() {
+        let databases = self.known.compactMap(\.database)
+        guard !databases.contains(where: \.isStarting) else { return }
+        databases.first(where: \.isAwaited)?.start()
+    }
+
+    /// Blocks until all clusters have exited, because the supervisor may delete their files next.
+    func stop() {
+        for pid in self.known.compactMap({ $0.database?.stop() }) {
+            while waitpid(pid, nil, 0) < 0, errno == EINTR {}
+        }
+    }
+}
+
+/// A one-node cluster that a request starts whenever it is not running.
+private final class LocalDatabase {
+    private static let pollInterval: UInt64 = 5_000_000
+
+    let number: Int
+    private unowned let all: LocalDatabases
+    private let configuration: GatewayConfiguration
+    private let loop: EventLoop
+    private let region: Region
+    private var process: ChildProcess?
+    private var poll: LoopTimer?
+    /// Nil unless the cluster is ready.
+    private var services: ServiceRelay?
+    private var waiting: [(client: ClientConnection, service: String?)] = []
+
+    var isStarting: Bool { self.poll != nil }
+    var isAwaited: Bool { !self.waiting.isEmpty }
+
+    init(_ number: Int, of all: LocalDatabases) {
+        self.number = number
+        self.all = all
+        self.configuration = all.configuration
+        self.loop = all.loop
+        let name = all.configuration.regions[0].name
+        self.region = Region(.init(name: name, port: 0, nodes: []), all.loop, all.configuration)
+    }
+
+    func pass(_ client: ClientConnection, service: String?) throws(DatabaseError) {
+        if let services = self.services {
+            return client.deliver(to: self.region, services, service: service)
+        }
+        guard self.waiting.count < self.configuration.limits.waitingRequestsMax else {
+            throw .unavailable("Too many requests are waiting for this database to start.")
+        }
+        self.waiting.append((client, service))
+        self.all.startNext()
+    }
+
+    /// Asks the cluster to stop, and returns the process to wait for.
+    func stop() -> Int32? {
+        self.waiting = []
+        self.disconnect()
+        try? self.process?.kill(SIGTERM)
+        return self.process?.pid
+    }
+
+    func start() {
+        do throws(DatabaseError) {
+            self.process = try self.all.store.start(self.number, on: self.loop, onExit: self.fail)
+        } catch {
+            return self.fail(error)
+        }
+        let interval = Self.pollInterval
+        self.poll = self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
+            self.connectIfReady()
+        }
+    }
+
+    private func connectIfReady() {
+        guard let pid = self.process?.pid,
+            let ports = self.all.store.ports(of: self.number, pid: pid)
+        else { return }
+        self.poll.take()?.cancel()
+        let waiting = self.takeWaiting()
+        let name = "the node of database \(self.number)"
+        self.region.follow([.init(name: name, port: ports.node)], on: self.loop)
+        self.services = ServiceRelay(port: ports.services, self.loop, self.configuration)
+        for (client, service) in waiting {
+            client.deliver(to: self.region, self.services, service: service)
+        }
+        self.all.startNext()
+    }
+
+    private func fail(_ error: DatabaseError) {
+        self.process = nil
+        let waiting = self.takeWaiting()
+        self.disconnect()
+        for (client, _) in waiting { client.answer(error.answer) }
+        self.all.startNext()
+    }
+
+    private func disconnect() {
+        self.poll.take()?.cancel()
+        self.services = nil
+        self.region.follow([], on: self.loop)
+    }
+
+    private func takeWaiting() -> [(client: ClientConnection, service: String?)] {
+        defer { self.waiting = [] }
+        return self.waiting.filter(\.client.isWaiting)
+    }
+}
