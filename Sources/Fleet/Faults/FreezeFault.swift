@@ -2,7 +2,7 @@
 /// collection of garbage or a frozen virtual machine.
 struct FreezeFault: Fault {
     static let kind = "freeze"
-    /// The deprecated name. A fault injected under this name is also reported under it.
+    /// The deprecated name, under which a fault that was injected with it is also reported.
     static let formerKind = "pause"
     let title: String
     private let nodes: [Int]

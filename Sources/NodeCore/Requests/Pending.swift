@@ -107,7 +107,9 @@ extension Node {
         self.reportUnknown(pending, wasRead: wasRead)
     }
 
-    /// Reports that the node cannot confirm an outcome. A read is retried at the next leader.
+    /// Reports that the node cannot confirm an outcome.
+    ///
+    /// A read is retried at the next leader.
     mutating func reportUnknown(_ pending: Pending, wasRead: Bool) {
         switch pending {
         case .answer(let origin, _, _), .refusal(let origin, _): self.fail(origin, .internalServer)
