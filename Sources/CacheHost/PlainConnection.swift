@@ -19,6 +19,8 @@ final class PlainConnection: Conversation {
     @exclusivity(unchecked) private var parser = RequestParser()
     /// The one that is under way.
     @exclusivity(unchecked) private var request: HTTPRequest?
+    /// The table ARNs of the last request that was decoded.
+    private var arns = TableARNs()
     private var isAdvancing = false
     private var isClosing = false
 
@@ -79,7 +81,13 @@ final class PlainConnection: Conversation {
         do throws(ServiceError) {
             guard let (bytes, body) = self.body(of: request) else { return self.pass(request) }
             let endpoint = ServiceEndpoint(region: self.server.configuration.region)
-            operation = try OperationDecoder.decode(kind, body: body, in: bytes, at: endpoint)
+            operation = try OperationDecoder.decode(
+                kind,
+                body: body,
+                in: bytes,
+                at: endpoint,
+                arns: &self.arns
+            )
         } catch {
             return self.answer(CacheReply(.failure(error)))
         }
@@ -145,12 +153,14 @@ final class PlainConnection: Conversation {
         if self.request?.tellsVersions == true {
             lines += reply.verbatim?.versionLines ?? VersionFields.lines(of: reply.note)
         }
-        if let verbatim = reply.verbatim {
+        // The database saw only names, so its response is encoded again if the client used ARNs.
+        if let verbatim = reply.verbatim, self.arns.isEmpty || verbatim.status != 200 {
             return self.answer(verbatim.status, .amazonJSON, verbatim.body, lines)
         }
         switch reply.outcome {
         case .success(let response):
-            self.answer(200, .amazonJSON, ResponseEncoder.encode(response), lines)
+            let body = ResponseEncoder.encode(self.arns.restored(in: response))
+            self.answer(200, .amazonJSON, body, lines)
         case .failure(let error):
             self.answer(error.kind.status, .amazonJSON, ResponseEncoder.encode(error), lines)
         }

@@ -10,6 +10,11 @@ public struct KeyConditionExpression: Sendable {
         case legacy([LegacyCondition])
     }
 
+    /// The error for `KeyConditions` with no entry, or with too many for the key.
+    public static var legacyCountError: ExpressionError {
+        ExpressionError("Conditions can be of length 1 or 2 only")
+    }
+
     /// Takes `KeyConditions`, one entry for each attribute.
     public init(_ legacy: [LegacyCondition]) { self.source = .legacy(legacy) }
 
@@ -33,6 +38,7 @@ public struct KeyConditionExpression: Sendable {
     public func resolved(schema: KeySchema) throws(ExpressionError) -> KeySelection {
         let parts = try self.parts()
         guard parts.count <= 2 else {
+            if case .legacy = self.source { throw Self.legacyCountError }
             throw ExpressionError(
                 "The number of query conditions (\(parts.count)) exceeds the number of key "
                     + "attributes defined in the schema (\(schema.attributes.count))"

@@ -26,6 +26,8 @@ final class ClientConnection {
     @exclusivity(unchecked) var request = PendingRequest()
     /// Of what other nodes are given as it was sent; it holds on to the parser's bytes.
     @exclusivity(unchecked) var asSent: HandedOver?
+    /// The table ARNs of the last request that was decoded.
+    @exclusivity(unchecked) var arns = TableARNs()
     /// Once the request is read; nil for what is not DynamoDB's.
     @exclusivity(unchecked) var subject: RequestLedger.Subject?
     /// Its requests are being taken, further up in the stack.

@@ -234,11 +234,11 @@ public final class ClientFront {
                     ? (bytes, request.operation, request.body)
                     : try Self.decompressed(request, bytes)
             let operation = try OperationDecoder.decode(
-                target: target,
+                OperationDecoder.operation(target: source[target], isControl: request.isControl),
                 body: body,
                 in: source,
                 at: self.endpoint,
-                isControl: request.isControl
+                arns: &client.arns
             )
             if operation.goesAsSent {
                 client.asSent = HandedOver(
@@ -335,7 +335,8 @@ public final class ClientFront {
     }
 
     public func answer(_ id: RequestID, _ answer: Answer) {
-        let encoded = AnswerEncoder.encode(answer, bytesMax: self.limits.answerBytesMax)
+        let shown = self.pending[id.number].map { answer.restoring($0.arns) } ?? answer
+        let encoded = AnswerEncoder.encode(shown, bytesMax: self.limits.answerBytesMax)
         let status = Int(encoded.status)
         guard let client = self.end(id, status, encoded.body) else { return }
         let now = self.loop.now
@@ -400,6 +401,19 @@ public final class ClientFront {
         guard client.parser.pendingBytes > 0 else { return self.readRequests(of: client) }
         // Answers are given when a turn is over: what was sent ahead begins another.
         self.loop.timer(afterNanoseconds: 0) { [unowned self] in self.readRequests(of: client) }
+    }
+}
+
+extension Answer {
+    /// Returns the answer with tables named as the client's request named them.
+    fileprivate func restoring(_ arns: TableARNs) -> Answer {
+        guard !arns.isEmpty else { return self }
+        switch self {
+        case .success(let response, let note): return .success(arns.restored(in: response), note)
+        case .relayed(let status, let fields, let body):
+            return .relayed(status: status, fields: fields, body: arns.restored(inBody: body))
+        case .failure, .notLeader: return self
+        }
     }
 }
 

@@ -345,10 +345,10 @@ def test_pages_refuse(table, raw):
          COUNTED + "Must specify the AttributesToGet or ProjectionExpression when choosing to get "
                    "SPECIFIC_ATTRIBUTES"),
         (raw.scan, {"Select": "SPECIFIC_ATTRIBUTES"},
-         "Must specify the AttributesToGet or ProjectionExpression when choosing to get "
-         "SPECIFIC_ATTRIBUTES"),
+         COUNTED + "Must specify the AttributesToGet or ProjectionExpression when choosing to get "
+                   "SPECIFIC_ATTRIBUTES"),
         (raw.scan, {"Select": "ALL_PROJECTED_ATTRIBUTES"},
-         "ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName"),
+         COUNTED + "ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName"),
         (raw.scan, {"Select": "ALL_ATTRIBUTES", "ProjectionExpression": "a"},
          COUNTED + "Cannot specify the ProjectionExpression when choosing to get ALL_ATTRIBUTES"),
         (raw.scan, {"IndexName": "no-such"},

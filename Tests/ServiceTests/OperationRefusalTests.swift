@@ -195,8 +195,10 @@ let invalidParameters = "One or more parameter values were invalid: "
         Refusal(
             .scan,
             #"{"TableName":"tab","Select":"SPECIFIC_ATTRIBUTES"}"#,
-            "Must specify the AttributesToGet or ProjectionExpression when choosing to get "
-                + "SPECIFIC_ATTRIBUTES"
+            counted(
+                "Must specify the AttributesToGet or ProjectionExpression when choosing to get "
+                    + "SPECIFIC_ATTRIBUTES"
+            )
         ),
         Refusal(
             .scan,
@@ -207,7 +209,7 @@ let invalidParameters = "One or more parameter values were invalid: "
         Refusal(
             .scan,
             #"{"TableName":"tab","Select":"ALL_PROJECTED_ATTRIBUTES"}"#,
-            "ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName"
+            counted("ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName")
         ),
     ]
 

@@ -125,12 +125,21 @@ public enum OperationDecoder {
         at endpoint: ServiceEndpoint? = nil,
         isControl: Bool = false
     ) throws(ServiceError) -> Operation {
-        guard let operation = Registry.operation(target: bytes[target]),
+        let operation = try self.operation(target: bytes[target], isControl: isControl)
+        return try self.decode(operation, body: body, in: bytes, at: endpoint)
+    }
+
+    /// Returns the operation that `X-Amz-Target` names, if the caller may use it.
+    public static func operation(
+        target: ArraySlice<UInt8>,
+        isControl: Bool
+    ) throws(ServiceError) -> ServiceOperation {
+        guard let operation = Registry.operation(target: target),
             isControl || !operation.isOfSupervisor
         else {
-            throw .unknownOperation(bytes[target])
+            throw .unknownOperation(target)
         }
-        return try self.decode(operation, body: body, in: bytes, at: endpoint)
+        return operation
     }
 
     /// Decodes the body of a known operation.
@@ -140,9 +149,23 @@ public enum OperationDecoder {
         in bytes: [UInt8],
         at endpoint: ServiceEndpoint? = nil
     ) throws(ServiceError) -> Operation {
+        var arns = TableARNs()
+        return try self.decode(operation, body: body, in: bytes, at: endpoint, arns: &arns)
+    }
+
+    /// Decodes the body of a known operation, and sets `arns` to the table ARNs in it.
+    public static func decode(
+        _ operation: ServiceOperation,
+        body: Range<Int>,
+        in bytes: [UInt8],
+        at endpoint: ServiceEndpoint?,
+        arns: inout TableARNs
+    ) throws(ServiceError) -> Operation {
         try bytes.withUnsafeBufferPointer { (buffer) throws(ServiceError) -> Operation in
             var reader = RequestReader(UnsafeBufferPointer(rebasing: buffer[body]), at: endpoint)
-            return try operation.read(&reader)
+            let decoded = try operation.read(&reader)
+            arns = reader.arns
+            return decoded
         }
     }
 }

@@ -26,10 +26,9 @@ struct BatchMembers {
                 var seen: Set<String> = []
                 try reader.beginObject(.map(of: element))
                 while let table = try reader.nextName() {
-                    let table = try RequestedTable.name(
-                        reader.json.string(of: table),
-                        in: reader.region
-                    )
+                    let identifier = reader.json.string(of: table)
+                    reader.arns.note(identifier)
+                    let table = try RequestedTable.name(identifier, in: reader.region)
                     guard seen.insert(table).inserted else { throw reader.duplicate() }
                     tables.append(table)
                     try readTable(&reader, table)

@@ -134,17 +134,16 @@ extension ItemParameters {
         }
     }
 
-    /// Checks what `Select` asks for against the projection; a Query counts one of these errors.
-    func checkSelect(_ select: Select?, isQuery: Bool) throws(ServiceError) {
+    /// Checks what `Select` asks for against the projection.
+    func checkSelect(_ select: Select?) throws(ServiceError) {
         let projection: String? =
             if self.projection != nil { "ProjectionExpression" } else {
                 self.legacy?.attributesToGet == nil ? nil : "AttributesToGet"
             }
-        let style: ValidationStyle = isQuery ? .counted : .plain
         let wanted: String
         switch select {
         case .specificAttributes where projection == nil:
-            throw style.error(
+            throw .counted(
                 "Must specify the AttributesToGet or ProjectionExpression when choosing to get "
                     + "SPECIFIC_ATTRIBUTES"
             )
@@ -158,7 +157,7 @@ extension ItemParameters {
         }
         if select == .allProjectedAttributes, self.index == nil {
             // The service says so of a Scan too.
-            throw style.error(
+            throw .counted(
                 "ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName"
             )
         }

@@ -140,6 +140,7 @@ struct ItemParameters {
         switch parameter {
         case .tableName:
             let text = try reader.string()
+            reader.arns.note(text)
             // Of a transaction it is looked at later, with its other members.
             guard self.style != .uncounted else {
                 self.table = text

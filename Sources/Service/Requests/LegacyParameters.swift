@@ -113,8 +113,10 @@ extension ItemParameters {
         var conditions: [LegacyCondition] = []
         guard let entries = self.legacy?.keyConditions else { return conditions }
         for entry in entries { conditions.append(try entry.condition(self.style)) }
-        guard (1...2).contains(conditions.count) else {
-            throw self.style.error("Conditions can be of length 1 or 2 only")
+        // An index can have several partition and sort key attributes; its schema decides later.
+        let countMax = self.index == nil ? 2 : 2 * IndexKeys.attributesMax
+        guard (1...countMax).contains(conditions.count) else {
+            throw self.style.error(KeyConditionExpression.legacyCountError.message)
         }
         return conditions
     }

@@ -10,6 +10,8 @@ struct RequestReader {
     var style = ValidationStyle.plain
     /// Nil where ARNs were checked before.
     let endpoint: ServiceEndpoint?
+    /// The table ARNs that have been read so far.
+    var arns = TableARNs()
 
     init(_ input: UnsafeBufferPointer<UInt8>, at endpoint: ServiceEndpoint? = nil) {
         self.json = JSONReader(input)

@@ -78,6 +78,12 @@ REFUSED = [
             of("gsi-keys", g="g", Select="ALL_PROJECTED_ATTRIBUTES", ProjectionExpression="body"),
             COUNTED + "Cannot specify the ProjectionExpression when choosing to get "
             "ALL_PROJECTED_ATTRIBUTES"),
+    *(refused(f"three KeyConditions of {what} with two key attributes", "Query",
+              scan("@made", KeyConditions={name: equal("g") for name in names}, **more),
+              "Conditions can be of length 1 or 2 only")
+      for what, names, more in (
+          ("a table", ("pk", "sk", "gh"), {}),
+          ("an index", ("gh", "gr", "pk"), {"IndexName": "gsi-all"}))),
     *(refused(f"AttributesToGet of a global index, {what}", "Query",
               scan("@made", IndexName="gsi-some", KeyConditions={"gh": equal("g")},
                    AttributesToGet=names), message)
@@ -168,6 +174,11 @@ def wide(what, condition, *rows, **values):
 
 
 READ = [
+    answered("KeyConditions take every attribute of an index's key", "Query",
+             scan("@wide", **BY_FOUR, AttributesToGet=["pk"], KeyConditions={
+                 "gpk": equal("g1"), "gsk1": equal("eng"), "gsk2": equal("api"),
+                 "gsk3": equal("ic"), "gsk4": equal("2024")}),
+             keys("pk", "p1"), before=(WIDE,), later=True),
     answered("an item without an index's sort key is not in it", "Query",
              of("gsi-all", g="m", ProjectionExpression="sk"), keys("sk", "1", "2"),
              before=(MADE,), later=True),

@@ -62,7 +62,7 @@ extension ServiceOperation {
         }
         try parameters.checkValues()
         request.keyConditions = try parameters.checkedKeyConditions()
-        try parameters.checkSelect(checked.select, isQuery: true)
+        try parameters.checkSelect(checked.select)
         request.scansForward = parameters.scansForward
         request.take(parameters, checked)
         return .query(request)

@@ -73,7 +73,7 @@ extension ServiceOperation {
         try parameters.checkStartKey()
         request.segment = try parameters.scanSegment()
         try parameters.checkValues()
-        try parameters.checkSelect(checked.select, isQuery: false)
+        try parameters.checkSelect(checked.select)
         request.take(parameters, checked)
         return .scan(request)
     }
