@@ -26,8 +26,14 @@ public struct SweepRecord: Equatable, Sendable {
 extension GroupReplica {
     /// Time to live: deletes what has expired by an attribute, once a period.
     ///
+    /// With `keepsRecentWrites`, an item written in the last half period waits for the next sweep.
+    ///
     /// - Returns: whether it was time to look.
-    public func sweepExpired(by attribute: [UInt8], _ turn: inout Turn) -> Bool {
+    public func sweepExpired(
+        by attribute: [UInt8],
+        keepsRecentWrites: Bool,
+        _ turn: inout Turn
+    ) -> Bool {
         // The period may have become shorter.
         self.expiry.nextAt = min(self.expiry.nextAt, turn.now + turn.settings.expiryPeriod)
         guard self.takesWrites, !self.isStrong, self.expiry.nextAt <= turn.now,
@@ -36,7 +42,11 @@ extension GroupReplica {
             return false
         }
         let grace = 2 * turn.settings.expiryPeriod / 1_000_000_000 + 30
-        let expiry = Expiry(attribute: attribute, now: turn.wall.epochSecond, grace: Int(grace))
+        var expiry = Expiry(attribute: attribute, now: turn.wall.epochSecond, grace: Int(grace))
+        if keepsRecentWrites {
+            let now = turn.wall.nanoseconds
+            expiry.writtenUntil = now - min(now, turn.settings.expiryPeriod / 2)
+        }
         do throws(StoreError) {
             let found = try partition.expiredKeys(expiry, after: self.expiry.after, turn.store)
             for key in found.keys {

@@ -12,6 +12,8 @@ public struct Expiry: Sendable {
     private let earliest: DecimalNumber
     /// Of items that another region wrote last: that region comes first.
     private let latestOfOthers: DecimalNumber
+    /// An item whose timestamp is later than this is kept, even if it has expired.
+    public var writtenUntil = UInt64.max
 
     /// What is due at a second since 1970, and `grace` seconds later where another region wrote
     /// last.
@@ -27,7 +29,7 @@ public struct Expiry: Sendable {
             case .number(let second) = value.unpacked()
         else { return false }
         let latest = record.stamp.region == region ? self.latest : self.latestOfOthers
-        return second <= latest && second >= self.earliest
+        return second <= latest && second >= self.earliest && record.stamp.time <= self.writtenUntil
     }
 }
 

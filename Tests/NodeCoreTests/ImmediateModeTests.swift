@@ -138,6 +138,26 @@ import Testing
         #expect(self.scan("first", cluster, at: 0) == [])
     }
 
+    @Test("a TTL sweep keeps an expired item that was just written") func recentWrite() {
+        let cluster = self.cluster(nodes: 1)
+        cluster.insist(Self.create, of: 0)
+        guard case .table(let table) = cluster.ask(.table(.describe("music")), of: 0).response
+        else { preconditionFailure("the table exists") }
+        let expired = Int(table.createdAt.epochSecond) - 10
+        let enable = TableOptionOperation.updateTimeToLive(
+            table: "music",
+            attribute: Array("v".utf8),
+            isEnabled: true
+        )
+        cluster.insist(.table(.option(enable)), of: 0)
+        cluster.run(for: .seconds(55))
+        cluster.insist(Requests.put("music", Requests.item("song", value: expired)), of: 0)
+        cluster.run(for: .seconds(10))
+        #expect(self.scan("first", cluster, at: 0) == [expired])
+        cluster.run(for: .seconds(60))
+        #expect(self.scan("first", cluster, at: 0) == [])
+    }
+
     @Test("replicas need no waiter, and replication still takes time") func replicas() {
         let cluster = self.cluster(regions: 2)
         for round in 0..<3 {

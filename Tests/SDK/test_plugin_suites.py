@@ -195,6 +195,29 @@ def test_second(): assert tables() == {"imported", "orders"}
     assert "4 passed" in output and NO_REQUESTS not in output, output
 
 
+def test_a_suite_can_ask_for_frequent_ttl_sweeps(run, tmp_path):
+    (tmp_path / "conftest.py").write_text(CONFTEST)
+    tests = """
+from conftest import create, db
+def test_expiry(atoll):
+    running = atoll.directory / "tests" / "topology.yaml"
+    assert atoll.json("topology", "show", str(running))["ttlSweepNs"] == 100_000_000
+    assert len(atoll.regions) == 3
+    create("sessions")
+    db.update_time_to_live(
+        TableName="sessions", TimeToLiveSpecification={"Enabled": True, "AttributeName": "at"})
+    created = db.describe_table(TableName="sessions")["Table"]["CreationDateTime"]
+    db.put_item(
+        TableName="sessions", Item={"pk": {"S": "a"}, "at": {"N": str(int(created.timestamp()))}})
+    while db.scan(TableName="sessions")["Count"]:
+        pass
+"""
+    assert "1 passed" in run(tests, "--atoll --atoll-ttl-sweep=100ms")
+    assert "100ms to 86400s" in run(tests, "--atoll --atoll-ttl-sweep=1ms", status=4)
+    output = run(tests, "--atoll --atoll-ttl-sweep=1s --atoll-topology=local", status=4)
+    assert "set ttl-sweep in local" in output, output
+
+
 @pytest.mark.parametrize(
     "options, key, warnings",
     [

@@ -229,9 +229,15 @@ extension Node {
             else { continue }
             for partition in self.catalog.partitions(of: table.id) where left > 0 {
                 let group = self.groups[partition.id]
-                // A sweep right after UpdateTimeToLive would race with the test's first writes.
-                if self.settings.isImmediate { group?.deferFirstExpiry(&self.turn) }
-                if group?.sweepExpired(by: attribute, &self.turn) == true { left -= 1 }
+                // A sweep must not race with a test that writes an expired item and reads it back.
+                let isImmediate = self.settings.isImmediate
+                if isImmediate { group?.deferFirstExpiry(&self.turn) }
+                let hasSwept = group?.sweepExpired(
+                    by: attribute,
+                    keepsRecentWrites: isImmediate,
+                    &self.turn
+                )
+                if hasSwept == true { left -= 1 }
             }
             self.gate.usage.expired(self.turn.takeExpiredCount(), of: table.id)
         }

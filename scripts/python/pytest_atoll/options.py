@@ -29,6 +29,11 @@ def add(parser: pytest.Parser) -> None:
         metavar="URL",
         help="with --atoll: do not redirect requests for this endpoint (repeatable)",
     )
+    group.addoption(
+        "--atoll-ttl-sweep",
+        metavar="DURATION",
+        help="with --atoll: delete expired items this often, such as 1s (default: 60s)",
+    )
     text = (
         "topology of the cluster: a name or a file "
         "(default: three-regions; with --atoll, five regions with one node each)"

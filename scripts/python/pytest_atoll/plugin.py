@@ -1,5 +1,6 @@
 """The pytest plugin: options, fixtures, and what happens around each test."""
 import contextlib
+import json
 import pathlib
 import shutil
 import tempfile
@@ -65,8 +66,9 @@ def prepare(config, chosen):
 
 def start_suite(config, chosen, directory):
     name = topology(config, chosen, SUITE_TOPOLOGY)
+    file = with_ttl_sweep(name, chosen.atoll_ttl_sweep, directory)
     with on_terminal(config):
-        cluster = Atoll(directory, name, not chosen.atoll_no_immediate)
+        cluster = Atoll(directory, file, not chosen.atoll_no_immediate)
     config.add_cleanup(cluster.stop)
     if name == SUITE_TOPOLOGY:
         cluster.region_limit = 3
@@ -74,6 +76,18 @@ def start_suite(config, chosen, directory):
         credentials.set_default_region(directory, cluster.regions[0])
     config.stash[SUITE] = Suite(cluster, config.stash[NOTICES], chosen)
     config.stash[SUITE].install(config)
+
+
+def with_ttl_sweep(name, period, directory):
+    """Returns the topology to start: a copy of the default one if --atoll-ttl-sweep is given."""
+    if period is None:
+        return name
+    if name != SUITE_TOPOLOGY:
+        raise AtollError(
+            f"--atoll-ttl-sweep applies only to the default topology; set ttl-sweep in {name}")
+    copy = directory / "suite.yaml"
+    copy.write_text(f"{pathlib.Path(name).read_text()}ttl-sweep: {json.dumps(period)}\n")
+    return str(copy)
 
 
 def pytest_configure(config):
