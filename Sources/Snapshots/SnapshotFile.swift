@@ -100,6 +100,7 @@ struct SnapshotFile {
             line += bytes
             if line.last == 0x0A { return (tar, try Manifest(line.dropLast(), of: self.path)) }
         }
+        if tar.hasDamagedFrame, let failure = tar.failure { throw .damaged(self.path, failure) }
         throw .foreign(self.path)
     }
 }

@@ -9,7 +9,10 @@ final class TarReader {
     private static let chunkBytes = 128 << 10
     /// Limits headers, padding and skipped members, which a small file can expand to without end.
     private static let overheadBytesMax = 1 << 30
+    private static let zstdMagic: [UInt8] = [0x28, 0xB5, 0x2F, 0xFD]
 
+    /// Whether the file starts as zstd data but could not be decompressed.
+    private(set) var hasDamagedFrame = false
     /// Why the stream ended early, or nil if the archive is intact so far.
     private(set) var failure: String?
 
@@ -23,6 +26,8 @@ final class TarReader {
     private var gap = 0
     private var overhead = 0
     private var isAtEnd = false
+    /// Nil until the first bytes are read.
+    private var isZstd: Bool?
 
     init(path: String) throws(FileError) {
         let file = open(path, O_RDONLY | O_CLOEXEC)
@@ -97,9 +102,11 @@ final class TarReader {
                     try self.decompressor.finish()
                     return false
                 }
+                self.isZstd = self.isZstd ?? chunk.starts(with: Self.zstdMagic)
                 self.decompressor.append(chunk)
             }
         } catch {
+            self.hasDamagedFrame = self.isZstd == true
             self.failure = self.failure ?? "its compressed data is corrupt or truncated"
         }
         return self.failure == nil

@@ -254,6 +254,7 @@ def test_a_bad_file_is_refused_and_changes_nothing(seeded):
             lambda _, members: members.update(charter=members["charter"].upper())}
     cases = [
         (b"", "not an Atoll snapshot"), (b"hello\n", "not an Atoll snapshot"), (whole[:late], "damaged"),
+        (whole[:100], "is damaged: its compressed data is corrupt or truncated"),
         (whole[:late] + bytes([whole[late] ^ 1]) + whole[late + 1:], "damaged"),
         *((repacked(seeded.file, change), text) for text, change in changes.items())]
     processes, bad = seeded.processes(), seeded.directory / "bad.tar.zst"
