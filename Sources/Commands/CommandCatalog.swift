@@ -31,6 +31,7 @@ public enum CommandCatalog {
         (--detached): run as the background process of --detach
         --immediate: table changes need no waiter, and reads see their region's writes
         (--local ORIGINS): run as "atoll local", with this CORS allow list
+        (--local-command LINE): with --local: the command line to suggest for a restart
         (--separate-databases): with --local: one database for each access key and region
         --attach: use the nodes that agents run on the topology's hosts
         --fresh: delete the cluster's existing data first

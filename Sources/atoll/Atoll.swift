@@ -75,7 +75,7 @@ import Terminal
         do {
             let help = HelpText(commands: self.commands, style: console.style)
             let parser = ArgumentParser(commands: self.commands)
-            switch try parser.parse(words, warn: { console.error($0) }) {
+            switch try parser.parse(LocalCommand.normalized(words), warn: { console.error($0) }) {
             case .help(let path): console.print(try help.text(for: path))
             case .manual(let path): console.print(try help.text(for: path, isWhole: true))
             case .run(let command):

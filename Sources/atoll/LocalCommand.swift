@@ -31,6 +31,16 @@ struct LocalCommand {
     private let options: LocalOptions
     private let console: Console
 
+    /// Rewrites `--port` to `-port` and so on, because DynamoDB Local accepts both spellings.
+    static func normalized(_ words: [String]) -> [String] {
+        guard words.first == "local" else { return words }
+        let flags = Set(self.all.flatMap(\.options).map(\.name)).subtracting(["-help"])
+        return words.map { word in
+            let name = String(word.prefix { $0 != "=" }.dropFirst())
+            return word.hasPrefix("--") && flags.contains(name) ? String(word.dropFirst()) : word
+        }
+    }
+
     static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         if command.has("-help") {
             let help = HelpText(commands: self.all, style: console.style)
@@ -74,6 +84,7 @@ struct LocalCommand {
         if self.options.database == nil {
             for note in self.options.notes { self.console.print("  \(note)\n") }
             words += ["--local", self.options.origins, "--listen", self.options.address.text]
+            words += ["--local-command", self.options.commandLine]
             if !self.options.isShared { words.append("--separate-databases") }
         } else {
             words.append("--die-with-parent")
@@ -90,7 +101,10 @@ struct LocalCommand {
         return try FleetLoop.run { (loop) throws(ClusterError) in
             let fixed = isPublic ? [(port: port, purpose: "-port")] : []
             if let taken = await PortCheck(on: loop).taken(fixed, at: address).first {
-                throw ClusterError(taken.text, hint: "Free the port, or choose another with -port.")
+                let hint = "Free the port, or choose another with -port."
+                let check = " --listen must name an address of this machine."
+                let isUsual = ["127.0.0.1", "0.0.0.0"].contains(address.text)
+                throw ClusterError(taken.text, hint: isUsual ? hint : hint + check)
             }
             let keys = ["gateway", "regions", "control", "nodes", "peers"]
             var listeners: [TCPListener] = []

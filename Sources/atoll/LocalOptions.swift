@@ -18,6 +18,8 @@ struct LocalOptions {
     let compacts: Bool
     /// The cluster's directory, if it is a further database of another `atoll local`.
     let database: String?
+    /// The command that starts this instance again, as a line for a shell.
+    let commandLine: String
 
     init(_ command: ParsedCommand) throws(UsageError) {
         let text = command.value("-port") ?? "\(Self.defaultPort)"
@@ -40,6 +42,11 @@ struct LocalOptions {
         self.delaysStatuses = command.has("-delayTransientStatuses")
         self.compacts = command.has("-optimizeDbBeforeStartup")
         self.database = command.value("--database")
+        let words = command.options.flatMap { name, value in
+            value.isEmpty ? [name] : [name, name == "-dbPath" ? Files.withoutLinks(value) : value]
+        }
+        self.commandLine = (["atoll", "local"] + words.map(StartCommand.quoted))
+            .joined(separator: " ")
         try self.validate()
     }
 

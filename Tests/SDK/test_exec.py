@@ -118,11 +118,18 @@ def test_exec_passes_streams_and_status_and_removes_its_data(run):
     assert NO_REQUEST in done.stderr and "JavaScript v2" in done.stderr
 
 
+def test_exec_forwards_an_interrupt_that_no_terminal_delivered(run):
+    script = "import os, signal; os.kill(os.getppid(), signal.SIGINT); signal.pause()"
+    words = [BINARY, "exec", "local", "--", sys.executable, "-c", script]
+    assert "KeyboardInterrupt" in run("setsid", "--wait", *words, status=130).stderr
+
+
 @pytest.mark.parametrize("entry", [[BINARY, "exec"], [WITH_ATOLL]], ids=["exec", "with-atoll"])
 def test_bad_command_lines_are_explained(run, entry):
     assert "-- npm test" in run(*entry, "--", status=2).stderr
     assert "no program absent" in run(*entry, "--", "absent", status=127).stderr
     assert "two-small" in run(*entry, "two-smal", "--", "true", status=1).stderr
+    assert "without 'hosts'" in run(*entry, "three-hosts", "--", "true", status=1).stderr
 
 
 def test_a_cluster_is_found_from_any_folder_unless_its_name_is_ambiguous(run, tmp_path):
@@ -141,7 +148,7 @@ def test_a_cluster_is_found_from_any_folder_unless_its_name_is_ambiguous(run, tm
         up("b")
         error = run(BINARY, "down", *choice, status=1).stderr
         assert f"cd {tmp_path}/a " in error and f"cd {tmp_path}/b " in error
-        run(BINARY, "down", *choice, folder="b")
+        assert "atoll up local --cluster" in run(BINARY, "down", *choice, folder="b").stdout
         # Repeating the command must not stop the other folder's cluster.
         assert "is not running" in run(BINARY, "down", *choice, folder="b", status=1).stderr
         assert f"{tmp_path}/a/.atoll" in run(BINARY, "down", *choice).stdout

@@ -212,8 +212,24 @@ def test_down_reports_that_the_data_is_deleted_and_keeps_snapshots(start):
     subprocess.check_call([BINARY, "snapshot", "save", "kept"], env=environment)
     assert b"its data was deleted" in subprocess.check_output([BINARY, "down"], env=environment)
     assert not server.directory.exists()
-    assert (root / "snapshots.d" / "kept.tar.zst").exists()
+    assert [path.name for path in (root / "snapshots.d").iterdir()] == ["kept.tar.zst"]
     shutil.rmtree(root)
+
+
+def test_a_snapshot_file_leaves_no_copy_in_memory(start, tmp_path):
+    server = start("-inMemory").ready()
+    root = server.directory.parent
+    environment = os.environ | {"ATOLL_DIR": str(root)}
+    subprocess.check_call([BINARY, "snapshot", "save", tmp_path / "seed.snap"], env=environment)
+    assert server.stop() == 0
+    assert not root.exists()
+
+
+def test_flags_take_two_dashes_and_down_suggests_the_same_command(start, tmp_path):
+    server = start("--sharedDb", "--dbPath=.", "--cors", "*").ready()
+    environment = os.environ | {"ATOLL_DIR": str(server.directory.parent)}
+    output = subprocess.check_output([BINARY, "down"], env=environment, text=True)
+    assert f"atoll local -sharedDb -dbPath {tmp_path} -cors '*' -port {server.port}\n" in output
 
 
 def test_a_kill_leaves_no_process_and_the_next_start_frees_the_memory(start):

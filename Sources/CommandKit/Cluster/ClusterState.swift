@@ -85,6 +85,8 @@ public struct ClusterState: Equatable, Sendable {
     public var dnsPort: UInt16?
     /// The words of its `atoll up` without which it would go on as another cluster.
     public var options: [String] = []
+    /// The `atoll local` command line that started the cluster, if one did.
+    public var localCommand: String?
 }
 
 extension ClusterState {
@@ -120,6 +122,7 @@ extension ClusterState {
         json["globalPort"] = self.globalPort.map { .integer($0) }
         json["dnsPort"] = self.dnsPort.map { .integer($0) }
         if !self.options.isEmpty { json["options"] = .array(self.options.map { .string($0) }) }
+        json["localCommand"] = self.localCommand.map { .string($0) }
         if !self.dax.isEmpty { json["dax"] = .array(self.dax.map(\.json)) }
         return json
     }
@@ -152,7 +155,8 @@ extension ClusterState {
             dax: json.list("dax").compactMap(Cache.init(json:)),
             globalPort: json["globalPort"]?.int.map { UInt16(truncatingIfNeeded: $0) },
             dnsPort: json["dnsPort"]?.int.map { UInt16(truncatingIfNeeded: $0) },
-            options: json.texts("options")
+            options: json.texts("options"),
+            localCommand: json["localCommand"]?.string
         )
     }
 
@@ -186,12 +190,17 @@ extension ClusterState {
 
     /// The command that starts the cluster again.
     public var start: String {
+        if let command = self.localCommand { return command }
         let isDefault = self.topology.hasSuffix("/topologies/\(StartCommand.defaultTopology).yaml")
         let options = self.options.map { " " + StartCommand.quoted($0) }.joined()
         if isDefault, self.name == StartCommand.defaultTopology, self.portOffset == 0 {
             return "atoll up" + options
         }
-        return "atoll up \(StartCommand.quoted(self.topology)) --cluster \(self.name)"
+        let isBuiltIn = self.topology.hasPrefix(BuiltInFiles.topologies + "/")
+        let builtInName = self.topology.dropFirst(BuiltInFiles.topologies.count + 1)
+            .dropLast(".yaml".count)
+        let topology = isBuiltIn ? String(builtInName) : self.topology
+        return "atoll up \(StartCommand.quoted(topology)) --cluster \(self.name)"
             + (self.portOffset == 0 ? "" : " --port-offset \(self.portOffset)") + options
     }
 

@@ -10,6 +10,9 @@ public struct StartCommand: Sendable {
 
     public var isFresh: Bool { self.command.has("--fresh") }
 
+    /// The `atoll local` command line that became this `atoll up`, if there was one.
+    public var localCommand: String? { self.command.value("--local-command") }
+
     /// Somebody else started this process and waits until it serves.
     public var isDetached: Bool { self.command.has("--detached") }
 
@@ -55,6 +58,7 @@ public struct StartCommand: Sendable {
         without left: [String] = [],
         adding added: [(name: String, value: String)] = []
     ) -> String {
+        if added.isEmpty, let line = self.localCommand { return line }
         var other = self
         other.command.options.removeAll { option in
             left.contains(option.name) || added.contains { $0.name == option.name }

@@ -50,6 +50,12 @@ import Topology
             return self.notFound
         }
         let source = try TopologySource.named(command.positional(0) ?? StartCommand.defaultTopology)
+        guard !source.topology.hasHosts else {
+            throw ClusterError(
+                "\(source.topology.path) lists hosts, but \"atoll exec\" runs all nodes here",
+                hint: "Choose a topology without 'hosts'."
+            )
+        }
         return try FleetLoop.run { loop throws(ClusterError) in
             try await ExecCommand(command, console, on: loop).run(on: source.topology)
         }
@@ -117,8 +123,17 @@ import Topology
 
     private func handle(signal number: Int32) {
         guard let child = self.child else { exit(128 + number) }
-        // The terminal already delivers Ctrl-C to the command.
-        if number != SIGINT { try? child.kill(number) }
+        // A terminal delivers Ctrl-C to the command too. `with-atoll` never forwards SIGINT.
+        if number == SIGINT, Self.isInForeground || self.command.has("--with-atoll") { return }
+        try? child.kill(number)
+    }
+
+    /// Whether this process is in the foreground process group of a terminal.
+    private static var isInForeground: Bool {
+        let terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+        guard terminal >= 0 else { return false }
+        defer { close(terminal) }
+        return tcgetpgrp(terminal) == getpgrp()
     }
 
     /// Starts a process that deletes the directory when this process closes its input by exiting.

@@ -31,6 +31,10 @@ public enum TemporaryRoot {
             // After a failure the next start tries again.
             try? Files.remove("\(path)/\(name)")
         }
+        // Saving or loading any snapshot leaves an unpacked copy, which would hold memory.
+        let snapshots = path + "/snapshots.d"
+        for cache in ["unpacked", "staging"] { try? Files.remove("\(snapshots)/\(cache)") }
+        rmdir(snapshots)
         rmdir(path)
     }
 

@@ -317,6 +317,7 @@ struct SupervisorOptions: Sendable {
         state.globalPort = self.topology.routing == nil ? nil : self.ports.global
         state.dnsPort = self.topology.routing == nil ? nil : self.ports.dns
         state.options = self.options.start.settings
+        state.localCommand = self.options.start.localCommand
         return state
     }
 }
