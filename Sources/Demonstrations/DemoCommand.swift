@@ -7,7 +7,7 @@ import Topology
 public enum DemoCommand {
     public static let all = CommandSpec.all(
         in: """
-            demo: run a guided demo of multi-region behaviour on a temporary cluster
+            demo: run a guided demo of multi-region behavior on a temporary cluster
             [DEMO]: the name of a demonstration (default: list them)
             --auto: advance at reading speed, without waiting for a key
             (--pace PERCENT): length of pauses, as a percentage of the default
@@ -65,7 +65,7 @@ public enum DemoCommand {
         for playbill in Playbill.all {
             table.row([.plain(playbill.name), .plain(playbill.summary)])
         }
-        return "Demos of multi-region behaviour. Each runs on its own temporary cluster:\n\n"
+        return "Demos of multi-region behavior. Each runs on its own temporary cluster:\n\n"
             + table.rendered(style)
             + "\nStart with: atoll demo \(Playbill.all[0].name)\n"
             + style.dim(

@@ -1,6 +1,6 @@
 # All machines of a region lose power at once, then restart with their disks intact.
 #
-# Source: AWS us-east-1, 7 December 2021, and data centre fires and floods.
+# Source: AWS us-east-1, 7 December 2021, and data center fires and floods.
 # Learn: unreplicated writes count towards the RPO, but they are not lost if the disks survive.
 title: Every machine in us-east-1 is down for 20 s
 regions: [us-east-1, eu-west-1]

@@ -110,7 +110,7 @@ struct DayReport {
         var text = style.bold(self.plan.title) + "\n"
         text += style.dim(
             "\(DayText.span(self.plan.seconds)) of virtual time. Real code: token "
-                + "bucket, alarms, auto scaling, limits on decreases.\nModelled: steady load "
+                + "bucket, alarms, auto scaling, limits on decreases.\nModeled: steady load "
                 + "without retries; an update takes \(DayText.span(self.plan.updateSeconds)), "
                 + "alarms lag \(DayText.span(self.plan.alarmLag))."
         )

@@ -25,7 +25,7 @@ public enum CheckCommand {
             $ atoll history check monday # run every applicable check
             $ atoll history check monday --staleness 1s # also limit staleness to 1 s
             $ atoll history check monday --lww --json # selected checks, as JSON
-            $ atoll history check monday --across-regions # check for MRSC behaviour
+            $ atoll history check monday --across-regions # check for MRSC behavior
             $ atoll history check monday/clients.jsonl # client events only
             """
     )

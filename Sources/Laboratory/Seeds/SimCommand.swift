@@ -38,7 +38,7 @@ public enum SimCommand {
             $ atoll sim three-regions --for 10m --rate 100 # simulate a given topology
             $ atoll sim --seed 17 --trace # every event of one seed
             $ atoll sim --seed 17 --faults crash,freeze # only these faults
-            $ atoll sim --seed 17 --shrink --jobs 2 # minimise a failure
+            $ atoll sim --seed 17 --shrink --jobs 2 # minimize a failure
             $ atoll sim --zoo # check that injected bugs are found
             """
     )
