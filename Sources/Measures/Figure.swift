@@ -25,6 +25,17 @@ public enum Figure: String, CaseIterable, Sendable {
     /// The recovery point and the recovery time that the run achieved.
     case rpo, rto
 
+    /// The name in printed reports and the manual.
+    ///
+    /// JSON keeps the released name, `rawValue`, and expectations accept both.
+    public var displayName: String {
+        switch self {
+        case .spoilt: "corrupt items"
+        case .refusedWrites: "rejected writes"
+        default: self.rawValue
+        }
+    }
+
     public enum Unit: Sendable {
         /// Nanoseconds.
         case time

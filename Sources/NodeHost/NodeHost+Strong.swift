@@ -33,8 +33,8 @@ extension NodeHost {
         guard request.isStrong || hasStrong && deletes else { return nil }
         let (format, lack) =
             request.isStrong
-            ? (Formats.strongTables, "has no strong tables")
-            : (Formats.survivors, "cannot dissolve strong tables safely")
+            ? (Formats.strongTables, "does not support MRSC tables")
+            : (Formats.survivors, "cannot convert an MRSC table to a single Region")
         return self.refusal(below: format, lack, among: self.topology.presentNodes)
     }
 

@@ -49,7 +49,7 @@ def test_a_backup_comes_back_in_another_region(cluster):
 
     told = cluster.atoll("backup", "restore", "--from", name, "--target-region", EU).stdout
     assert cluster.items(f"{table}-restored", EU) == {"a": {"pk": "a", "n": 1}}
-    assert re.search(r"its time to live +aws dynamodb update-time-to-live .*=until", told)
+    assert re.search(r"its TTL +aws dynamodb update-time-to-live .*=until", told)
     assert f"table {table} already exists" in failure(cluster, "backup", "restore", "--from", name, "--name", table)
     assert "(PITR) is not enabled" in failure(cluster, "backup", "restore", table, "--to", "1s ago")
 

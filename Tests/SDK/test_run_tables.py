@@ -121,4 +121,7 @@ def test_virtual_time_has_restores_and_refuses_the_rest(tmp_path):
     status, report = run_in(tmp_path, text.replace("expect", outage), "--simulate")
     assert status == 1 and report["expectations"][0]["value"] > 3.9
     status, error = run_in(tmp_path, shipped("bad-deploy"), "--simulate")
+    assert status == 2 and '"corrupt atoll-load in us-east-1" is not simulated' in error
+    released = shipped("bad-deploy").replace("corrupt items", "spoilt").replace("corrupt", "spoil")
+    status, error = run_in(tmp_path, released, "--simulate")
     assert status == 2 and '"spoil atoll-load in us-east-1" is not simulated' in error

@@ -10,13 +10,13 @@ regions: [us-east-1, eu-west-1]
 load: {us-east-1: 100/s, eu-west-1: 100/s, items: new}
 steps:
   - {at: 0s, do: back-up atoll-load}
-  - {after: 5s, do: spoil atoll-load in us-east-1}
-  - {after: 5s, do: restore atoll-load as restored before spoil}
+  - {after: 5s, do: corrupt atoll-load in us-east-1}
+  - {after: 5s, do: restore atoll-load as restored before corrupt}
   - {after: 0s, do: replicate restored}
   - {after: 0s, do: use restored}
 expect:
   - spread < 1s
   - restore < 30s
   - global again < 1m
-  - spoilt = 0
+  - corrupt items = 0
   - lost > 400

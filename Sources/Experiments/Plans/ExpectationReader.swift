@@ -70,7 +70,7 @@ struct ExpectationReader {
             case "of" where figure == .latency: subject.kind = try Self.kind(value)
             default:
                 throw LineError(
-                    message: "\(figure.rawValue) does not accept \(Self.quoted(word)); write "
+                    message: "\(figure.displayName) does not accept \(Self.quoted(word)); write "
                         + Self.forms(of: figure)
                 )
             }
@@ -81,12 +81,15 @@ struct ExpectationReader {
 
     private func figure(_ words: inout [String]) throws(LineError) -> Figure {
         for count in [3, 2, 1] where words.count >= count {
-            if let figure = Figure(rawValue: words.prefix(count).joined(separator: " ")) {
+            let name = words.prefix(count).joined(separator: " ")
+            let standard = Figure.allCases.first { $0.displayName == name }
+            if let figure = standard ?? Figure(rawValue: name) {
                 words.removeFirst(count)
                 return figure
             }
         }
-        let names = Figure.allCases.map(\.rawValue)
+        let renamed = Figure.allCases.filter { $0.displayName != $0.rawValue }
+        let names = Figure.allCases.map(\.displayName) + renamed.map(\.rawValue)
         throw .unknown("metric", words.first ?? "", among: names, heading: "metrics are")
     }
 
@@ -96,7 +99,7 @@ struct ExpectationReader {
         case .unavailable: "unavailable in REGION, or unavailable overall"
         case .alarm: "alarm NAME > 10s"
         case .lag: "lag p99 from REGION to REGION < 1s"
-        default: figure.isOfRegions ? "\(figure.rawValue) in REGION" : "\(figure.rawValue) alone"
+        default: figure.displayName + (figure.isOfRegions ? " in REGION" : " alone")
         }
     }
 
@@ -150,7 +153,7 @@ struct ExpectationReader {
         }
         let forms = subject.figure.units.map(Self.example).joined(separator: " or ")
         throw LineError(
-            message: "\(Self.quoted(word)) has the wrong unit for \(subject.figure.rawValue); "
+            message: "\(Self.quoted(word)) has the wrong unit for \(subject.figure.displayName); "
                 + "write \(forms)"
         )
     }

@@ -87,7 +87,7 @@ extension PlanReader {
             if moment == .beforeSpoil, !spoils {
                 self.report(
                     line,
-                    "do: \(step.text): there is no spoil step; give a restore time: to 5s"
+                    "do: \(step.text): there is no corrupt step; give a restore time: to 5s"
                 )
             } else if case .time(let time) = moment, step.pause == nil, time > step.at {
                 self.report(line, "do: \(step.text): the restore time is later than the step")

@@ -52,10 +52,10 @@ extension TableStep {
     /// By verb: the words that may follow its table, each with a value, and how it is written.
     private static let forms: [(verb: String, words: [String], text: String)] = [
         ("back-up", ["in"], "back-up TABLE [in REGION]"),
-        ("spoil", ["in"], "spoil TABLE [in REGION]"),
+        ("corrupt", ["in"], "corrupt TABLE [in REGION]"),
         (
             "restore", ["as", "to", "before", "in"],
-            "restore TABLE as NEW [to 5s, or before spoil] [in REGION]"
+            "restore TABLE as NEW [to 5s, or before corrupt] [in REGION]"
         ),
         ("replicate", ["in"], "replicate TABLE [in REGION]"),
         ("use", ["and"], "use TABLE [and OTHER]"),
@@ -67,12 +67,18 @@ extension TableStep {
         ),
     ]
 
+    /// Maps each released verb that has been renamed to its current name.
+    private static let aliases = ["spoil": "corrupt"]
+
+    private static func standardVerb(_ word: String) -> String { self.aliases[word] ?? word }
+
     /// Reads `restore orders as orders-2 to 5s`; without `in` the first region is meant.
     init(_ text: String, regions: [String]) throws(LineError) {
         let words = text.split(separator: " ").map(String.init)
-        let verb = words.first ?? ""
+        let verb = Self.standardVerb(words.first ?? "")
         guard let form = Self.forms.first(where: { $0.verb == verb }) else {
-            throw .unknown("step", verb, among: Self.forms.map(\.verb), heading: "steps are")
+            let verbs = Self.forms.map(\.verb) + Self.aliases.keys.sorted()
+            throw .unknown("step", verb, among: verbs, heading: "steps are")
         }
         let mistake = LineError(message: "write \(form.text)")
         guard words.count.isMultiple(of: 2) else { throw mistake }
@@ -106,7 +112,7 @@ extension TableStep {
     private static func action(_ verb: String, _ values: [String: String]) -> Action? {
         switch verb {
         case "back-up": return .backUp
-        case "spoil": return .spoil
+        case "corrupt": return .spoil
         case "replicate": return .replicate
         case "use": return .use(and: values["and"])
         case "copy": return values["to"].map { .copy(to: $0) }
@@ -120,7 +126,8 @@ extension TableStep {
 
     private static func moment(_ to: String?, _ before: String?) -> Moment? {
         guard let to else {
-            return before == nil ? .latest : before == "spoil" ? .beforeSpoil : nil
+            guard let before else { return .latest }
+            return self.standardVerb(before) == "corrupt" ? .beforeSpoil : nil
         }
         guard before == nil, let time = try? Quantity.duration(to), time <= PlanLimits.timeMax
         else { return nil }

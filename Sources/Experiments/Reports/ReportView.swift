@@ -71,7 +71,8 @@ struct ReportView {
         }
         guard !rest.isEmpty else { return "" }
         let texts = rest.map { figure in
-            "\(figure["name"]?.string ?? "") \(figure["text"]?.string ?? "")"
+            let name = figure["name"]?.string ?? ""
+            return "\(Figure(rawValue: name)?.displayName ?? name) \(figure["text"]?.string ?? "")"
         }
         return self.style.dim("  also measured: " + texts.joined(separator: ", ")) + "\n"
     }

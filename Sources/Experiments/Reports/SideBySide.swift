@@ -60,7 +60,22 @@ public struct SideBySide {
         return columns[0].compactMap { row in
             let cells = columns.compactMap { $0.first { $0["label"] == row["label"] } }
             guard cells.count == columns.count else { return nil }
-            return ["label": row["label"] ?? .null, "cells": .array(cells)]
+            let label = row["label"]?.string ?? ""
+            return [
+                "label": .string(label), "title": .string(Self.title(of: label)),
+                "cells": .array(cells),
+            ]
+        }
+    }
+
+    /// The printed heading of a row.
+    ///
+    /// Programs find rows by their labels, so those do not change.
+    private static func title(of label: String) -> String {
+        switch label {
+        case "conflicts that no client was told of": "conflicts resolved without an error"
+        case "writes refused for a conflict": "writes rejected because of a conflict"
+        default: label.replacing("without service in", with: "downtime in")
         }
     }
 
@@ -82,7 +97,7 @@ public struct SideBySide {
                 default: return .plain(text)
                 }
             }
-            table.row([.plain(row["label"]?.string ?? "")] + cells)
+            table.row([.plain(Self.title(of: row["label"]?.string ?? ""))] + cells)
         }
         return table.rendered(style) + "\n"
     }

@@ -167,7 +167,7 @@ public struct StrongTable: Sendable {
         for entry in tables {
             for region in entry.list("regions") {
                 let state = State(rawValue: region["state"]?.string ?? "") ?? .unknown
-                let word = state.rawValue
+                let word = state == .level ? "caught up" : state.rawValue
                 table.row(
                     [entry["table"], region["region"], region["role"]].map {
                         .plain($0?.string ?? "")

@@ -32,7 +32,8 @@ struct CheckView {
         let evidence = self.files.sink
         let pages =
             evidence.pageCount > 0 ? " and " + Figures.count(evidence.pageCount, "page") : ""
-        return style.bold("history") + " of a \(header.host.rawValue)\(topology)\(seed): "
+        let source = header.host == .gateway ? "cluster" : "simulation"
+        return style.bold("history") + " of a \(source)\(topology)\(seed): "
             + Figures.count(evidence.operations.count, "operation") + pages + " on "
             + Figures.count(self.files.names.keyCount, "key") + ", "
             + Figures.count(evidence.applied.count, "replica event") + ", "
@@ -80,10 +81,10 @@ struct CheckView {
                 result.figure("\(name) \(share)").map { "\(share) \(Figures.duration($0))" }
             }
             let versions = ["p50", "p90", "p99", "max"].compactMap { share in
-                result.figure("\(name) versions \(share)").map { "\($0)" }
+                result.figure("\(name) versions \(share)").map { "\(share) \($0)" }
             }
             return "\(name): \(stale) of \(reads) stale, \(spans.joined(separator: " ")), "
-                + "versions \(versions.joined(separator: "/"))"
+                + "versions behind \(versions.joined(separator: " "))"
         }
         return parts.joined(separator: "; ")
     }

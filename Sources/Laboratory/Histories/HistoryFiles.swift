@@ -56,7 +56,7 @@ struct HistoryFiles<Sink: EventSink> {
             guard error.line > 0 else { throw Self.unreadable(path, error.message) }
             throw ClusterError(
                 "\(path):\(error.line): \(error.message)",
-                hint: "docs/reference/histories.md describes the format."
+                hint: "docs/reference/history-format.md describes the format."
             )
         }
         if isFirst { self.header = reader.header }

@@ -6,6 +6,9 @@ struct Leftovers {
     /// Nobody is asked whether the table has any.
     private static let unseen = "auto scaling, alarms, policies and triggers"
 
+    /// Printed names of the settings that JSON reports under their released names.
+    private static let titles = ["continuous backups": "PITR", "its time to live": "its TTL"]
+
     private var rows: [(what: String, remedy: String)] = []
 
     /// - Parameters:
@@ -55,7 +58,7 @@ struct Leftovers {
         if let keys = tags?.list("Tags").map({ $0.text("Key") }), !keys.isEmpty {
             self.rows.append(("its tags", CellText.line(keys.joined(separator: ", "))))
         }
-        let unknown = source == nil ? "replicas, stream, time to live, tags, " : ""
+        let unknown = source == nil ? "replicas, stream, TTL, tags, " : ""
         self.rows.append(("if configured", unknown + Self.unseen))
     }
 
@@ -80,7 +83,9 @@ struct Leftovers {
 
     func text(_ style: TextStyle) -> String {
         var table = ReportTable(indent: 2)
-        for row in self.rows { table.row([.plain(row.what), .dim(row.remedy)]) }
+        for row in self.rows {
+            table.row([.plain(Self.titles[row.what] ?? row.what), .dim(row.remedy)])
+        }
         // Commands are to be copied, so they are neither broken nor cut.
         return "not restored, as on AWS:\n"
             + table.rendered(TextStyle(isColored: style.isColored))

@@ -105,7 +105,7 @@ public enum FileFormat: String, CaseIterable, Sendable {
         } else if first.hasPrefix("$ION_1_0") {
             throw ClusterError(
                 "\(input.name) is Ion, which only ImportTable reads",
-                hint: "Export as dynamodb-json, or see docs/how-to/backups.md."
+                hint: "Export as dynamodb-json, or see docs/how-to/exports.md."
             )
         } else if name.dropFirst().contains("csv") || name.dropFirst().contains("tsv") {
             self = .csv

@@ -154,7 +154,7 @@ class Chart {
         make("th", { scope: "row" }, key, name), delay, behind, clocks);
       return { row, delay, behind, clocks };
     });
-    const head = ["Link", "Lag", "Queued", ...hasHosts ? ["Clocks"] : []]
+    const head = ["Link", "Lag", "Backlog", ...hasHosts ? ["Clocks"] : []]
       .map((title, index) => make("th", { scope: "col", class: index && "number" }, title));
     this.figures.replaceChildren(make("table", {}, caption, make("thead", {}, make("tr", {}, head)),
       make("tbody", {}, ways.map(({ row }) => row))));
