@@ -218,7 +218,7 @@ def test_strong_tables_and_a_binary_that_has_none_do_not_meet(cluster_factory, e
     request = {"TableName": "kept", "MultiRegionConsistency": "STRONG",
                "ReplicaUpdates": [{"Create": {"RegionName": other}} for other in others]}
     cluster.cross(US, "us-west-2")
-    with pytest.raises(client.exceptions.ClientError, match="us-west-2-a runs an Atoll that has no strong"):
+    with pytest.raises(client.exceptions.ClientError, match="us-west-2-a runs an Atoll that does not support MRSC"):
         client.update_table(**request)
 
 
