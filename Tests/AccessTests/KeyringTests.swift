@@ -7,15 +7,15 @@ import Testing
     static let faults = Row.all(
         """
         [] => the file: it must be a JSON object
-        {"user":{}} => the file: unknown 'user'; known are root, users, roles, sessions
+        {"user":{}} => the file: unknown 'user'; expected one of root, users, roles, sessions
         {"users":[]} => the file: 'users' must be a JSON object
         {"sessions":{}} => the file: 'sessions' must be a list
         {"root":{"key":"K"}} => root: 'secret' must be a string
         {"root":{"key":"K","secret":"a b"}} => root: 'secret' must be 1 to 2048 printable
         {"root":{"key":"","secret":"S"}} => root: 'key' must be 1 to 2048 printable
-        {"root":{"key":"a/b","secret":"S"}} => root: a key has no / or ,
+        {"root":{"key":"a/b","secret":"S"}} => root: an access key cannot contain / or ,
         {"root":{"key":"K","secret":"S"},"users":{"ann":{"key":"K","secret":"T"}}}
-          => user ann: the key K is somebody else's too
+          => user ann: the key K already belongs to another principal
         {"users":{"root":{}}} => user root: the name is taken
         {"users":{"ann":{"key":"K","secret":"S"}},"roles":{"ann":{}}} => role ann: the name is taken
         {"users":{"a*":{}}} => user a*: a name has 1 to 64 letters

@@ -69,7 +69,7 @@ import Testing
     }
 
     @Test(arguments: [
-        (FaultNews.healed, "stopped: first completed, pause stopped, last cancelled", "by hand"),
+        (FaultNews.healed, "stopped: first completed, pause stopped, last cancelled", "manually"),
         (.stuck("no answer"), "failed: first completed, pause failed, last cancelled", "heal f1"),
     ])
     func faultEndsOtherwise(news: FaultNews, standing: String, reason: String) throws {

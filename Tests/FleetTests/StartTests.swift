@@ -21,7 +21,7 @@ import Testing
             try DirectoryLock.take(directory) { "atoll up mine.yaml --cluster c-2" }
         }
         #expect(error.message.contains("is already starting"), "\(error)")
-        #expect(error.hint.hasSuffix("beside it: atoll up mine.yaml --cluster c-2"))
+        #expect(error.hint.hasSuffix("second cluster: atoll up mine.yaml --cluster c-2"))
         lock.release()
         #expect(!directory.isStarting && !Files.exists(place))
         try DirectoryLock.take(directory) { "" }.release()

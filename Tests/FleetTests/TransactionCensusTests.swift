@@ -73,7 +73,7 @@ private func census(_ eu: [JSONValue?], _ backlog: Backlog? = nil) -> JSONValue 
             #expect(way["maxUs"] == .null)
             #expect(json.texts("silent") == (other == nil ? ["eu"] : []))
             let text = TransactionView(json, TextStyle(isColored: false)).text
-            #expect(text.contains("unknown of 1"))
+            #expect(text.contains("1 unknown"))
         }
         // Nothing from then is still to arrive: it came where it is forgotten.
         let late = Backlog(changes: .exact(1), bytes: .exact(9), age: .exact(3_000_000))

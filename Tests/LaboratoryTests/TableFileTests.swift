@@ -122,7 +122,7 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
         let (a, b) = (Self.answer("one"), Self.answer("two"))
         #expect(try read(a + "\n" + b).tables.map(\.name) == ["one", "two"])
         #expect(try read("[\(a), \(b)]").tables.map(\.name) == ["one", "two"])
-        #expect(faults(in: a + a).contains("table one again"))
+        #expect(faults(in: a + a).contains("duplicate table one"))
     }
 
     @Test("what create-table takes names no region, and so means all")
