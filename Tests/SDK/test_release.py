@@ -105,6 +105,7 @@ def test_an_installation_runs_a_suite_outside_the_checkout(installed, tmp_path, 
         run("tar", "-xf", *installed.dist.glob("*.tar.gz"))
         run(python, *PIP, "--no-build-isolation", "./atoll/share/atoll/python")
         programs = tmp_path / "atoll/bin"
+    assert (programs.parent / "share/doc/atoll/docs/how-to/switching.md").is_file()
     (tmp_path / "test_suite.py").write_text(SUITE)
     # No system program, such as tar or zstd, is on this PATH.
     assert "1 passed" in run(python, "-m", "pytest", "--atoll", "-q", PATH=str(tmp_path))

@@ -1,4 +1,4 @@
-"""Packs a release tree's programs and the pytest plugin as a wheel (PEP 427).
+"""Packs a release tree's programs, the pytest plugin and the manual as a wheel (PEP 427).
 
 Usage: python3 atoll_wheel.py TREE FOLDER
 """
@@ -76,6 +76,10 @@ def members(tree: Path) -> dict[str, bytes]:
     }
     paths[f"{scripts}/atoll"] = tree / "bin/atoll"
     paths[f"{scripts}/with-atoll"] = ROOT / "scripts/packaging/with-atoll"
+    manual = f"{release_name()}.data/data/share/doc/atoll"
+    for path in [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*"))]:
+        if path.is_file():
+            paths[f"{manual}/{path.relative_to(ROOT)}"] = path
     paths |= {f"{info}/licenses/{path.name}": path for path in sorted(licences.iterdir())}
     files = {name: path.read_bytes() for name, path in paths.items()}
     files |= {f"{info}/{name}": text.encode() for name, text in metadata_files().items()}
