@@ -123,7 +123,7 @@ public struct DataMigration {
             "cannot migrate \(self.directory.path) from format 1 (this version reads "
                 + "\(Formats.own.readText)): \(cause.message)",
             hint: (cause.hint.isEmpty ? "" : cause.hint + "\n  ")
-                + "The original data is unchanged, and the next \"atoll up\" tries again."
+                + "The original data is unchanged. Run \"atoll up\" again to continue."
         )
     }
 }

@@ -44,7 +44,7 @@ def test_an_operation_that_is_not_here_says_so(client):
         client.search_vectors, TableName="nowhere", IndexName="near", SearchVector=[{"N": "1"}],
         TopK=1)
     assert code == "UnknownOperationException"
-    assert message == 'SearchVectors is not in Atoll yet; "atoll operations" lists the ' \
+    assert message == 'Atoll does not support SearchVectors; "atoll operations" lists the ' \
         "supported operations"
     # And it does.
     done = subprocess.run([BINARY, "operations"], capture_output=True, text=True, check=True)

@@ -191,7 +191,7 @@ extension ServiceError {
         let isKnown = Registry.areas.contains { $0.absent.contains(name) }
         return ServiceError(
             .unknownOperation,
-            (isKnown ? "\(name) is not in Atoll yet" : "There is no operation \(text)")
+            (isKnown ? "Atoll does not support \(name)" : "There is no operation \(text)")
                 + "; \(hint)"
         )
     }
