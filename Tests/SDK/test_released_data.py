@@ -1,6 +1,5 @@
 """Data written by each released commit opens whole. released_data.py makes the fixtures."""
 
-import glob
 import json
 import resource
 import shutil
@@ -217,14 +216,27 @@ def test_be2ffc7d_tables_and_backup(released):
     assert scan(cluster, US, "restored") == scan(cluster, US, "orders")
 
 
-def test_be2ffc7d_stream(released):
+# libfaketime would also shift the absolute monotonic timers of the event loop.
+SHIFTED_CLOCK = """
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+int clock_gettime(clockid_t clock, struct timespec *time) {
+    int status = syscall(SYS_clock_gettime, clock, time);
+    if (status == 0 && clock == CLOCK_REALTIME) time->tv_sec += OFFSET;
+    return status;
+}
+"""
+
+
+def test_be2ffc7d_stream(released, tmp_path):
     cluster = released("be2ffc7d")
     # Stream records expire after 24 hours, so the cluster runs an hour after they were written.
-    [library] = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
-    offset = cluster.expected["time"] + 3600 - time.time()
-    cluster.environment.update(
-        LD_PRELOAD=library, FAKETIME=f"{offset:+.0f}", FAKETIME_DONT_FAKE_MONOTONIC="1"
-    )
+    offset = round(cluster.expected["time"] + 3600 - time.time())
+    library = tmp_path / "clock.so"
+    build = ["gcc", "-shared", "-fPIC", f"-DOFFSET={offset}", "-o", library, "-x", "c", "-"]
+    subprocess.run(build, input=SHIFTED_CLOCK, text=True, check=True)
+    cluster.environment["LD_PRELOAD"] = str(library)
     cluster.assert_starts_complete()
     records = stream_records(cluster)
     assert len(records) == 20 and records == cluster.expected["stream"]
