@@ -107,7 +107,7 @@ def test_a_run_keeps_its_traffic_and_a_region_without_prices_is_not_free(cluster
     assert bill["total"] == {"dollars": None, "atLeast": 0, "unpriced": ["moon-north-1"]}
     assert all(min(used) > 0 for used in units(bill).values()) and len(units(bill)) == 1
     assert "missing prices for moon-north-1" in cluster.atoll("cost", "short-1").stdout
-    assert "There are short" in cluster.atoll("cost", "other", check=False).stderr
+    assert "Available runs: short" in cluster.atoll("cost", "other", check=False).stderr
 
 
 def test_after_a_change_of_scale_nothing_is_known_until_a_request_comes(cluster):

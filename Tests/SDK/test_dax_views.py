@@ -58,7 +58,7 @@ def test_the_bill_has_the_hits_and_not_the_comparisons(cluster):
     seen, = [use for use in bill["observation"]["resources"] if use["region"] == EU]
     assert (seen["units"]["reads"], seen["cachedReadUnits"]) == pytest.approx((0.5, HITS / 2))
     assert bill["caches"][0]["cost"]["dollars"] == pytest.approx(2 * 730 * 0.045)
-    assert "for 2 nodes, in the total; its hits save" in cluster.atoll("cost").stdout
+    assert "for 2 nodes, included in the total; its hits save" in cluster.atoll("cost").stdout
 
 
 def test_prometheus_and_top_tell_the_same(cluster):

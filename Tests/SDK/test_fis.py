@@ -282,7 +282,7 @@ def test_a_cluster_that_stops_and_a_region_that_leaves_end_experiments(cluster_f
     wait_until(lambda: cutting.now()["actions"]["routes"]["state"]["status"] == "running", 60)
     pathlib.Path(cluster.topology).write_text(regions_text(HOME))
     cluster.atoll("cluster", "apply")
-    assert "has left the cluster" in cutting.until("stopped")["state"]["reason"]
+    assert "its target left the cluster" in cutting.until("stopped")["state"]["reason"]
     wait_until(lambda: "stopped: The Region has left the cluster." in cluster.output())
 
     silence = Experiment(cluster, published("blackhole"))

@@ -593,7 +593,7 @@ def test_what_a_dead_region_had_alone_is_told(healthy):
 
 def test_diff_explains_what_it_is_not_told(healthy, table):
     done = healthy.atoll("diff", table, "--regions", US, check=False)
-    assert done.returncode == 2 and f"only {US} has it" in done.stdout
+    assert done.returncode == 2 and f"only {US} has a replica" in done.stdout
     done = healthy.atoll("diff", "--regions", "", check=False)
     assert done.returncode == 2 and f"regions are {US}, " in done.stderr
     done = healthy.atoll("diff", "--regions", "us-east-1,eu-wets-1", check=False)

@@ -22,7 +22,8 @@ from test_pages_commands import BLOCK
 UNTRIED = {
     "builds, tests or measures Atoll itself": {
         "compatibility": ["PYTHONPATH=Tests/SDK"],
-        "development": ["scripts/build", "scripts/test", "scripts/fuzz", "scripts/bench"]},
+        "development": ["scripts/build", "scripts/test", "scripts/fuzz", "scripts/bench",
+                        "scripts/atoll operations"]},
     "takes minutes of all processors": {
         "campaigns": ["scripts/campaign --seeds", "scripts/campaign cut.yaml"],
         "scale": ["atoll sim --scale"]},

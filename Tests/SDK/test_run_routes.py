@@ -60,7 +60,10 @@ def test_a_switch_moves_a_load_on_both_hosts(place):
 
 def test_without_a_failover_it_is_undecided(place):
     text = (ROOT / "scripts" / "experiments" / "failover-by-hand.yaml").read_text()
-    status, report = run(place, text.replace("route off", "route on"), "--seeds", "1")
+    unswitched = text.replace("route off", "route on")
+    status, report = run(place, unswitched, "--seeds", "1")
+    assert status == 1 and "rto was" in report["reason"]
+    status, report = run(place, unswitched.replace("  - rto < 8s\n", ""), "--seeds", "1")
     assert status == 2 and "DNS never pointed to another region" in report["reason"]
     assert [figure(report, name) is None for name in PARTS] == [False, True, True, True]
     status, error = run(place, text.replace("global-endpoint:", "# "), "--seeds", "1")

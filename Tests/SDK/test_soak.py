@@ -104,7 +104,7 @@ def test_ctrl_c_ends_early_and_twice_gives_up(tmp_path):
         wait_until(lambda: "nodes serve" in soak.output(), 60, "the load")
         pids = soak.pids()
         soak.process.send_signal(signal.SIGINT)
-        wait_until(lambda: "ending early" in soak.output(), 20, "an answer")
+        wait_until(lambda: "stopping early" in soak.output(), 20, "an answer")
         soak.process.send_signal(signal.SIGINT)
         assert soak.process.wait(60) == 130
     assert not any(map(is_running, pids)) and soak.clusters() == []
