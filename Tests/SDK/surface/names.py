@@ -61,6 +61,7 @@ FILES = [
     ("scaling experiment", "run", "scaling: {min: 1, max: 2, target: 70%}", SCALING_PLACES),
 ]
 ARGUMENT_PLACES = ["topology show", "run", "sim --faults", "sim --bug", "sim --situation", "agree"]
+PUBLIC_CLASSES = {"Atoll", "AtollError", "Cluster", "Fault"}
 
 
 def atoll(*words, cwd=None):
@@ -85,7 +86,9 @@ def commands(candidates):
         if page.returncode != 0:
             continue
         found.add(entry("command", name))
-        for option, value in re.findall(r"^  (--[a-z-]+)( \S)?", page.stdout, re.MULTILINE):
+        for option, value in re.findall(
+            r"^  (--?[a-z][A-Za-z-]+)( \S)?", page.stdout, re.MULTILINE
+        ):
             found.add(entry("option", name, option + ("=VALUE" if value else "")))
         for status in re.findall(r"^  (\d)  ", page.stdout, re.MULTILINE):
             found.add(entry("documented exit", name, status))
@@ -152,7 +155,7 @@ def plugin(package=ROOT / "scripts" / "python" / "pytest_atoll"):
         node for path in package.glob("*.py") for node in ast.walk(ast.parse(path.read_text()))
     ]
     for node in nodes:
-        if isinstance(node, ast.ClassDef) and node.name != "Tables":
+        if isinstance(node, ast.ClassDef) and node.name in PUBLIC_CLASSES:
             found.add(entry("python", "class", node.name))
             public = [
                 name for name in members(node) if not re.match(r"_[a-z]|__init__|__\w+\(", name)
@@ -161,6 +164,8 @@ def plugin(package=ROOT / "scripts" / "python" / "pytest_atoll"):
         elif isinstance(node, ast.FunctionDef) and not node.name.startswith("_"):
             if any("fixture" in ast.unparse(decorator) for decorator in node.decorator_list):
                 found.add(entry("python", "fixture", node.name))
+        elif isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) in ("FLAGS", "ALIASES"):
+            found.update(entry("python", "option", key.value) for key in node.value.keys)
         elif isinstance(node, ast.Call):
             call = r"\.add(option|ini|inivalue_line)\((?:'markers', )?['\"]([-\w]+)"
             found.update(entry("python", *match) for match in re.findall(call, ast.unparse(node)))
