@@ -89,7 +89,7 @@ def test_what_describe_table_prints_becomes_the_same_table(cluster):
     for region in (US, EU):
         wait_until(lambda: cluster.status("notes", region) == "ACTIVE", 20, "the table at rest")
         cluster.client(region).delete_table(TableName="notes")
-    for region in (US, EU):
+        # Until this replica is gone, the other region can still change from ACTIVE to UPDATING.
         wait_until(
             lambda: "notes" not in cluster.client(region).list_tables()["TableNames"], 20,
             "the table's end")
