@@ -18,33 +18,36 @@ extension Supervisor {
         )
     }
 
-    /// Probes links until they are as the plan says, or are not three seconds later: after a heal,
-    /// nodes have to connect again, and a probe that began before waits in vain.
+    /// Probes each link until it matches the plan, for about three seconds at most.
     ///
-    /// With what the links were before, loss and bandwidth are measured too.
+    /// A first probe can miss, because nodes reconnect after a heal and a busy machine delays
+    /// replies. Only the links that missed are probed again: under load, all links rarely pass in
+    /// the same round. With `former`, loss and bandwidth are measured too.
     func verify(
         _ links: [DirectedLink],
         former: [LinkExpectation]? = nil,
         before: [LinkProbe?]? = nil
     ) async -> [Measurement] {
         let deadline = self.loop.now + 3_000_000_000
+        var measurements = links.map { _ in Measurement?.none }
+        var pending = Array(links.indices)
         while true {
             let isLast = self.loop.now > deadline
-            let probed = links.indices.map { index in
+            let probed = pending.map { index in
                 (links[index], self.expectation(links[index], former: former?[index].forward))
             }
             let probes = await self.probe(probed)
-            let measurements = probed.enumerated().map { index, probed -> Measurement in
-                let (link, expectation) = probed
+            for (position, index) in pending.enumerated() {
+                let (link, expectation) = probed[position]
                 let source = self.nodes[link.source].name
-                let probe = probes[index]
+                let probe = probes[position]
                 let isTold =
                     former.map { former in
                         probe.map {
                             expectation.tells($0, after: before?[index] ?? nil, former[index])
                         } ?? false
                     } ?? true
-                return Measurement(
+                measurements[index] = Measurement(
                     "\(source) → \(self.nodes[link.target].name)",
                     before: before?[index]?.text ?? "not measured",
                     after: probe?.text ?? "\(source) does not respond",
@@ -55,7 +58,8 @@ extension Supervisor {
                     unproved: isTold ? nil : "no measurable difference"
                 )
             }
-            if isLast || measurements.allSatisfy(\.isAsExpected) { return measurements }
+            pending.removeAll { measurements[$0]?.isAsExpected == true }
+            if isLast || pending.isEmpty { return measurements.compactMap { $0 } }
             await self.loop.sleep(milliseconds: 50)
         }
     }
