@@ -1,5 +1,6 @@
 """OpenTofu and the AWS provider apply the configuration of docs/how-to/terraform.md."""
 
+import os
 import re
 import shutil
 import subprocess
@@ -13,8 +14,8 @@ PROVIDER = "registry.terraform.io/hashicorp/aws"
 
 
 @pytest.mark.skipif(
-    not TOOLS.exists() and not shutil.which("micromamba"),
-    reason="scripts/prepare-terraform needs micromamba",
+    not (TOOLS.exists() or shutil.which("micromamba") or os.environ.get("CI")),
+    reason="scripts/prepare-terraform needs micromamba; in CI its absence fails the test",
 )
 def test_global_tables_are_applied_without_drift_and_destroyed(cluster_factory, tmp_path):
     cluster = cluster_factory(text=regions_text(*REGIONS))
