@@ -115,7 +115,7 @@ class Place:
 
     def pid_in(self, name):
         file = self.path / name
-        return int(wait_until(lambda: file.exists() and file.read_text(), 120, f"a process in {name}"))
+        return int(wait_until(lambda: file.exists() and file.read_text(), 240, f"a process in {name}"))
 
     def running(self):
         """All processes that were started here, by whomever."""
@@ -382,11 +382,17 @@ def test_a_matrix_runs_on_a_ray_that_was_there_with_the_kit_sent_to_it(place):
         place.environment.update(RAY_TMPDIR=str(short), RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER="0",
                                  RAY_AUTH_MODE="token", RAY_AUTH_TOKEN=os.urandom(16).hex(),
                                  RAY_worker_niceness="0")
-        place.spawn(ROOT / ".venv-ray" / "bin" / "ray", "start", "--head", "--block", "--num-cpus=1",
-                    f"--port={8000 + port_offset()}", "--min-worker-port=0", "--max-worker-port=0",
-                    "--include-dashboard=false", "--disable-usage-stats",
-                    f"--object-store-memory={100 << 20}")
-        wait_until((place.path / "ray" / "ray_current_cluster").exists, 120, "Ray")
+        note = place.path / "ray" / "ray_current_cluster"
+        # Ray's startup timeout is fixed, and a busy machine can exceed it.
+        for _ in range(3):
+            head = place.spawn(
+                ROOT / ".venv-ray" / "bin" / "ray", "start", "--head", "--block", "--num-cpus=1",
+                f"--port={8000 + port_offset()}", "--min-worker-port=0", "--max-worker-port=0",
+                "--include-dashboard=false", "--disable-usage-stats", f"--object-store-memory={100 << 20}")
+            wait_until(lambda: note.exists() or head.poll() is not None, 120, "Ray")
+            if note.exists():
+                break
+        assert note.exists(), "Ray did not start"
         told, said = place.run(
             "cut.yaml", "--topology", "pair.yaml", "--set", "limit=1ms,20s", "--seeds", "1..2",
             "--binary", BINARY, "--output", "out", "--address", "auto", status=1)

@@ -34,6 +34,10 @@ COUNT_SECONDS = 10
 NOTE = "ray_current_cluster"
 
 
+class StartError(CampaignError):
+    """Ray did not start. Its startup timeout is fixed, so a busy machine can cause this."""
+
+
 def answers(address):
     host, _, port = address.rpartition(":")
     try:
@@ -97,7 +101,7 @@ def of_its_own(cpus):
     with at_the_end(f"{KILL}; {REMOVE}", temporary, str(start.pid)):
         said, _ = start.communicate()
         if start.returncode != 0:
-            raise CampaignError(f"Ray does not start:\n{said[-2000:]}")
+            raise StartError(f"Ray does not start:\n{said[-2000:]}")
         end_dashboard(start.pid)
         yield pathlib.Path(temporary, NOTE).read_text().strip()
 
@@ -116,7 +120,10 @@ def engine(folder, address, workers, cpus):
         else:
             kit, shipped, where = str(folder.kit), None, f"a private Ray cluster{why}"
             workers = workers or max(1, len(os.sched_getaffinity(0)) // cpus)
-            address = stack.enter_context(of_its_own(workers * cpus))
+            try:
+                address = stack.enter_context(of_its_own(workers * cpus))
+            except StartError:
+                address = stack.enter_context(of_its_own(workers * cpus))
         # Not before: it reads the environment.
         import ray
         # It tells of each worker that dies, at length, where the summary belongs.
