@@ -50,7 +50,7 @@ def far():
 def wait_for(far, node, state):
     def seen():
         standing = far.standing()[node]
-        return standing if standing["state"] == state else None
+        return standing if standing["state"] == state and (state != "ready" or standing["report"]) else None
     return wait_until(seen, 40, f"{node} being {state}")
 
 
@@ -169,12 +169,12 @@ def test_a_node_that_its_host_starts_again_is_told_of_faults(far):
     assert refusal.returncode == 1 and f"{far.hosts[A].address}:{8700 + far.offset} is not running" in refusal.stderr
     far.start_agent(A)
     wait_for(far, A, "ready")
-    wait_until(lambda: far.reports()[A]["clock"]["offsetNs"] == 2 * SECOND)
+    wait_until(lambda: (far.reports()[A] or {}).get("clock", {}).get("offsetNs") == 2 * SECOND)
     far.heal(clock)
 
 
 def test_a_host_that_has_lost_its_disk_does_not_found_the_cluster_again(far):
-    before = far.reports()[C]["incarnation"]
+    before = wait_for(far, C, "ready")["report"]["incarnation"]
     assert far.stop_agent(C) == 0 and not far.serves(C)
     shutil.rmtree(far.folder(C))
     wait_for(far, C, "dead")
@@ -202,7 +202,7 @@ def test_a_folder_that_is_put_back_counts_as_damaged(far):
 
 def test_a_copy_of_the_time_before_the_founding_does_not_found_again(far):
     wait_until(lambda: is_well(far), 60)
-    before = far.reports()[A]["incarnation"]
+    before = wait_for(far, A, "ready")["report"]["incarnation"]
     assert far.stop_agent(A) == 0
     wait_for(far, A, "dead")
     put_back(far, A, "image")
@@ -232,7 +232,7 @@ def test_a_host_that_is_cut_off_is_silent_and_catches_up(far):
     finally:
         far.hosts[FAR].mend()
     wait_for(far, FAR, "ready")
-    wait_until(lambda: far.reports()[FAR]["clock"]["offsetNs"] == SECOND)
+    wait_until(lambda: (far.reports()[FAR] or {}).get("clock", {}).get("offsetNs") == SECOND)
     far.heal(clock)
     far.wait_for_item("orders", WEST, "unheard", {})
 
