@@ -12,7 +12,14 @@ public enum CommandCatalog {
     private static let target = """
         TARGET: a region, a zone (us-east-1/a), a node, or "all"
         """
-    private static let duration = "--for DURATION: heal automatically after this time, such as 30s"
+    private static let repetition = """
+        --every DURATION: repeat the fault at this interval until it is healed
+        --count N: with --every: stop after N occurrences
+        """
+    private static let duration = """
+        --for DURATION: heal automatically after this time, such as 30s
+        \(repetition)
+        """
     private static let force =
         "--force: with --wipe: proceed even if partitions are lost permanently"
 
@@ -287,6 +294,7 @@ public enum CommandCatalog {
         fault kill: kill -9 a node, or all nodes of a zone or region
         \(target)
         --for DURATION: restart the nodes after this time
+        \(repetition)
         --wipe: also erase the disk, so the node restarts empty
         \(force)
         \(clusterAndJSON)
@@ -303,6 +311,7 @@ public enum CommandCatalog {
 
         fault restart: kill a node and start it again
         \(target)
+        \(repetition)
         --wipe: erase its disk and wait until it is rebuilt from its peers
         \(force)
         \(clusterAndJSON)
@@ -317,6 +326,7 @@ public enum CommandCatalog {
         \(clusterAndJSON)
         $ atoll fault partition us-east-1 eu-west-1 # disconnect two regions
         $ atoll fault partition us-east-1 rest --for 30s # isolate a region
+        $ atoll fault partition us-east-1 rest --for 300ms --every 1s # a flapping link
 
         fault slow: add latency, jitter, packet loss or a bandwidth limit between two targets
         A: a region, a zone or a node

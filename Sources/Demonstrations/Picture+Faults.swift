@@ -6,7 +6,8 @@ extension Picture {
     ///
     /// A fault's title is the command that made it: `partition us-east-1 ⇄ eu-west-1`.
     public mutating func show(faults: JSONValue) {
-        for fault in faults.list("faults") where fault["healing"]?.bool != true {
+        for fault in faults.list("faults")
+        where fault["healing"]?.bool != true && fault["active"]?.bool != false {
             let words = (fault["title"]?.string ?? "").split(separator: " ").map(String.init)
             let joins = [self.left, self.right].allSatisfy { region in
                 words.contains { $0 == region.id || $0.hasPrefix(region.id + "-") }

@@ -76,7 +76,7 @@ import Topology
                 plan.links.settings(of: self.ab).bandwidth == (left.contains(3) ? 10 : 1_000_000)
             )
         }
-        #expect(plan.inForce == nil)
+        #expect(plan.faults.isEmpty)
         #expect(
             plan.links.settings(of: self.ab) == self.plan.links.settings(of: self.ab)
         )
@@ -120,7 +120,7 @@ import Topology
         #expect((0..<3).map(plan.process) == [.stopped, .killed, nil])
         plan.remove(fault: 3)
         plan.remove(fault: 1)
-        #expect(plan.inForce == nil)
+        #expect(plan.faults.isEmpty)
     }
 
     @Test("a fault is over when its killed nodes were started by hand, if it did nothing else")
@@ -129,11 +129,11 @@ import Topology
         plan.add(fault: 1, .killed, nodes: [0, 1])
         plan.add(fault: 2, .killed, nodes: [0])
         plan.add(fault: 2, endpoint: 0, EndpointEffect(refuses: true))
-        #expect(plan.forgetKills(of: 0) == [])
+        plan.forgetKills(of: 0)
         #expect((0..<2).map(plan.process) == [nil, .killed])
-        #expect(plan.forgetKills(of: 1) == [1])
-        #expect(plan.forgetKills(of: 1) == [])
-        #expect(plan.inForce != nil, "the endpoint refuses still")
+        #expect(plan.faults == [1, 2])
+        plan.forgetKills(of: 1)
+        #expect(plan.faults == [2], "the endpoint still refuses")
     }
 
     @Test("a fault that was refused has left nothing to undo")
@@ -143,14 +143,14 @@ import Topology
         #expect(plan.holds(fault: 1) && !plan.holds(fault: 2))
     }
 
-    @Test("what is in force is named")
-    func inForce() {
+    @Test("each fault with an effect is listed once")
+    func faults() {
         var plan = self.plan
-        #expect(plan.inForce == nil)
+        #expect(plan.faults.isEmpty)
         plan.add(fault: 7, .stopped, nodes: [0])
         plan.add(fault: 6, pausing: [RegionPair(from: 0, to: 1)])
         plan.links.add(fault: 6, [self.ab: .cut])
-        #expect(plan.inForce == "f6 and f7")
+        #expect(plan.faults == [6, 7])
     }
 
     @Test("replication pauses per direction while one fault holds it")

@@ -18,27 +18,20 @@ import Topology
         )
     }
 
-    private func tells(
-        from former: LinkSettings,
-        _ before: LinkProbe?,
-        to new: LinkSettings,
-        _ after: LinkProbe
-    ) -> Bool {
+    private func tells(from former: LinkSettings, to new: LinkSettings, _ after: LinkProbe) -> Bool
+    {
         let old = LinkExpectation(forward: former, backward: self.plain)
         let expectation = LinkExpectation(forward: new, backward: self.plain, former: former)
         #expect(expectation.accepts(after), "it is as it should be")
-        return expectation.tells(after, after: before, old)
+        return expectation.tells(after, after: old)
     }
 
-    @Test("a cut, by what arrived before")
+    @Test("a cut, unless the link was already cut")
     func cuts() {
         let nothing = self.probe([], arrived: 0)
-        let trips = self.probe([70, 70, 70, 70, 70])
-        #expect(self.tells(from: self.plain, trips, to: .cut, nothing))
-        #expect(self.tells(from: .cut, nothing, to: self.plain, trips))
-        #expect(!self.tells(from: self.plain, nothing, to: .cut, nothing), "nobody was there")
-        #expect(!self.tells(from: .cut, nothing, to: .cut, nothing), "another fault cuts it too")
-        #expect(!self.tells(from: self.plain, nil, to: .cut, nothing), "nothing is known of before")
+        #expect(self.tells(from: self.plain, to: .cut, nothing))
+        #expect(self.tells(from: .cut, to: self.plain, self.probe([70, 70, 70, 70, 70])))
+        #expect(!self.tells(from: .cut, to: .cut, nothing), "another fault cuts it too")
     }
 
     @Test(
@@ -53,8 +46,8 @@ import Topology
         slow.latency += .milliseconds(latency)
         slow.jitter = .milliseconds(jitter)
         let (before, after) = (self.probe([70, 70, 70, 70, 70]), self.probe(slower))
-        #expect(self.tells(from: self.plain, before, to: slow, after) == isTold)
-        #expect(self.tells(from: slow, after, to: self.plain, before) == isTold)
+        #expect(self.tells(from: self.plain, to: slow, after) == isTold)
+        #expect(self.tells(from: slow, to: self.plain, before) == isTold)
     }
 
     @Test("a loss and a limit, if bursts can show them")
@@ -63,21 +56,21 @@ import Topology
         var after = trips
         after.losses = LossReading(lost: 50, among: 500)
         let lossy = LinkSettings(latency: self.plain.latency, lossPerMillion: 100_000)
-        #expect(self.tells(from: self.plain, trips, to: lossy, after))
+        #expect(self.tells(from: self.plain, to: lossy, after))
         after.losses = LossReading(lost: 0, among: 8_000)
         let rare = LinkSettings(latency: self.plain.latency, lossPerMillion: 10)
-        #expect(!self.tells(from: self.plain, trips, to: rare, after))
+        #expect(!self.tells(from: self.plain, to: rare, after))
         after = trips
         after.throughput = .bytesPerSecond(1_000_000)
         let narrow = LinkSettings(latency: self.plain.latency, bandwidth: 1_000_000)
-        #expect(self.tells(from: self.plain, trips, to: narrow, after))
+        #expect(self.tells(from: self.plain, to: narrow, after))
         after.throughput = .atOnce
-        #expect(self.tells(from: narrow, trips, to: self.plain, after))
+        #expect(self.tells(from: narrow, to: self.plain, after))
         let wide = LinkSettings(latency: self.plain.latency, bandwidth: 1_000_000_000)
-        #expect(!self.tells(from: self.plain, trips, to: wide, after))
+        #expect(!self.tells(from: self.plain, to: wide, after))
     }
 
-    @Test("an endpoint's misbehaviour, by what a client met before")
+    @Test("an endpoint's misbehaviour, unless a client would have met the same before")
     func endpoints() {
         func answer(_ status: Int, _ milliseconds: UInt64) -> HTTPResult {
             .success(HTTPAnswer(status: status, body: [], elapsed: milliseconds * 1_000_000))
@@ -90,10 +83,9 @@ import Topology
         let late = EndpointLook(answer(200, 1_001), under: slow)
         let both = EndpointLook(answer(200, 2_001), under: EndpointEffect(latency: .seconds(2)))
         #expect([well, silenced, late, both].allSatisfy(\.isAsExpected) && !hung.isAsExpected)
-        #expect(silenced.tells(after: well) && well.tells(after: silenced))
-        #expect(late.tells(after: well) && well.tells(after: late) && both.tells(after: late))
-        #expect(!silenced.tells(after: hung), "no answer → no answer")
-        #expect(!silenced.tells(after: silenced) && !late.tells(after: late))
+        #expect(silenced.tells(after: .none) && well.tells(after: silent))
+        #expect(late.tells(after: .none) && well.tells(after: slow) && both.tells(after: slow))
+        #expect(!silenced.tells(after: silent) && !late.tells(after: slow))
     }
 
     @Test("a clock, if it was not as right before")

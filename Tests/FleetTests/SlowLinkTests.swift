@@ -118,13 +118,13 @@ private struct Pair {
         var (accepted, told) = (0, 0)
         for seed in 0..<50 as Range<UInt64> {
             var pair = Pair(plain, seed: seed)
-            let before = pair.probe(former)
+            _ = pair.probe(former)
             pair.change(to: effect)
             let start = pair.now
             let after = pair.probe(injected)
             #expect(pair.now.since(start) <= .seconds(35), "a command waits for it")
             accepted += injected.accepts(after) ? 1 : 0
-            told += injected.tells(after, after: before, former) ? 1 : 0
+            told += injected.tells(after, after: former) ? 1 : 0
             pair.change(to: plain)
             let end = pair.probe(healed)
             #expect(healed.accepts(end), "seed \(seed): \(end.text)")

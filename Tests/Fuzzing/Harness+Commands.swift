@@ -61,8 +61,11 @@ extension Harness {
             var plan = FaultPlan(topology)
             for (id, line) in zip(1...8, input.split(separator: 0x0A)) {
                 let json = try JSONValue(parsing: Array(line))
-                let fault = try FaultRegistry.fault(FaultArguments(topology: topology, json: json))
+                let arguments = FaultArguments(topology: topology, json: json)
+                let fault = try FaultRegistry.fault(arguments)
+                _ = try FaultSchedule(arguments, of: fault).span
                 fault.enter(id, into: &plan)
+                fault.enterOnce(id, into: &plan)
             }
             for node in topology.nodes.indices {
                 _ = (plan.clock(of: node), plan.links.inbound(to: node))
@@ -71,7 +74,7 @@ extension Harness {
                 _ = (plan.endpoint(of: region), plan.pausedTables(of: region))
             }
             for id in 1...8 { plan.remove(fault: id) }
-            hold("what is healed leaves nothing") { plan.inForce == nil }
+            hold("what is healed leaves nothing") { plan.faults.isEmpty }
         },
     ]
 

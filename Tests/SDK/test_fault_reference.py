@@ -10,6 +10,7 @@ PAGE = (ROOT / "docs/reference/faults.md").read_text()
 # A fault's heading is its lowercase name; other headings are capitalized.
 SECTIONS = dict(re.findall(r"^## ([a-z-]+)\n(.*?)(?=^## |\Z)", PAGE, re.MULTILINE | re.DOTALL))
 COMMON_OPTIONS = ["--cluster NAME", "--json"]
+TIMING = re.search(r"^## Timing\n(.*?)^## ", PAGE, re.MULTILINE | re.DOTALL)[1]
 
 
 def fault_help(*words):
@@ -28,7 +29,9 @@ def test_a_section_matches_its_command(fault):
     usage = re.search(r"^usage: (.*) \[options\]", text, re.MULTILINE)[1]
     assert section.startswith(f"\n`{usage}` ")
     options = re.findall(r"^  (--[a-z-]+(?: [A-Z,]+)?)  ", text, re.MULTILINE)
-    documented = re.findall(r"^\| `(--[^`]+)` \|", section, re.MULTILINE)
+    documented = re.findall(r"^\| `(--[^`]+)` \|", section + TIMING, re.MULTILINE)
+    if fault == "restart":
+        documented.remove("--for DURATION")
     assert sorted(documented + COMMON_OPTIONS) == sorted(options)
     assert f"\nExample: `atoll fault {fault} " in section
     assert "\nOn AWS: " in section

@@ -46,7 +46,7 @@ def test_kill(healthy, table):
     pid = healthy.node("us-east-1-a")["pid"]
     fault = healthy.fault("kill", "us-east-1-a")
     (measured,) = fault["measurements"]
-    assert measured["what"] == "us-east-1-a" and "responds" in measured["before"]
+    assert measured["what"] == "us-east-1-a" and measured["before"] == f"process {pid} running"
     assert "refused" in measured["after"]
     assert not is_running(pid) and healthy.node("us-east-1-a")["pid"] is None
     assert healthy.reports()["us-east-1-a"] is None
@@ -340,35 +340,21 @@ def test_a_node_that_is_cut_off_holds_up_no_healing(healthy):
     assert report["left"] == []
 
 
-def test_faults_take_turns(healthy):
-    """Who gave up waiting is not served later; who heals all heals what was under way, too, and is
-    told of what came behind."""
+def test_a_request_whose_client_left_before_its_start_has_no_effect(healthy):
     port = healthy.state["controlPort"]
 
-    def control(path, body):
+    def control(body):
         text = json.dumps(body)
-        return (f"POST {path} HTTP/1.1\r\nHost: localhost\r\nx-atoll-control: 1\r\n"
+        return (f"POST /v1/faults HTTP/1.1\r\nHost: localhost\r\nx-atoll-control: 1\r\n"
                 f"Content-Length: {len(text)}\r\n\r\n{text}").encode()
 
-    def is_measuring():
-        return [fault["measuring"] for fault in get(port, "/v1/faults").json["faults"]] == [True]
-
-    slow = {"kind": "slow", "a": US, "b": EU, "lossPpm": 20_000}
-    with Connection(port, 60) as injecting, Connection(port, 60) as healing, \
-            Connection(port, 60) as newer:
-        # It is measured for a second and more.
-        injecting.send(control("/v1/faults", slow))
-        wait_until(is_measuring, 10, "the fault taking effect")
-        with Connection(port) as impatient:
-            impatient.send(control("/v1/faults", {"kind": "partition", "a": US, "b": AP}))
-        healing.send(control("/v1/heal", {}))
-        assert is_measuring()
-        newer.send(control("/v1/faults", {"kind": "freeze", "target": "us-east-1-a"}))
-        assert injecting.answer().status == 200
-        id = newer.answer().json["id"]
-        report = healing.answer().json
-    assert [fault["kind"] for fault in report["healed"]] == ["slow"]
-    assert report["left"] == [f"{id}, injected during the heal; run again: atoll heal --all"]
+    due = time.monotonic_ns() + 1_500_000_000
+    with Connection(port) as impatient:
+        impatient.send(control({"kind": "partition", "a": US, "b": AP, "atNs": due}))
+    with Connection(port, 60) as patient:
+        patient.send(control({"kind": "freeze", "target": "us-east-1-a", "atNs": due + 1}))
+        assert patient.answer().status == 200 and time.monotonic_ns() > due
+    assert [fault["kind"] for fault in healthy.json("faults")["faults"]] == ["freeze"]
 
 
 def test_what_people_see(healthy):

@@ -19,15 +19,16 @@ def test_a_fault_is_listed_while_it_is_measured(healthy):
     assert fault["measuring"] and fault["measurements"] == []
     assert fault["ageMs"] <= (time.monotonic() - asked) * 1_000
     assert healthy.json("status")["faults"][0]["id"] == fault["id"]
-    listed = rf"{fault['id']} +slow {US} ⇄ {EU} \+12 ?s .*≥ 10m 0s +being measured"
+    listed = rf"{fault['id']} +slow {US} ⇄ {EU} \+12 ?s .*9m \d+s +being measured"
     assert re.search(listed, healthy.atoll("faults").stdout), healthy.atoll("faults").stdout
-    # Who heals it waits for the proof, too.
     report = healthy.json("heal", fault["id"])
     assert [healed["id"] for healed in report["healed"]] == [fault["id"]]
     assert healthy.json("faults")["faults"] == []
 
 
 def test_of_two_who_heal_at_once_one_is_told_of_the_other(healthy):
+    # The slow link makes the first heal's probe last until the second command has arrived.
+    healthy.fault("slow", US, EU, "--latency", "1s")
     fault = healthy.fault("partition", US, EU)
     with ThreadPoolExecutor(2) as pool:
         heals = [pool.submit(healthy.atoll, "heal", fault["id"]) for _ in range(2)]

@@ -108,22 +108,27 @@ public final class HTTPClient {
 
     public func send(_ request: Request) async -> HTTPResult { await self.gather([request])[0] }
 
-    /// Asks everybody at once; the answers come in the order of the questions.
-    public func gather(_ requests: [Request]) async -> [HTTPResult] {
-        await self.gather(
+    /// Sends all requests at once, and returns the results in their order.
+    ///
+    /// Once `isAbandoned` returns true, it stops waiting for the missing responses.
+    public func gather(
+        _ requests: [Request],
+        until isAbandoned: (() -> Bool)? = nil
+    ) async -> [HTTPResult] {
+        await self.exchange(
             requests.map { request in
                 (
                     request,
                     .control(request.method, request.target, host: "127.0.0.1:\(request.port)")
                 )
-            }
+            },
+            until: isAbandoned
         )
     }
 
-    /// Asks everybody at once, until `isAbandoned` says that nobody waits any more.
-    private func gather(
+    private func exchange(
         _ requests: [(Request, HTTPRequestBuilder)],
-        until isAbandoned: (() -> Bool)? = nil
+        until isAbandoned: (() -> Bool)?
     ) async -> [HTTPResult] {
         if requests.isEmpty { return [] }
         return await withCheckedContinuation { continuation in
@@ -181,7 +186,7 @@ public final class HTTPClient {
         timeoutMilliseconds: UInt64 = 10_000,
         until isAbandoned: (() -> Bool)? = nil
     ) async -> [HTTPResult] {
-        await self.gather(
+        await self.exchange(
             questions.map { question in
                 let host = "127.0.0.1:\(question.port)"
                 var builder = HTTPRequestBuilder.dynamoDB(question.operation, host: host)

@@ -72,10 +72,17 @@ public enum FaultCommand {
             case "--share":
                 let share = try OptionValue.read(option, value, .ratio, Quantity.partsPerMillion)
                 json["sharePpm"] = .integer(share)
-            case "--for":
-                json["forMs"] = .integer(
-                    max(1, try OptionValue.duration(option, value) / 1_000_000)
-                )
+            case "--for", "--every":
+                let milliseconds = max(1, try OptionValue.duration(option, value) / 1_000_000)
+                json[option.dropFirst(2) + "Ms"] = .integer(milliseconds)
+            case "--count":
+                guard let count = UInt64(value), count > 0 else {
+                    throw ClusterError(
+                        "--count \(value) is not a positive whole number",
+                        hint: "For example: --every 5s --count 3"
+                    )
+                }
+                json["count"] = .integer(count)
             case "--latency":
                 json["latencyUs"] = .integer(try OptionValue.duration(option, value) / 1_000)
             case "--jitter":

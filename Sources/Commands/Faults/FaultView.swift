@@ -17,13 +17,26 @@ public struct FaultView {
         let id = json["id"]?.string ?? "?"
         var text = "\(self.style.bold(id)) \(json["title"]?.string ?? "")\n"
         text += self.measurements(json)
-        if let remaining = json["remainingMs"]?.uint64 {
-            text += "  heals automatically in \(Figures.duration(remaining * 1_000_000))\n"
-        } else if json["kind"]?.string != "restart" {
-            text += self.style.dim("  heal it: atoll heal \(id)\(self.choice)\n")
+        if let delay = json["startDelayMs"]?.uint64, delay >= Self.notableDelayMilliseconds {
+            text += "  took full effect after \(Self.duration(json["startDelayMs"]))\n"
         }
-        return text
+        if json["everyMs"]?.uint64 != nil {
+            let count = json["count"]?.int.map { ", " + Figures.count($0, "time") + " in all" }
+            text += "  repeats every \(Self.duration(json["everyMs"]))\(count ?? "")\n"
+        } else if json["kind"]?.string == RestartFault.kind {
+            return text
+        }
+        if json["ended"]?.bool == true {
+            return text + "  ended; it was active for \(Self.duration(json["activeMs"]))\n"
+        }
+        guard json["remainingMs"]?.uint64 != nil else {
+            return text + self.style.dim("  heal it: atoll heal \(id)\(self.choice)\n")
+        }
+        return text + "  heals automatically in \(Self.duration(json["remainingMs"]))\n"
     }
+
+    /// A process that needs longer than this to confirm a fault is stalled, not just busy.
+    private static let notableDelayMilliseconds: UInt64 = 1_000
 
     public func healed(_ json: JSONValue, isAll: Bool) -> String {
         var text = ""
@@ -31,7 +44,9 @@ public struct FaultView {
         for fault in healed {
             let id = fault["id"]?.string ?? "?"
             if let problem = fault["problem"]?.string {
-                text += self.style.red("not healed ") + "\(id): \(problem)\n"
+                let isRetried = fault["healing"]?.bool == true
+                text += self.style.red(isRetried ? "not healed " : "not recovered after ")
+                text += "\(id): \(problem)\(isRetried ? "; Atoll keeps trying" : "")\n"
             } else {
                 let end = fault["endedBefore"]?.string.flatMap(FaultEnd.init(rawValue:))
                 text += Self.text(end) + "\(self.style.bold(id)) \(fault["title"]?.string ?? "")\n"
@@ -86,6 +101,14 @@ public struct FaultView {
     private static func effect(_ fault: JSONValue) -> TableCell {
         if let problem = fault["problem"]?.string { return .bad("not healed: " + problem) }
         if fault["measuring"]?.bool == true { return .warning("being measured") }
+        if fault["everyMs"]?.uint64 != nil {
+            let total = fault["count"]?.int.map { " of \($0)" } ?? ""
+            let state = fault["active"]?.bool == true ? "is active" : "has ended"
+            return .plain(
+                "every \(self.duration(fault["everyMs"])): occurrence "
+                    + "\(fault["occurrence"]?.int ?? 1)\(total) \(state)"
+            )
+        }
         guard let first = fault["measurements"]?.array?.first else { return .plain("") }
         let (before, after) = (first["before"]?.string ?? "", first["after"]?.string ?? "")
         let change = before == after ? after : "\(before) → \(after)"
@@ -119,9 +142,7 @@ public struct FaultView {
 
     private static func remaining(_ fault: JSONValue) -> String {
         if fault["healing"]?.bool == true { return "now" }
-        guard fault["remainingMs"]?.uint64 != nil else { return "–" }
-        // Its time begins when it is measured.
-        return (fault["measuring"]?.bool == true ? "≥ " : "") + self.duration(fault["remainingMs"])
+        return fault["remainingMs"]?.uint64 == nil ? "–" : self.duration(fault["remainingMs"])
     }
 
     private static func duration(_ milliseconds: JSONValue?) -> String {

@@ -28,7 +28,7 @@ extension PlanReader {
             guard let pause = step.pause else {
                 written.append(step.at)
                 step.at = time.span(written: step.at)
-                chains.append([step])
+                chains.append(self.occurrences(of: step, topology))
                 continue
             }
             if place == 0 {
@@ -36,7 +36,11 @@ extension PlanReader {
             }
             guard let before = chains.last?.last else { continue }
             step.at = before.at + before.duration + pause
-            chains[chains.count - 1].append(step)
+            chains[chains.count - 1] += self.occurrences(of: step, topology)
+        }
+        guard chains.joined().count <= PlanLimits.stepsMax else {
+            self.report(node.line, "more than \(PlanLimits.stepsMax) steps, counting repetitions")
+            return []
         }
         let scaled = written.sorted().map(time.span(written:))
         if scaled != scaled.sorted() {
@@ -58,6 +62,25 @@ extension PlanReader {
             self.report(node.line, "do: a step cannot wait for a watch step; write at: 10s")
         }
         return steps
+    }
+
+    /// Expands a repeating fault into a chain of steps, so that each has its own times and probes.
+    private func occurrences(of step: ExperimentPlan.Step, _ topology: Topology) -> [ExperimentPlan
+        .Step]
+    {
+        guard case .fault(var request) = step.action,
+            let schedule = try? FaultLine.schedule(request, topology),
+            schedule.repeats, let count = schedule.count
+        else { return [step] }
+        (request["everyMs"], request["count"]) = (nil, nil)
+        return (1...count).map { number in
+            var occurrence = step
+            occurrence.at += schedule.start(of: number)
+            occurrence.text += " (\(number) of \(count))"
+            occurrence.action = .fault(request)
+            if number > 1 { occurrence.pause = schedule.period - schedule.duration }
+            return occurrence
+        }
     }
 
     /// Finds failovers that would move nobody.
@@ -210,12 +233,12 @@ extension PlanReader {
         _ topology: Topology
     ) -> ExperimentPlan.Step? {
         do throws(LineError) {
-            let (json, duration) = try FaultLine.request(text, topology)
+            let (json, schedule) = try FaultLine.request(text, topology)
             return ExperimentPlan.Step(
                 at: at,
                 text: text,
                 action: .fault(json),
-                duration: duration
+                duration: schedule.duration
             )
         } catch {
             self.report(line, "fault: \(error.message)")
@@ -226,11 +249,11 @@ extension PlanReader {
 
 /// A fault as people type it: the words behind `atoll fault`.
 enum FaultLine {
-    /// What the control API is asked for, and how long it will last.
+    /// Returns the request for the control API, and its schedule.
     static func request(
         _ text: String,
         _ topology: Topology
-    ) throws(LineError) -> (JSONValue, Nanoseconds) {
+    ) throws(LineError) -> (JSONValue, FaultSchedule) {
         let words = ["fault"] + text.split(separator: " ").map(String.init)
         let json: JSONValue
         do throws(UsageError) {
@@ -245,19 +268,30 @@ enum FaultLine {
         } catch {
             throw LineError(message: "\(error.message). \(error.hint)")
         }
-        let fault: any Fault
+        let schedule: FaultSchedule
         do throws(FaultError) {
-            fault = try FaultRegistry.fault(FaultArguments(topology: topology, json: json))
+            schedule = try self.schedule(json, topology)
         } catch {
             throw LineError(
                 message: error.message + (error.hint.isEmpty ? "" : ". " + error.hint)
             )
         }
-        let duration = topology.tables.time.span(written: .milliseconds(json["forMs"]?.uint64 ?? 0))
-        guard duration > 0 || !fault.lasts else {
-            throw LineError(message: "the fault would never end; add a duration: \(text) --for 30s")
+        guard !schedule.isEndless else {
+            let limit =
+                schedule.repeats ? "count: \(text) --count 5" : "duration: \(text) --for 30s"
+            throw LineError(message: "the fault would never end; add a \(limit)")
         }
-        return (json, duration)
+        guard schedule.count ?? 0 <= PlanLimits.stepsMax else {
+            throw LineError(message: "--count must be at most \(PlanLimits.stepsMax) in a step")
+        }
+        return (json, schedule)
+    }
+
+    static func schedule(_ request: JSONValue, _ topology: Topology) throws(FaultError)
+        -> FaultSchedule
+    {
+        let arguments = FaultArguments(topology: topology, json: request)
+        return try FaultSchedule(arguments, of: try FaultRegistry.fault(arguments))
     }
 
     private static func json(_ command: ParsedCommand) throws(UsageError) -> JSONValue {

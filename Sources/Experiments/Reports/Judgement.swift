@@ -26,7 +26,8 @@ struct Judgement: Sendable {
     var lines: [JudgedLine]
     /// Why nothing is said although every line holds; nil when it can be.
     var doubt: String?
-    private let isClusterGone: Bool
+    /// Why even a failed expectation says nothing; nil if the run went as planned.
+    private let invalidity: String?
 
     init(_ plan: ExperimentPlan, _ events: RunEvents, _ measures: Measures) {
         self.lines = plan.expectations.map { Self.line($0, measures) }
@@ -49,12 +50,15 @@ struct Judgement: Sendable {
             }
         }
         self.doubt = Self.doubt(plan, events, measures)
-        self.isClusterGone = events.isClusterGone
+        self.invalidity =
+            events.isClusterGone
+            ? "the cluster stopped during the run"
+            : ScheduleCheck(outages: measures.outages).miss(among: events.steps)
     }
 
     /// Broken beats undecided: a limit that was passed stays passed.
     var result: Holding {
-        if self.isClusterGone { return .undecided("the cluster stopped during the run") }
+        if let invalidity = self.invalidity { return .undecided(invalidity) }
         if self.lines.contains(where: { $0.result == .broken }) { return .broken }
         if let doubt = self.doubt { return .undecided(doubt) }
         if self.lines.isEmpty {

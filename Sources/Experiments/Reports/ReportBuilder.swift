@@ -98,7 +98,10 @@ struct ReportBuilder {
     private func step(_ result: StepResult) -> JSONValue {
         let outage = self.measures.outages.last { $0.name == result.fault }
         let isFault = result.step.isFault
+        let endDelay = ScheduleCheck(outages: self.measures.outages).endDelay(of: result)
+        let seconds = { (span: UInt64?) in span.map { FigureText.seconds(Int64($0)) } ?? .null }
         return [
+            "startDelay": seconds(result.startDelay), "endDelay": seconds(endDelay),
             "at": FigureText.seconds(Int64(result.step.at)),
             "from": self.time(outage?.from ?? result.begunAt),
             "until": self.time(isFault && result.fault != nil ? outage?.until : result.endedAt),

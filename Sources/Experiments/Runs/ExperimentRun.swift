@@ -302,16 +302,30 @@ import Topology
 
     private var deadline: Nanoseconds { self.origin + self.plannedEnd + Self.commandNanoseconds }
 
+    /// How long before its start a fault is sent, so that the supervisor can start it on time.
+    private static let faultLead: Nanoseconds = .milliseconds(250)
+
+    private static func sendTime(of step: ExperimentPlan.Step, due: Nanoseconds) -> Nanoseconds {
+        step.isFault ? due - min(due, self.faultLead) : due
+    }
+
+    /// Runs work beside the steps; ``takeSteps()`` waits for it.
+    private func startConcurrently(_ work: @escaping @FleetLoop () async -> Void) {
+        self.underWay += 1
+        FleetLoop.start {
+            await work()
+            self.underWay -= 1
+        }
+    }
+
     private func takeSteps() async {
-        for (index, step) in self.plan.steps.enumerated() where step.pause == nil {
-            guard await self.wait(until: self.origin + step.at) else { break }
-            // A step that takes its time does not hold up the next.
-            self.underWay += 1
-            FleetLoop.start {
-                await self.take(step, index)
-                await self.takeFollowers(of: index)
-                self.underWay -= 1
-            }
+        let (steps, origin) = (self.plan.steps, self.origin)
+        let heads = steps.indices.filter { steps[$0].pause == nil }.map {
+            (time: Self.sendTime(of: steps[$0], due: origin + steps[$0].at), index: $0)
+        }
+        for (time, index) in heads.sorted(by: <) {
+            guard await self.wait(until: time) else { break }
+            self.startConcurrently { await self.takeChain(from: index) }
         }
         while self.underWay > 0 {
             await self.pause()
@@ -327,27 +341,44 @@ import Topology
         }
     }
 
-    /// Nobody sends clients to a table that was not restored: a failure ends what follows it.
-    private func takeFollowers(of first: Int) async {
-        for (index, step) in self.plan.steps.enumerated().dropFirst(first + 1) {
-            guard let pause = step.pause else { return }
-            let before = self.steps.results[index - 1]
-            guard before.problem == nil else {
-                self.steps.skip(index)
-                continue
+    /// Takes a step and those that follow it with `after`; a failure skips the rest.
+    private func takeChain(from first: Int) async {
+        let steps = self.plan.steps
+        var end = await self.begin(first, due: self.origin + steps[first].at)
+        for index in steps.indices.dropFirst(first + 1) {
+            guard let pause = steps[index].pause else { return }
+            var hasFailed: Bool { self.steps.results[first..<index].contains { $0.problem != nil } }
+            let due = end + pause
+            if !hasFailed {
+                self.plannedEnd = max(self.plannedEnd, due - self.origin + steps[index].duration)
+                guard await self.wait(until: Self.sendTime(of: steps[index], due: due)) else {
+                    return
+                }
             }
-            let due = self.loop.now + before.step.duration + pause
-            self.plannedEnd = max(self.plannedEnd, due - self.origin + step.duration)
-            guard await self.wait(until: due) else { return }
-            await self.take(step, index)
+            if hasFailed { self.steps.skip(index) } else { end = await self.begin(index, due: due) }
         }
     }
 
-    private func take(_ step: ExperimentPlan.Step, _ index: Int) async {
+    /// Begins a step and returns its end, which for a timed fault does not depend on its probes.
+    private func begin(_ index: Int, due: Nanoseconds) async -> Nanoseconds {
+        let step = self.plan.steps[index]
+        guard step.isFault, step.duration > 0 else {
+            await self.take(step, index, due: due)
+            return self.loop.now
+        }
+        self.startConcurrently { await self.take(step, index, due: due) }
+        return due + step.duration
+    }
+
+    private func take(_ step: ExperimentPlan.Step, _ index: Int, due: Nanoseconds) async {
         let busiest = self.live.busiest
         self.steps.name(index, busiest: busiest)
-        self.progress.step(self.steps.results[index].step, at: self.loop.now - self.origin)
-        await self.steps.take(index, busiest: busiest, origin: self.origin) {
+        let announce = {
+            self.progress.step(self.steps.results[index].step, at: self.loop.now - self.origin)
+        }
+        let now = self.loop.now
+        if due > now { self.loop.timer(afterNanoseconds: due - now, announce) } else { announce() }
+        await self.steps.take(index, due: due, busiest: busiest, origin: self.origin) {
             (line) throws(ClusterError) in
             try self.shell(line)
         }

@@ -9,6 +9,10 @@ struct StepResult: Sendable {
     /// When it was begun, on the record's clock; nil when its time did not come.
     var begunAt: Nanoseconds?
     var endedAt: Nanoseconds?
+    /// When a fault was planned to start on a real cluster, on the same clock.
+    var dueAt: Nanoseconds?
+    /// How long after ``dueAt`` the last affected process confirmed the fault.
+    var startDelay: Nanoseconds?
     /// What probes saw before and after, as the control API tells it.
     var proof: JSONValue = []
     /// `f1`, for a fault.

@@ -52,24 +52,30 @@ import Primitives
     /// A step's turn does not come, because the one that it follows has failed.
     func skip(_ index: Int) { self.results[index].problem = "skipped: an earlier step failed" }
 
-    /// Takes one step.
+    /// Takes one step; a fault is sent ahead, and the supervisor starts it at `due`.
     ///
     /// `start` runs a command of the file; `busiest` is the region that is asked most.
     func take(
         _ index: Int,
+        due: Nanoseconds,
         busiest: String?,
         origin: Nanoseconds,
         start: (String) throws(ClusterError) -> RunProgram
     ) async {
         let step = self.results[index].step
-        self.results[index].begunAt = self.loop.now
+        self.results[index].begunAt = max(due, self.loop.now)
         do throws(ClusterError) {
             switch step.action {
             case .fault(var request):
                 if request["region"]?.string == ExperimentPlan.busiest {
                     request["region"] = .string(busiest ?? "")
                 }
+                request["atNs"] = .integer(due)
+                self.results[index].dueAt = due
                 let answer = try await self.cluster.ask("POST", "/v1/faults", request)
+                self.results[index].startDelay = answer["startDelayMs"]?.uint64.map {
+                    .milliseconds($0)
+                }
                 self.results[index].fault = answer["id"]?.string
                 self.results[index].proof = answer["measurements"] ?? []
                 if let id = answer["id"]?.string { self.faults.append(id) }

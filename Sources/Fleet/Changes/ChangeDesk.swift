@@ -54,8 +54,8 @@ import Views
         }
         do throws(ClusterError) {
             let request = try ChangeRequest(body, fleet.options)
-            await fleet.faultTurn.enter()
-            defer { fleet.faultTurn.leave() }
+            await fleet.changeTurn.enter()
+            defer { fleet.changeTurn.leave() }
             let trial = await ChangeTrial(request, in: fleet)
             var json = trial.json
             if !isTrial {
@@ -128,8 +128,8 @@ import Views
     /// Goes on with what the charter says is under way, and begins what was edited of nodes.
     func resume() async {
         let fleet = self.fleet
-        await fleet.faultTurn.enter()
-        defer { fleet.faultTurn.leave() }
+        await fleet.changeTurn.enter()
+        defer { fleet.changeTurn.leave() }
         let request = ChangeRequest.file(
             fleet.file,
             text: fleet.topologyText,

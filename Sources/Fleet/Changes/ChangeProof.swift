@@ -73,8 +73,8 @@ import Topology
     /// Probes a sample of the links and reads the clocks that differ from those of `former`.
     func linksAndClocks(since former: Topology) async -> [Measurement] {
         let fleet = self.fleet
-        await fleet.faultTurn.enter()
-        defer { fleet.faultTurn.leave() }
+        await fleet.changeTurn.enter()
+        defer { fleet.changeTurn.leave() }
         let now = fleet.topology
         let nodes = former.nodes.map { Int($0.id.index) }.filter { !fleet.nodes[$0].isGone }
         func id(_ index: Int) -> NodeID { NodeID(UInt16(index)) }
@@ -93,19 +93,16 @@ import Topology
         }
         links.removeAll { silent.contains($0.source) || silent.contains($0.target) }
         set.removeAll(where: silent.contains)
-        var measurements = links.isEmpty ? [] : await fleet.verify(fleet.sample(of: links))
+        let prober = fleet.scheduler.prober
+        let linkProbe = Probe("links") { [links] in await fleet.verify(fleet.sample(of: links)) }
+        var measurements = links.isEmpty ? [] : await prober.measure(linkProbe, of: nil)
         if !silent.isEmpty {
             let names = NameList.text(silent.sorted().map { fleet.nodes[$0].name }, max: 3)
             measurements.append(Self.unproved("links and clocks", "no response from \(names)"))
         }
         guard !set.isEmpty else { return measurements }
-        do throws(FaultError) {
-            measurements += try await fleet.settleClocks(set, set.map { _ in nil })
-        } catch {
-            let told = error.measurements
-            measurements += told.isEmpty ? [Self.unproved("clocks", error.message)] : told
-        }
-        return measurements
+        let clockProbe = Probe("clocks") { [set] in await fleet.verifyClocks(set, former: nil) }
+        return measurements + (await prober.measure(clockProbe, of: nil))
     }
 
     private static func unproved(_ what: String, _ reason: String) -> Measurement {

@@ -31,8 +31,8 @@ import Primitives
         guard !node.isDamaged, self.starts[node.index, default: 0] < Self.startsMax else {
             return "it keeps exiting: \(self.fleet.ending(of: node))"
         }
-        await self.fleet.faultTurn.enter()
-        defer { self.fleet.faultTurn.leave() }
+        await self.fleet.changeTurn.enter()
+        defer { self.fleet.changeTurn.leave() }
         guard node.pid == nil, self.fleet.plan.process(of: node.index) != .killed else {
             return nil
         }

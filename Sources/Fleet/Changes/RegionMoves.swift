@@ -164,9 +164,7 @@ import Views
         guard !fleet.charter.regions[rank].isGone else {
             return fleet.note("\(region) has left the cluster", .node)
         }
-        await fleet.faultTurn.enter()
-        await fleet.apply(toNodes: [], endpoints: [rank])
-        fleet.faultTurn.leave()
+        await fleet.settings.sendAll(toNodes: [], endpoints: [rank])
     }
 
     /// A region that stays, answers, and has all of a table.

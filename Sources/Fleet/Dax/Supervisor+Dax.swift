@@ -12,7 +12,7 @@ extension Supervisor {
                 return try self.programs.file(toStart: .own)
             },
             hold: { [unowned self] in self.plan.dax.effect(on: $0) },
-            left: { [unowned self] in self.forgetFaults(on: $0) },
+            left: { [unowned self] in self.scheduler.forget(daxNode: $0.name) },
             note: { [unowned self] in self.note(CellText.line($0), .node) },
             changed: { [unowned self] in self.saveState() }
         )

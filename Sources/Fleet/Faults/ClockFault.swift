@@ -45,26 +45,25 @@ struct ClockFault: Fault {
         plan.add(fault: id, clocks: clocks)
     }
 
-    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        let alive = self.nodes.filter { fleet.nodes[$0].answers }
-        let before = await fleet.clocks(of: alive)
-        self.enter(id, into: &fleet.plan)
-        return try await fleet.settleClocks(alive, before) + self.unmeasured(alive, fleet)
-    }
-
-    @FleetLoop private func unmeasured(_ alive: [Int], _ fleet: Supervisor) -> [Measurement] {
-        self.nodes.filter { !alive.contains($0) }.map {
-            .unmeasured("clock of \(fleet.nodes[$0].name)")
+    func probes(_ change: PlanChange, in fleet: Supervisor) -> [Probe] {
+        let probe = Probe("clocks") {
+            let listening = self.nodes.filter { fleet.nodes[$0].isListening }
+            let unmeasured = self.nodes.filter { !listening.contains($0) }.map {
+                Measurement.unmeasured("clock of \(fleet.nodes[$0].name)")
+            }
+            return await fleet.verifyClocks(listening, former: change.former) + unmeasured
+                + fleet.stampsAhead(of: self.lead(before: change))
         }
+        return [probe]
     }
 
-    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        let alive = self.nodes.filter { fleet.nodes[$0].answers }
-        let before = await fleet.clocks(of: alive)
-        fleet.plan.remove(fault: id)
-        let lead = before.compactMap { $0?.error }.max() ?? self.effect.offsetNanoseconds
-        return try await fleet.settleClocks(alive, before) + self.unmeasured(alive, fleet)
-            + fleet.stampsAhead(of: lead)
+    /// How far the fastest clock was ahead when the fault ended; zero at its start.
+    private func lead(before change: PlanChange) -> Int64 {
+        guard let activeFor = change.activeFor else { return 0 }
+        let leads = self.nodes.map { change.former.clock(of: $0) }.map {
+            $0.offsetNanoseconds + Int64($0.driftPPM) * Int64(activeFor / 1_000_000)
+        }
+        return leads.max() ?? 0
     }
 }
 
@@ -197,37 +196,31 @@ extension Supervisor {
         }
     }
 
-    func settleClocks(
-        _ nodes: [Int],
-        _ before: [ClockReading?]
-    ) async throws(FaultError) -> [Measurement] {
-        try await self.enforce(nodes: Set(nodes))
-        var measurements = await self.measureClocks(nodes, before)
-        // A process that was held up between two readings looks like a drift; not twice.
-        if !measurements.allSatisfy(\.isAsExpected) {
-            measurements = await self.measureClocks(nodes, before)
-        }
-        return try measurements.proven(or: "some clocks do not show the expected time")
+    /// Compares the clocks of nodes with the plan, and with the `former` one if it is known.
+    func verifyClocks(_ nodes: [Int], former: FaultPlan?) async -> [Measurement] {
+        let measurements = await self.measureClocks(nodes, former)
+        guard !measurements.allSatisfy(\.isAsExpected) else { return measurements }
+        // A process that was delayed between two readings appears to drift, but not twice.
+        return await self.measureClocks(nodes, former)
     }
 
-    private func measureClocks(_ nodes: [Int], _ before: [ClockReading?]) async -> [Measurement] {
-        let after = await self.clocks(of: nodes)
-        return nodes.indices.map { index in
-            let node = nodes[index]
-            let expected = self.plan.clock(of: node)
+    private func measureClocks(_ nodes: [Int], _ former: FaultPlan?) async -> [Measurement] {
+        func text(_ clock: ClockSettings) -> String {
+            let drift = Int64(clock.driftPPM)
+            return ClockReading(error: clock.offsetNanoseconds, driftPPM: drift, settings: clock)
+                .text
+        }
+        return zip(nodes, await self.clocks(of: nodes)).map { node, reading in
+            let (before, expected) = (former?.clock(of: node), self.plan.clock(of: node))
+            let isSame = before.flatMap { reading?.shows($0) } ?? false
             return Measurement(
                 "\(self.nodes[node].name) relative to "
                     + "\(self.nodes[node].node.host ?? "the machine")",
-                before: before[index]?.text ?? "no answer",
-                after: after[index]?.text ?? "no answer",
-                expected: ClockReading(
-                    error: expected.offsetNanoseconds,
-                    driftPPM: Int64(expected.driftPPM),
-                    settings: expected
-                ).text,
-                isAsExpected: after[index]?.fits(expected) ?? false,
-                unproved: before[index]?.shows(expected) ?? false
-                    ? "no measurable difference" : nil
+                before: before.map(text) ?? "not measured",
+                after: reading?.text ?? "no answer",
+                expected: text(expected),
+                isAsExpected: reading?.fits(expected) ?? false,
+                unproved: isSame ? "no measurable difference" : nil
             )
         }
     }

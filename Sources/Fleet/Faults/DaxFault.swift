@@ -7,6 +7,7 @@ struct DaxFault<Kind: Fault>: Fault {
     static var kind: String { Kind.kind }
     let title: String
     var lasts: Bool { Kind.kind != RestartFault.kind }
+    var stopsProcesses: Bool { true }
     private let nodes: [DaxPlan.Node]
 
     init(_ arguments: FaultArguments) throws(FaultError) {
@@ -24,40 +25,24 @@ struct DaxFault<Kind: Fault>: Fault {
         self.title = "\(Kind.kind) \(target)"
     }
 
-    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        let probe = await self.probe(fleet)
-        if self.lasts {
-            fleet.plan.dax.add(
-                fault: id,
-                Kind.kind == KillFault.kind ? .killed : .stopped,
-                region: self.nodes[0].region,
-                nodes: Set(self.nodes.map(\.name))
-            )
-        } else {
-            try self.checkIsFree(in: fleet)
-            fleet.filmRestart(of: [])
-            for node in probe.nodes {
-                fleet.endByRestart(fleet.plan.dax.forgetKills(of: node.name))
-                node.kill()
-            }
-        }
-        probe.settle()
-        return try await probe.measure(besides: id, areNew: !self.lasts).proven()
+    func enterOnce(_ id: Int, into plan: inout FaultPlan) {
+        for node in self.nodes where !self.lasts { plan.dax.forgetKills(of: node.name) }
+        plan.dax.add(
+            fault: id,
+            Kind.kind == FreezeFault.kind ? .stopped : .killed,
+            region: self.nodes[0].region,
+            nodes: Set(self.nodes.map(\.name))
+        )
     }
 
-    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        let probe = await self.probe(fleet)
-        fleet.plan.remove(fault: id)
-        probe.settle()
-        return try await probe.measure(besides: id).proven()
-    }
-
-    @FleetLoop private func probe(_ fleet: Supervisor) async -> DaxProbe {
-        await DaxProbe(in: fleet) { node in self.nodes.contains { $0.name == node.name } }
+    func probes(_ change: PlanChange, in fleet: Supervisor) -> [Probe] {
+        DaxProbe(change, in: fleet) { node in self.nodes.contains { $0.name == node.name } }
+            .probes(areNew: !self.lasts)
     }
 
     /// A restart ends the kills of single nodes, and no other fault.
-    @FleetLoop private func checkIsFree(in fleet: Supervisor) throws(FaultError) {
+    func check(in fleet: Supervisor) throws(FaultError) {
+        guard !self.lasts else { return }
         for node in self.nodes {
             let holds = fleet.plan.dax.holds(on: node)
             guard let hold = holds.first(where: { $0.effect == .stopped || $0.nodes == nil })

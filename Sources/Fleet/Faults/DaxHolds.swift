@@ -6,6 +6,10 @@ public struct DaxHolds: Sendable {
         /// Nil for all of the region, also those that are made later.
         var nodes: Set<String>?
         var effect: ProcessEffect
+
+        func covers(_ node: DaxPlan.Node) -> Bool {
+            self.region == node.region && self.nodes?.contains(node.name) ?? true
+        }
     }
 
     private(set) var all: [Hold] = []
@@ -26,7 +30,7 @@ public struct DaxHolds: Sendable {
     mutating func keep(regions: [String]) { self.all.removeAll { !regions.contains($0.region) } }
 
     func holds(on node: DaxPlan.Node) -> [Hold] {
-        self.all.filter { $0.region == node.region && $0.nodes?.contains(node.name) ?? true }
+        self.all.filter { $0.covers(node) }
     }
 
     /// What a node's process should be, nil if it runs; death outweighs a stop.
@@ -35,12 +39,8 @@ public struct DaxHolds: Sendable {
         return [.killed, .stopped].first(where: effects.contains)
     }
 
-    /// A node that somebody starts is not kept dead any more by the faults that name it.
-    ///
-    /// - Returns: the faults of which nothing is left by that.
-    public mutating func forgetKills(of node: String) -> [Int] {
-        self.forget(node) { $0 == .killed }
-    }
+    /// Releases a node from the kill faults that name it, because it is being restarted.
+    public mutating func forgetKills(of node: String) { _ = self.forget(node) { $0 == .killed } }
 
     /// A node that has left is held no more: a later one may have its name.
     ///

@@ -2,7 +2,7 @@ import CommandKit
 import EventLoop
 import HTTP
 
-/// What DAX nodes answered before a fault came or went, and the proof of what they do after it.
+/// Verifies a fault on DAX nodes, and reports which node is the primary afterward.
 @FleetLoop final class DaxProbe {
     private struct Sight {
         var pid: Int32?
@@ -18,20 +18,27 @@ import HTTP
         }
     }
 
-    let nodes: [DaxProcess]
+    private let nodes: [DaxProcess]
     private let clusters: [DaxCluster]
     private let fleet: Supervisor
-    private var before: [Sight] = []
-    private var primaries: [String] = []
-    private var settledAt: UInt64 = 0
+    private let change: PlanChange
+    private let before: [(pid: Int32?, isStopped: Bool)]
+    private let primaries: [String]
 
-    init(in fleet: Supervisor, where isMeant: (DaxPlan.Node) -> Bool) async {
+    init(_ change: PlanChange, in fleet: Supervisor, where isMeant: (DaxPlan.Node) -> Bool) {
         self.fleet = fleet
+        self.change = change
         self.nodes = fleet.dax.nodes.filter { isMeant($0.node) }
         self.clusters = fleet.dax.clusters.filter { $0.plan.nodes.contains(where: isMeant) }
-        await fleet.dax.look(at: self.clusters)
         self.primaries = self.clusters.map { $0.primary?.name ?? "none" }
-        self.before = await self.look()
+        self.before = self.nodes.map { ($0.isEnding ? nil : $0.pid, $0.isStopped) }
+    }
+
+    /// Returns no probe if there are no nodes; `areNew` expects each to be a new process.
+    func probes(areNew: Bool = false) -> [Probe] {
+        guard !self.nodes.isEmpty else { return [] }
+        let names = NameList.text(self.nodes.map(\.name), max: 3)
+        return [Probe(names) { await self.measure(areNew: areNew) }]
     }
 
     /// Asks at the ports, whatever the keeper believes of the processes.
@@ -48,16 +55,8 @@ import HTTP
         return zip(pids, results).map { Sight(pid: $0, result: $1) }
     }
 
-    /// Brings the processes into the state that the plan of faults says.
-    func settle() {
-        self.settledAt = self.fleet.loop.now
-        guard !self.nodes.isEmpty else { return }
-        for node in self.nodes { node.wake() }
-        self.fleet.dax.settle()
-    }
-
     /// Holds nodes against the plan, and tells who is the primary once the others agree on one.
-    func measure(besides id: Int, areNew: Bool = false) async -> [Measurement] {
+    private func measure(areNew: Bool) async -> [Measurement] {
         await self.fleet.dax.waitForEnds()
         var problem: String?
         do throws(ClusterError) {
@@ -65,7 +64,7 @@ import HTTP
         } catch {
             problem = error.message
         }
-        let elapsed = Figures.duration(self.fleet.loop.now - self.settledAt)
+        let elapsed = Figures.duration(self.fleet.loop.now - self.change.at)
         let primaries = zip(self.clusters, self.primaries).map { cluster, before in
             let now = cluster.primary?.name ?? "none"
             let isNew = now != before && cluster.primary != nil
@@ -82,29 +81,24 @@ import HTTP
         let present = self.nodes.indices.filter { index in
             self.fleet.dax.nodes.contains { $0 === self.nodes[index] }
         }
-        return present.map { self.measure($0, after[$0], besides: id, isNew: areNew) } + primaries
+        return present.map { self.measure($0, after[$0], isNew: areNew) } + primaries
     }
 
-    private func measure(_ index: Int, _ after: Sight, besides id: Int, isNew: Bool) -> Measurement
-    {
+    private func measure(_ index: Int, _ after: Sight, isNew: Bool) -> Measurement {
         let (node, before) = (self.nodes[index], self.before[index])
         let holds = self.fleet.plan.dax.holds(on: node.node)
-        // One that was dead is not started while it would be frozen.
+        // A dead node is not started while a fault would freeze it.
         let failure: HTTPFailure? = holds.isEmpty ? nil : node.pid == nil ? .refused : .timedOut
-        func matches(_ sight: Sight) -> Bool {
-            guard let failure else {
-                return Supervisor.isAnswer(sight.result) && !(isNew && sight.pid == before.pid)
-            }
-            return sight.result == .failure(failure)
-        }
-        let others = holds.map(\.fault).filter { $0 != id }
+        let former: HTTPFailure? = before.pid == nil ? .refused : before.isStopped ? .timedOut : nil
+        let responds = Supervisor.isAnswer(after.result) && !(isNew && after.pid == before.pid)
+        let others = holds.map(\.fault).filter { $0 != self.change.fault }
         return Measurement(
             node.name,
-            before: before.text,
+            before: ProcessEffect.stateText(pid: before.pid, before.isStopped),
             after: after.text,
             expected: failure?.description ?? (isNew ? "a new process" : "responds"),
-            isAsExpected: matches(after),
-            unproved: matches(before) ? Measurement.sameAsBefore(others) : nil
+            isAsExpected: failure.map { after.result == .failure($0) } ?? responds,
+            unproved: former == failure && !isNew ? Measurement.sameAsBefore(others) : nil
         )
     }
 }

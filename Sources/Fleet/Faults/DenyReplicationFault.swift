@@ -35,7 +35,7 @@ public struct DenyReplicationFault: Fault {
         plan.add(fault: id, denying: self.region, of: self.tables)
     }
 
-    public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    public func check(in fleet: Supervisor) throws(FaultError) {
         let older = fleet.members.map(\.name).filter {
             fleet.programs.program(of: $0).formats.newest < Formats.longRules
         }
@@ -45,17 +45,16 @@ public struct DenyReplicationFault: Fault {
                 hint: "Upgrade all nodes first: atoll cluster upgrade"
             )
         }
-        try await NamedTables.check(self.tables, areGlobal: true, at: self.nodes(fleet), in: fleet)
-        let before = await self.replicas(fleet)
-        fleet.plan.add(fault: id, denying: self.region, of: self.tables)
-        let paused = try await self.pause.inject(id, in: fleet)
-        return try await paused + self.measure(before, fleet)
     }
 
-    public func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        let before = await self.replicas(fleet)
-        let resumed = try await self.pause.heal(id, in: fleet)
-        return try await resumed + self.measure(before, fleet)
+    public func checkNames(in fleet: Supervisor) async throws(FaultError) {
+        try await NamedTables.check(self.tables, areGlobal: true, at: self.nodes(fleet), in: fleet)
+    }
+
+    public func probes(_ change: PlanChange, in fleet: Supervisor) -> [Probe] {
+        let subject = "replicas in \(fleet.topology.regions[self.region].name)"
+        return self.pause.probes(change, in: fleet)
+            + [Probe(subject) { [await self.measure(subject, change.former, fleet)] }]
     }
 
     // MARK: The probe
@@ -95,38 +94,42 @@ public struct DenyReplicationFault: Fault {
         return replicas
     }
 
-    /// Waits until the catalog says what all faults in force want.
+    /// Waits until the catalog matches the plan.
     @FleetLoop private func measure(
-        _ before: Replicas?,
+        _ subject: String,
+        _ former: FaultPlan,
         _ fleet: Supervisor
-    ) async throws(FaultError) -> [Measurement] {
-        let what = "replicas in \(fleet.topology.regions[self.region].name)"
-        let denied = fleet.plan.deniedTables(in: self.region)
+    ) async -> Measurement {
         let deadline = fleet.loop.now + Self.patience
         while let after = await self.replicas(fleet) {
-            var expected = after
-            for name in after.keys where after[name] != .lost {
-                expected[name] = denied?.contains(name) ?? true ? .denied : .authorized
-            }
+            let expected = self.permissions(of: after, under: fleet.plan)
             guard after == expected || fleet.loop.now > deadline else {
                 await fleet.loop.sleep(milliseconds: 20)
                 continue
             }
-            let measurement = Measurement(
-                what,
+            let before = self.permissions(of: after, under: former)
+            return Measurement(
+                subject,
                 before: Self.text(before),
                 after: Self.text(after),
                 expected: Self.text(expected),
                 isAsExpected: after == expected,
                 unproved: before == after ? Measurement.sameAsBefore([]) : nil
             )
-            return try [measurement].proven(or: "the catalog did not record the permission change")
         }
-        return [.unmeasured(what)]
+        return .unmeasured(subject)
     }
 
-    private static func text(_ replicas: Replicas?) -> String {
-        guard let replicas else { return "no answer" }
+    private func permissions(of replicas: Replicas, under plan: FaultPlan) -> Replicas {
+        let denied = plan.deniedTables(in: self.region)
+        var permissions = replicas
+        for name in replicas.keys where replicas[name] != .lost {
+            permissions[name] = denied?.contains(name) ?? true ? .denied : .authorized
+        }
+        return permissions
+    }
+
+    private static func text(_ replicas: Replicas) -> String {
         guard !replicas.isEmpty else { return "no global table replicas" }
         let parts = [Permission.denied, .lost].compactMap { permission -> String? in
             let names = replicas.filter { $1 == permission }.keys.sorted()

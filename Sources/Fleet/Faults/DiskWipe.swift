@@ -3,7 +3,7 @@ public import HTTP
 
 /// Disks that a fault erases, and what that would lose.
 public struct DiskWipe: Sendable {
-    private let nodes: [Int]
+    let nodes: [Int]
     /// Erases them whatever is lost.
     private let isForced: Bool
 
@@ -21,8 +21,18 @@ public struct DiskWipe: Sendable {
         return nil
     }
 
-    /// What is lost with the disks; only force gets past anything.
-    @FleetLoop func losses(in fleet: Supervisor) async throws(FaultError) -> DiskLosses {
+    /// Rejects a wipe that would lose data without `--force`, and reads the nodes' incarnations.
+    @FleetLoop func prepare(in fleet: Supervisor) async throws(FaultError) -> FaultPreparation {
+        var preparation = FaultPreparation()
+        let listening = self.nodes.filter { fleet.nodes[$0].isListening }
+        for (node, status) in zip(listening, await fleet.liveness(of: listening)) {
+            preparation.incarnations[node] = status.okJSON?["incarnation"]?.int
+        }
+        preparation.losses = Self.measurements(try await self.losses(in: fleet))
+        return preparation
+    }
+
+    @FleetLoop private func losses(in fleet: Supervisor) async throws(FaultError) -> DiskLosses {
         let losses = await fleet.copies.losses(without: self.nodes)
         guard losses.isEmpty || self.isForced else {
             let names = NameList.text(self.nodes.map { fleet.nodes[$0].name }, max: 8)
@@ -63,7 +73,7 @@ public struct DiskWipe: Sendable {
     }
 
     /// What force has lost, for the fault's report; nothing when it lost nothing.
-    static func measurements(_ losses: DiskLosses) -> [Measurement] {
+    private static func measurements(_ losses: DiskLosses) -> [Measurement] {
         guard !losses.isEmpty else { return [] }
         return [
             Measurement(

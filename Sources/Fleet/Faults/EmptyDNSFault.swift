@@ -21,41 +21,32 @@ struct EmptyDNSFault: Fault {
         }
     }
 
-    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func enterOnce(_ id: Int, into plan: inout FaultPlan) {
         var effect = EndpointEffect.none
         effect.hasEmptyRecord = true
-        return try await self.settle(id, in: fleet) {
-            $0.add(fault: id, endpoint: self.region, effect)
+        plan.add(fault: id, endpoint: self.region, effect)
+    }
+
+    func probes(_ change: PlanChange, in fleet: Supervisor) -> [Probe] {
+        let subject = "dig \(self.name.text)"
+        let probe = Probe(subject) {
+            let after = await self.lookUp(in: fleet)
+            let (before, expected) = (self.records(change.former), self.records(fleet.plan))
+            let measurement = Measurement(
+                subject,
+                before: before,
+                after: after,
+                expected: expected,
+                isAsExpected: after == expected,
+                unproved: after == before ? Measurement.sameAsBefore([]) : nil
+            )
+            return [measurement]
         }
+        return [probe]
     }
 
-    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        try await self.settle(id, in: fleet) { $0.remove(fault: id) }
-    }
-
-    @FleetLoop private func settle(
-        _ id: Int,
-        in fleet: Supervisor,
-        _ change: (inout FaultPlan) -> Void
-    )
-        async throws(FaultError) -> [Measurement]
-    {
-        let before = await self.lookUp(in: fleet)
-        change(&fleet.plan)
-        try await fleet.enforce(endpoints: [self.region])
-        let after = await self.lookUp(in: fleet)
-        let expected = Self.text(
-            records: fleet.plan.endpoint(of: self.region).hasEmptyRecord ? 0 : 1
-        )
-        let measurement = Measurement(
-            "dig \(self.name.text)",
-            before: before,
-            after: after,
-            expected: expected,
-            isAsExpected: after == expected,
-            unproved: after == before ? Measurement.sameAsBefore([]) : nil
-        )
-        return try [measurement].proven(or: "the DNS server does not return the expected records")
+    private func records(_ plan: FaultPlan) -> String {
+        Self.text(records: plan.endpoint(of: self.region).hasEmptyRecord ? 0 : 1)
     }
 
     /// Asks the name server over TCP, where a message follows its length.

@@ -57,27 +57,21 @@ struct EndpointFault: Fault {
         return outages
     }
 
-    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        guard self.effect.partial.isEmpty else {
-            let nodes = fleet.members.filter { $0.answers && $0.node.region.rank == self.region }
-            let tables = self.effect.partial.compactMap(\.table)
-            try await NamedTables.check(tables, areGlobal: false, at: nodes.map(\.index), in: fleet)
-            return try await PartialErrors.settle(self.region, in: fleet) {
-                $0.add(fault: id, endpoint: self.region, self.effect)
-            }
-        }
-        let before = await fleet.askEndpoint(self.region)
-        fleet.plan.add(fault: id, endpoint: self.region, self.effect)
-        return try await fleet.settleEndpoint(self.region, before, besides: id)
+    func enterOnce(_ id: Int, into plan: inout FaultPlan) {
+        plan.add(fault: id, endpoint: self.region, self.effect)
     }
 
-    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func checkNames(in fleet: Supervisor) async throws(FaultError) {
+        let nodes = fleet.members.filter { $0.isListening && $0.node.region.rank == self.region }
+        let tables = self.effect.partial.compactMap(\.table)
+        try await NamedTables.check(tables, areGlobal: false, at: nodes.map(\.index), in: fleet)
+    }
+
+    func probes(_ change: PlanChange, in fleet: Supervisor) -> [Probe] {
         guard self.effect.partial.isEmpty else {
-            return try await PartialErrors.settle(self.region, in: fleet) { $0.remove(fault: id) }
+            return [PartialErrors.probe(self.region, change, in: fleet)]
         }
-        let before = await fleet.askEndpoint(self.region)
-        fleet.plan.remove(fault: id)
-        return try await fleet.settleEndpoint(self.region, before, besides: id)
+        return [fleet.endpointProbe(self.region, change)]
     }
 }
 
@@ -93,10 +87,11 @@ public struct EndpointLook: Equatable, Sendable {
 
     public var isAsExpected: Bool { self.fits(self.effect) }
 
-    /// Whether this shows that something has changed since: what was met then is not met any more.
-    public func tells(after before: EndpointLook) -> Bool {
-        self.kind != before.kind || !before.fits(self.effect)
-            || before.isAsExpected && !self.fits(before.effect)
+    /// Whether an expected result differs from what the `former` effect would have caused.
+    public func tells(after former: EndpointEffect) -> Bool {
+        guard self.fits(former) else { return true }
+        guard !self.effect.refuses, !self.effect.isSilent else { return false }
+        return self.effect.error != former.error || self.effect.latency > former.latency
     }
 
     private func fits(_ effect: EndpointEffect) -> Bool {
@@ -106,14 +101,6 @@ public struct EndpointLook: Equatable, Sendable {
             return false
         }
         return (answer.status == 200) == (effect.error == nil)
-    }
-
-    var expectation: String {
-        if self.effect.refuses { return HTTPFailure.refused.description }
-        if self.effect.isSilent { return HTTPFailure.timedOut.description }
-        let latency = self.effect.latency
-        let late = latency > 0 ? " after \(Figures.duration(latency))" : ""
-        return (self.effect.error.map { "error \($0)" } ?? "200") + late
     }
 
     var text: String {
@@ -132,6 +119,16 @@ public struct EndpointLook: Equatable, Sendable {
     }
 }
 
+extension EndpointEffect {
+    /// The result that a client should get.
+    fileprivate var expectation: String {
+        if self.refuses { return HTTPFailure.refused.description }
+        if self.isSilent { return HTTPFailure.timedOut.description }
+        let late = self.latency > 0 ? " after \(Figures.duration(self.latency))" : ""
+        return (self.error.map { "error \($0)" } ?? "200") + late
+    }
+}
+
 extension Supervisor {
     /// `GET /` on a region's port, as a client would see it.
     func askEndpoint(_ region: Int) async -> EndpointLook {
@@ -142,30 +139,21 @@ extension Supervisor {
         return EndpointLook(await self.http.send(request), under: effect)
     }
 
-    fileprivate func settleEndpoint(
-        _ region: Int,
-        _ before: EndpointLook,
-        besides id: Int
-    ) async throws(FaultError) -> [Measurement] {
-        try await self.enforce(endpoints: [region])
-        return try [await self.measureEndpoint(region, before, besides: id)]
-            .proven(or: "the endpoint does not behave as expected")
-    }
-
-    func measureEndpoint(
-        _ region: Int,
-        _ before: EndpointLook,
-        besides id: Int
-    ) async -> Measurement {
-        let after = await self.askEndpoint(region)
-        let others = self.plan.faults(ofEndpoint: region).filter { $0 != id }
-        return Measurement(
-            "GET http://127.0.0.1:\(self.ports.regions[region])/",
-            before: before.text,
-            after: after.text,
-            expected: after.expectation,
-            isAsExpected: after.isAsExpected,
-            unproved: after.tells(after: before) ? nil : Measurement.sameAsBefore(others)
-        )
+    func endpointProbe(_ region: Int, _ change: PlanChange) -> Probe {
+        let request = "GET http://127.0.0.1:\(self.ports.regions[region])/"
+        let former = change.former.endpoint(of: region)
+        return Probe(request) {
+            let after = await self.askEndpoint(region)
+            let others = self.plan.faults(ofEndpoint: region).filter { $0 != change.fault }
+            let measurement = Measurement(
+                request,
+                before: former.expectation,
+                after: after.text,
+                expected: after.effect.expectation,
+                isAsExpected: after.isAsExpected,
+                unproved: after.tells(after: former) ? nil : Measurement.sameAsBefore(others)
+            )
+            return [measurement]
+        }
     }
 }

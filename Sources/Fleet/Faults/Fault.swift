@@ -3,46 +3,61 @@ public import HTTP
 import Primitives
 public import Topology
 
-/// Something that can be broken on purpose and mended again.
+/// A failure that can be injected and healed.
 ///
-/// A fault is a value that knows how to bring itself about and how to undo itself, and that
-/// measures both: what a probe saw before, and what it sees after. One fault a file, all of them in
-/// ``FaultRegistry``.
+/// A fault is a value that enters its effect into the ``FaultPlan`` and provides the probes that
+/// verify it. The ``FaultScheduler`` decides when. ``FaultRegistry`` lists every kind.
 public protocol Fault: Sendable {
     /// The word that names it: `partition`.
     static var kind: String { get }
 
-    /// Reads what a request asks for.
+    /// Reads a request.
     init(_ arguments: FaultArguments) throws(FaultError)
 
-    /// For lists: `partition us-east-1 ⇄ eu-west-1`.
+    /// The description in lists: `partition us-east-1 ⇄ eu-west-1`.
     var title: String { get }
 
-    /// False when it is over as soon as it has happened, so that there is nothing to heal.
+    /// False for a restart, which ends as soon as its processes have exited.
     var lasts: Bool { get }
 
-    /// True when it takes the disks of its nodes: they are refilled once they run again.
-    var wipes: Bool { get }
+    /// Whether the fault kills or freezes processes.
+    var stopsProcesses: Bool { get }
 
-    /// Enters what it does to links, clocks and replication, which also holds for nodes and
-    /// regions that join while it is in force.
+    /// The disks that the fault erases, if any.
+    var wipe: DiskWipe? { get }
+
+    /// Enters the effect on links, clocks and replication.
+    ///
+    /// The scheduler repeats this after a membership change, so that it covers new nodes too.
     func enter(_ id: Int, into plan: inout FaultPlan)
 
-    /// Brings it about and proves it by measuring; throws when it has not taken effect.
-    @FleetLoop func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError)
-        -> [Measurement]
+    /// Enters the effect on processes and endpoints, which a membership change preserves.
+    func enterOnce(_ id: Int, into plan: inout FaultPlan)
 
-    /// Undoes it and proves it by measuring. Other faults stay in force.
-    @FleetLoop func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement]
+    /// Rejects table names that the cluster does not know.
+    @FleetLoop func checkNames(in fleet: Supervisor) async throws(FaultError)
+
+    /// Rejects a fault that cannot start in the cluster's current state.
+    @FleetLoop func check(in fleet: Supervisor) throws(FaultError)
+
+    /// Returns the probes that verify a start or an end.
+    ///
+    /// It is called after the plan has changed, and before any process has been signaled.
+    @FleetLoop func probes(_ change: PlanChange, in fleet: Supervisor) -> [Probe]
 }
 
 extension Fault {
     public var lasts: Bool { true }
-    public var wipes: Bool { false }
+    public var stopsProcesses: Bool { false }
+    public var wipe: DiskWipe? { nil }
+    public var wipes: Bool { self.wipe != nil }
     public func enter(_ id: Int, into plan: inout FaultPlan) {}
+    public func enterOnce(_ id: Int, into plan: inout FaultPlan) {}
+    @FleetLoop public func checkNames(in fleet: Supervisor) async throws(FaultError) {}
+    @FleetLoop public func check(in fleet: Supervisor) throws(FaultError) {}
 }
 
-/// What a probe saw before and after, and whether that is what was asked for.
+/// The state before a change, what a probe measured after it, and whether that was expected.
 public struct Measurement: Equatable, Sendable {
     public var what: String
     public var before: String
@@ -75,16 +90,33 @@ public struct Measurement: Equatable, Sendable {
         return "same effect as \(names)"
     }
 
-    /// Where nobody answers; who is dead or frozen is told of every fault as soon as he answers.
+    /// The result for a place where no node responds; its nodes get the fault when they run again.
     static func unmeasured(_ what: String) -> Measurement {
+        Self.missing(what, because: "no node there responds")
+    }
+
+    /// The result of a probe that was still running when its fault ended.
+    static func tooShort(_ what: String) -> Measurement {
+        Self.missing(what, because: "the fault was too short to probe")
+    }
+
+    private static func missing(_ what: String, because reason: String) -> Measurement {
         Measurement(
             what,
             before: "not measured",
             after: "not measured",
             expected: "",
             isAsExpected: true,
-            unproved: "no node there responds"
+            unproved: reason
         )
+    }
+
+    /// The same reading, from a probe that other changes have invalidated.
+    var disturbed: Measurement {
+        var measurement = self
+        measurement.isAsExpected = true
+        measurement.unproved = "the cluster changed during the probe"
+        return measurement
     }
 
     public var json: JSONValue {
@@ -113,11 +145,14 @@ public struct FaultError: Error, Equatable, Sendable {
 extension [Measurement] {
     /// The same, if all of them are as expected.
     ///
-    /// - Throws: the message, with what was measured.
-    func proven(
-        or message: String = "some measurements do not show the expected effect"
-    ) throws(FaultError) -> [Measurement] {
-        guard self.allSatisfy(\.isAsExpected) else { throw FaultError(message, measurements: self) }
+    /// - Throws: an error that carries all measurements.
+    func proven() throws(FaultError) -> [Measurement] {
+        guard self.allSatisfy(\.isAsExpected) else {
+            throw FaultError(
+                "some measurements do not show the expected effect",
+                measurements: self
+            )
+        }
         return self
     }
 }

@@ -1,4 +1,3 @@
-import CommandKit
 public import Primitives
 public import Topology
 
@@ -113,16 +112,22 @@ public struct FaultPlan: Sendable {
         self.endpoints.removeAll { $0.fault == fault }
     }
 
-    /// A killed node that somebody starts is no fault's to keep dead any more.
+    /// Removes a fault, except the endpoint effect of one that also stops nodes.
     ///
-    /// - Returns: the faults of which nothing is left by that.
-    public mutating func forgetKills(of node: Int) -> [Int] {
-        let killers = self.faults(keeping: node, .killed)
+    /// Such an endpoint stays down until its nodes can serve. ``remove(fault:)`` then releases it.
+    mutating func lift(fault: Int) {
+        let stopsNodes = self.processes.contains { $0.fault == fault }
+        let endpoints = self.endpoints
+        self.remove(fault: fault)
+        if stopsNodes { self.endpoints = endpoints }
+    }
+
+    /// Releases a node from all faults that keep it dead, because it is being restarted.
+    public mutating func forgetKills(of node: Int) {
         for index in self.processes.indices where self.processes[index].effect == .killed {
             self.processes[index].nodes.remove(node)
         }
         self.processes.removeAll(where: \.nodes.isEmpty)
-        return killers.filter { !self.holds(fault: $0) }
     }
 
     /// The faults that keep a node's process dead, or stopped.
@@ -214,19 +219,32 @@ public struct FaultPlan: Sendable {
         return regions
     }
 
-    /// Whether anything of a fault is in force.
-    public func holds(fault: Int) -> Bool { self.faults.contains(fault) }
-
-    /// Those of which something is in force, some of them several times.
-    private var faults: [Int] {
-        self.links.faults + self.processes.map(\.fault) + self.clocks.map(\.fault)
-            + self.replication.map(\.fault) + self.endpoints.map(\.fault)
-            + self.dax.all.map(\.fault)
+    /// The parts of the cluster that a fault changes.
+    func scope(of fault: Int) -> FaultScope {
+        var scope = FaultScope(nodes: self.links.nodes(touchedBy: fault))
+        for clock in self.clocks where clock.fault == fault {
+            scope.nodes.formUnion(clock.nodes.keys)
+        }
+        for pause in self.replication where pause.fault == fault {
+            scope.replicating.formUnion(pause.pairs.map(\.source))
+        }
+        for (id, nodes, effect) in self.processes where id == fault {
+            if effect == .killed { scope.killed = nodes } else { scope.stopped = nodes }
+        }
+        scope.endpoints = Set(self.endpoints.filter { $0.fault == fault }.map(\.region))
+        scope.dax = self.dax.all.filter { $0.fault == fault }
+        return scope
     }
 
-    /// `f6 and f7`, of which something is in force; nil when nothing is.
-    public var inForce: String? {
-        let faults = Set(self.faults).sorted()
-        return faults.isEmpty ? nil : NameList.text(faults.map { "f\($0)" }, max: 8)
+    /// Whether any effect of a fault is in the plan.
+    public func holds(fault: Int) -> Bool { self.faults.contains(fault) }
+
+    /// The faults that have any effect in the plan.
+    public var faults: Set<Int> {
+        let faults =
+            self.links.faults + self.processes.map(\.fault) + self.clocks.map(\.fault)
+            + self.replication.map(\.fault) + self.endpoints.map(\.fault)
+            + self.dax.all.map(\.fault)
+        return Set(faults)
     }
 }

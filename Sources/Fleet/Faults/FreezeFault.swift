@@ -5,6 +5,7 @@ struct FreezeFault: Fault {
     /// The deprecated name, under which a fault that was injected with it is also reported.
     static let formerKind = "pause"
     let title: String
+    let stopsProcesses = true
     private let nodes: [Int]
 
     init(_ arguments: FaultArguments) throws(FaultError) {
@@ -12,11 +13,15 @@ struct FreezeFault: Fault {
         self.title = "freeze \(try arguments.text("target"))"
     }
 
-    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func enterOnce(_ id: Int, into plan: inout FaultPlan) {
+        plan.add(fault: id, .stopped, nodes: self.nodes)
+    }
+
+    func check(in fleet: Supervisor) throws(FaultError) {
         try fleet.hosts?.checkAgents(of: self.nodes)
         // What a fault killed runs again once that heals, and is frozen then.
         let isThere = self.nodes.contains {
-            fleet.nodes[$0].pid != nil || fleet.plan.process(of: $0) == .killed
+            fleet.nodes[$0].runsOrWillStart || fleet.plan.process(of: $0) == .killed
         }
         guard isThere else {
             throw FaultError(
@@ -24,10 +29,9 @@ struct FreezeFault: Fault {
                 hint: "Restart it: atoll fault restart NODE"
             )
         }
-        return try await fleet.inject(id, .stopped, self.nodes)
     }
 
-    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        try await fleet.healProcesses(id, self.nodes, startsDead: false)
+    func probes(_ change: PlanChange, in fleet: Supervisor) -> [Probe] {
+        [fleet.processProbe(self.nodes, change)]
     }
 }

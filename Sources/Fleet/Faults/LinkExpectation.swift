@@ -28,15 +28,10 @@ public struct LinkExpectation: Equatable, Sendable {
         return self.isCut || self.acceptsLoss(probe) && self.acceptsThroughput(probe)
     }
 
-    /// Whether a probe that is accepted shows all that has changed since the one before, when the
-    /// link was as `former` says.
-    public func tells(
-        _ probe: LinkProbe,
-        after before: LinkProbe?,
-        _ former: LinkExpectation
-    ) -> Bool {
-        // So slow that nothing came in time, and faster before.
-        if probe.roundTrips.isEmpty, !self.isCut { return before?.roundTripMedian != nil }
+    /// Whether an accepted probe differs from what the link would have shown as `former`.
+    public func tells(_ probe: LinkProbe, after former: LinkExpectation) -> Bool {
+        // The link is now too slow for any reply to arrive in time.
+        if probe.roundTrips.isEmpty, !self.isCut { return !former.isCut && !former.mayOutlast }
         let formerLoss = former.forward.lossPerMillion
         if self.forward.lossPerMillion != formerLoss {
             guard let losses = probe.losses, losses.among > 0, !losses.fits(perMillion: formerLoss)
@@ -60,11 +55,25 @@ public struct LinkExpectation: Equatable, Sendable {
             || self.backward.isCut != former.backward.isCut
             || self.roundTrip != former.roundTrip || self.jitter != former.jitter
         guard hasOtherTimes else { return probe.losses != nil || probe.throughput != nil }
-        guard let before else { return false }
-        // Jitter shows in the middle, not in the fastest.
-        return !self.acceptsRoundTrips(before, before.roundTripMedian)
-            || former.acceptsRoundTrips(before, before.roundTripMedian)
-                && !former.acceptsRoundTrips(probe, probe.roundTripMedian)
+        return self.tellsByRoundTrips(probe, after: former)
+    }
+
+    private func tellsByRoundTrips(_ probe: LinkProbe, after former: LinkExpectation) -> Bool {
+        let fastest = probe.roundTrips.min().map { Nanoseconds.microseconds($0) }
+        guard former.acceptsRoundTrips(probe, fastest) else { return true }
+        guard let median = probe.roundTripMedian else { return false }
+        // A lossy or narrow link accepts any delay, but most of its probes arrive on time.
+        if self.roundTrip > former.latest(distance: 0) { return true }
+        // Jitter shows in the median, not in the fastest round trip.
+        let real = probe.distance ?? 0
+        if self.jitter > former.jitter { return median > former.latest(distance: real) }
+        return median + .milliseconds(1) < former.roundTrip + real + former.jitter / 8
+    }
+
+    /// The longest round trip that is on time.
+    private func latest(distance: Nanoseconds) -> Nanoseconds {
+        self.roundTrip + self.roundTrip / 20 + .milliseconds(2) + self.jitter + distance
+            + distance / 4
     }
 
     private var isCut: Bool { self.forward.isCut || self.backward.isCut }
@@ -79,8 +88,7 @@ public struct LinkExpectation: Equatable, Sendable {
         // A real network is seldom as fast as at its best.
         let real = probe.distance ?? 0
         if measured + .milliseconds(1) < self.roundTrip + real - real / 4 { return false }
-        let latest =
-            self.roundTrip + self.roundTrip / 20 + .milliseconds(2) + self.jitter + real + real / 4
+        let latest = self.latest(distance: real)
         // Behind a cut that ends comes first what had to wait: the link is back, and busy.
         return self.isUnbounded || measured <= latest || self.former?.isCut == true
     }

@@ -1,8 +1,7 @@
 import CommandKit
 import Primitives
 
-/// A fault on links alone: it changes the plan, brings the nodes on both ends into that state and
-/// probes a sample of the links.
+/// A fault that changes only links, and is verified on a sample of them.
 protocol LinkFault: Fault {
     var links: [DirectedLink: LinkSettings] { get }
 }
@@ -10,47 +9,42 @@ protocol LinkFault: Fault {
 extension LinkFault {
     func enter(_ id: Int, into plan: inout FaultPlan) { plan.links.add(fault: id, self.links) }
 
-    @FleetLoop func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError)
-        -> [Measurement]
-    {
-        let survey = await fleet.survey(self.links.keys)
-        self.enter(id, into: &fleet.plan)
-        return try await fleet.settle(self.links.keys, survey)
-    }
-
-    @FleetLoop func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement]
-    {
-        let survey = await fleet.survey(self.links.keys, count: 2)
-        fleet.plan.links.remove(fault: id)
-        return try await fleet.settle(self.links.keys, survey)
+    @FleetLoop func probes(_ change: PlanChange, in fleet: Supervisor) -> [Probe] {
+        [fleet.linkProbe(Array(self.links.keys), change)]
     }
 }
 
 extension Supervisor {
-    /// Links of which a sample was probed before they change.
-    struct LinkSurvey {
-        var sample: [DirectedLink]
-        var former: [LinkExpectation]
-        var before: [LinkProbe?]
-        /// For links at whose end nobody answers.
-        var unmeasured: [Measurement]
+    func linkProbe(_ links: [DirectedLink], _ change: PlanChange) -> Probe {
+        Probe("links") {
+            let unmeasured = self.silentEnds(of: links).map {
+                Measurement.unmeasured("links of \($0)")
+            }
+            return await self.verify(self.sample(of: links), former: change.former) + unmeasured
+        }
     }
 
-    func survey(_ links: some Sequence<DirectedLink>, count: Int = 5) async -> LinkSurvey {
-        let sample = self.sample(of: links)
-        let former = sample.map { self.expectation($0) }
-        let before = await self.probe(zip(sample, former).map { ($0, $1) }, count: count)
-        return LinkSurvey(
-            sample: sample,
-            former: former,
-            before: before,
-            unmeasured: self.silentEnds(of: links).map { .unmeasured("links of \($0)") }
-        )
+    /// Picks one link in both directions for each pair of places, among the nodes that listen.
+    func sample(of links: some Sequence<DirectedLink>) -> [DirectedLink] {
+        let limit = 16
+        var seen: Set<[String]> = []
+        var sample: [DirectedLink] = []
+        for link in links.sorted() {
+            let source = self.nodes[link.source]
+            let target = self.nodes[link.target]
+            guard source.isListening, target.isListening, sample.count < limit else { continue }
+            guard seen.insert(self.places(of: link)).inserted else { continue }
+            for way in [link, DirectedLink(from: link.target, to: link.source)]
+            where !sample.contains(way) { sample.append(way) }
+        }
+        return sample
     }
 
-    func measure(_ survey: LinkSurvey) async -> [Measurement] {
-        await self.verify(survey.sample, former: survey.former, before: survey.before)
-            + survey.unmeasured
+    /// The places that a link connects: two regions, or two nodes of one region.
+    private func places(of link: DirectedLink) -> [String] {
+        let (source, target) = (self.nodes[link.source], self.nodes[link.target])
+        let isLocal = source.region == target.region
+        return isLocal ? [source.name, target.name] : [source.region, target.region]
     }
 
     /// The regions, or the nodes of them, that links end at and where nobody answers.
@@ -63,22 +57,13 @@ extension Supervisor {
             ends[places, default: [[], []]][1].insert(link.target)
         }
         let silent = Set(ends.values.joined()).filter { nodes in
-            !nodes.contains { self.nodes[$0].answers }
+            !nodes.contains { self.nodes[$0].isListening }
         }
         return silent.map { $0.sorted() }.sorted { $0[0] < $1[0] }.map { nodes in
             let region = self.nodes[nodes[0]].region
             let isWhole = nodes.count == self.members.filter { $0.region == region }.count
             return isWhole ? region : NameList.text(nodes.map { self.nodes[$0].name }, max: 3)
         }
-    }
-
-    fileprivate func settle(
-        _ links: some Sequence<DirectedLink>,
-        _ survey: LinkSurvey
-    ) async throws(FaultError) -> [Measurement] {
-        let ends = Set(links.flatMap { [$0.source, $0.target] })
-        try await self.enforce(nodes: ends)
-        return try await self.measure(survey).proven(or: "the links do not behave as expected")
     }
 }
 

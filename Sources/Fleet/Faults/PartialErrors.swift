@@ -56,28 +56,25 @@ public struct PartialErrors: Hashable, Sendable {
         ]
     }
 
-    /// The gateway's word is the proof: requests that tried it out would count as the clients'.
-    @FleetLoop static func settle(
-        _ region: Int,
-        in fleet: Supervisor,
-        after change: (inout FaultPlan) -> Void
-    ) async throws(FaultError) -> [Measurement] {
-        let before = await self.count(region, fleet)
-        change(&fleet.plan)
-        try await fleet.enforce(endpoints: [region])
-        let after = await self.count(region, fleet)
-        let expected = fleet.plan.endpoint(of: region).partial.count
-        let text = { (count: Int?) in count.map { Figures.count($0, "rule") } ?? "no answer" }
-        return try [
-            Measurement(
-                "gateway error rules",
+    /// Reads the gateway's rules, because trial requests would count as those of clients.
+    @FleetLoop static func probe(_ region: Int, _ change: PlanChange, in fleet: Supervisor) -> Probe
+    {
+        let subject = "gateway error rules"
+        let before = change.former.endpoint(of: region).partial.count
+        return Probe(subject) {
+            let after = await self.count(region, fleet)
+            let expected = fleet.plan.endpoint(of: region).partial.count
+            let text = { (count: Int?) in count.map { Figures.count($0, "rule") } ?? "no answer" }
+            let measurement = Measurement(
+                subject,
                 before: text(before),
                 after: text(after),
                 expected: text(expected),
                 isAsExpected: after == expected,
                 unproved: before == expected ? Measurement.sameAsBefore([]) : nil
             )
-        ].proven(or: "the endpoint does not behave as expected")
+            return [measurement]
+        }
     }
 
     @FleetLoop private static func count(_ region: Int, _ fleet: Supervisor) async -> Int? {

@@ -43,35 +43,22 @@ struct PauseReplicationFault: Fault {
         plan.add(fault: id, pausing: self.pairs, of: self.tables)
     }
 
-    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    func checkNames(in fleet: Supervisor) async throws(FaultError) {
         let nodes = fleet.sources(of: self.pairs)
         try await NamedTables.check(self.tables, areGlobal: true, at: nodes, in: fleet)
-        let before = await fleet.pausedReplication(of: nodes)
-        self.enter(id, into: &fleet.plan)
-        return try await fleet.settleReplication(nodes, before) + self.unmeasured(nodes, fleet)
     }
 
-    @FleetLoop private func unmeasured(_ heard: [Int], _ fleet: Supervisor) -> [Measurement] {
-        let regions = Set(heard.map { Int(fleet.nodes[$0].node.region.rank) })
-        return Set(self.pairs.map(\.source)).subtracting(regions).sorted().map {
-            .unmeasured("replication of \(fleet.topology.regions[$0].name)")
-        }
-    }
-
-    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        let nodes = fleet.sources(of: self.pairs)
-        let before = await fleet.pausedReplication(of: nodes)
-        fleet.plan.remove(fault: id)
-        return try await fleet.settleReplication(nodes, before) + self.unmeasured(nodes, fleet)
+    func probes(_ change: PlanChange, in fleet: Supervisor) -> [Probe] {
+        [fleet.replicationProbe(self.pairs, change)]
     }
 }
 
 extension Supervisor {
-    /// The nodes that answer and whose replicators a pause concerns.
+    /// The listening nodes whose replicators a pause affects.
     func sources(of pairs: Set<RegionPair>) -> [Int] {
         let regions = Set(pairs.map(\.source))
         return self.nodes.indices.filter {
-            self.nodes[$0].answers && regions.contains(Int(self.nodes[$0].node.region.rank))
+            self.nodes[$0].isListening && regions.contains(Int(self.nodes[$0].node.region.rank))
         }
     }
 
@@ -85,34 +72,37 @@ extension Supervisor {
         }
     }
 
-    func settleReplication(
-        _ nodes: [Int],
-        _ before: [[String]?]
-    ) async throws(FaultError) -> [Measurement] {
-        try await self.enforce(nodes: Set(nodes))
-        return try await self.measureReplication(nodes, before)
-            .proven(or: "some nodes did not apply the replication change")
+    func replicationProbe(_ pairs: Set<RegionPair>, _ change: PlanChange) -> Probe {
+        Probe("replication") {
+            let nodes = self.sources(of: pairs)
+            let regions = nodes.map { Int(self.nodes[$0].node.region.rank) }
+            let unmeasured = Set(pairs.map(\.source)).subtracting(regions).sorted().map {
+                Measurement.unmeasured("replication of \(self.topology.regions[$0].name)")
+            }
+            let after = await self.pausedReplication(of: nodes)
+            let measured = nodes.indices.map { index in
+                let before = self.pauses(of: regions[index], in: change.former)
+                let expected = self.pauses(of: regions[index], in: self.plan)
+                return Measurement(
+                    self.nodes[nodes[index]].name,
+                    before: Self.text(before),
+                    after: Self.text(after[index]),
+                    expected: Self.text(expected),
+                    isAsExpected: after[index] == expected,
+                    unproved: before == expected ? Measurement.sameAsBefore([]) : nil
+                )
+            }
+            return measured + unmeasured
+        }
     }
 
-    func measureReplication(_ nodes: [Int], _ before: [[String]?]) async -> [Measurement] {
-        let after = await self.pausedReplication(of: nodes)
-        return nodes.indices.map { index in
-            let region = Int(self.nodes[nodes[index]].node.region.rank)
-            let whole = self.plan.pausedTargets(of: region).map { self.topology.regions[$0].name }
-            let single = self.plan.pausedTables(of: region).map { table, target in
-                // Must match the form in which nodes report their paused tables.
-                "\(self.topology.regions[target].name) of \(table)"
-            }
-            let expected = (whole + single).sorted()
-            return Measurement(
-                self.nodes[nodes[index]].name,
-                before: Self.text(before[index]),
-                after: Self.text(after[index]),
-                expected: Self.text(expected),
-                isAsExpected: after[index] == expected,
-                unproved: before[index] == expected ? Measurement.sameAsBefore([]) : nil
-            )
+    /// The pauses of a region, in the form in which its nodes report them.
+    private func pauses(of region: Int, in plan: FaultPlan) -> [String] {
+        let whole = plan.pausedTargets(of: region).map { self.topology.regions[$0].name }
+        let single = plan.pausedTables(of: region).map { table, target in
+            "\(self.topology.regions[target].name) of \(table)"
         }
+        return (whole + single).sorted()
     }
 
     private static func text(_ paused: [String]?) -> String {

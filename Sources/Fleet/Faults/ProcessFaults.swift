@@ -1,84 +1,40 @@
 import CommandKit
 import HTTP
 
-/// What the faults on processes share: all of them change the plan, bring the processes into that
-/// state and ask them.
+/// Verifies faults on processes by sending each node a request.
 extension Supervisor {
-    func inject(
-        _ id: Int,
-        _ effect: ProcessEffect,
-        _ nodes: [Int]
-    ) async throws(FaultError) -> [Measurement] {
-        let before = await self.liveness(of: nodes)
-        self.plan.add(fault: id, effect, nodes: nodes)
-        try await self.settleProcesses(nodes, startsDead: false)
-        return try await self.measureProcesses(nodes, before, besides: id).proven()
-    }
-
-    /// Undoes what a fault did to processes; `startsDead` is for those that kill.
-    func healProcesses(
-        _ id: Int,
-        _ nodes: [Int],
-        startsDead: Bool
-    ) async throws(FaultError) -> [Measurement] {
-        let before = await self.liveness(of: nodes)
-        self.plan.remove(fault: id)
-        try await self.settleProcesses(nodes, startsDead: startsDead)
-        return try await self.measureProcesses(nodes, before, besides: id).proven()
-    }
-
-    /// Brings processes into the state that the plan says, all signals at the same instant.
-    ///
-    /// What ended by itself stays down, unless `startsDead`.
-    func settleProcesses(_ nodes: [Int], startsDead: Bool) async throws(FaultError) {
-        let killed = nodes.filter { self.plan.process(of: $0) == .killed }
-        let alive = nodes.filter { !killed.contains($0) }
-        let freed = alive.filter { self.plan.process(of: $0) == nil && self.nodes[$0].isStopped }
-        for index in killed { self.nodes[index].sendKill() }
-        for index in alive { self.nodes[index].setStopped(self.plan.process(of: index) != nil) }
-        if let hosts = self.hosts {
-            // What fails shows in the proof.
-            await hosts.tell(nodes)
-        } else {
-            for index in killed { await self.nodes[index].exited() }
+    func processProbe(_ nodes: [Int], _ change: PlanChange) -> Probe {
+        let before = nodes.map { self.nodes[$0] }.map { (effect: $0.effect, text: $0.stateText) }
+        return Probe(NameList.text(nodes.map { self.nodes[$0].name }, max: 3)) {
+            let after = await self.liveness(of: nodes)
+            return nodes.indices.compactMap { index in
+                self.measure(nodes[index], before[index], after[index], besides: change.fault)
+            }
         }
-        self.saveState()
-        if startsDead {
-            try await self.startAgain(
-                alive.filter { self.nodes[$0].isDown && !self.nodes[$0].isGone }
-            )
-        }
-        // An agent that was started anew has frozen its node before that listened.
-        let unborn = freed.filter { self.hosts != nil && self.nodes[$0].condition == .starting }
-        if !unborn.isEmpty { try await self.startAgain(unborn) }
-        // What changed while they could not listen.
-        try await self.enforce(nodes: Set(freed))
     }
 
-    /// Holds what processes answer against what the plan says; `id` is the fault in question.
-    func measureProcesses(
-        _ nodes: [Int],
-        _ before: [HTTPResult],
+    private func measure(
+        _ node: Int,
+        _ before: (effect: ProcessEffect?, text: String),
+        _ after: HTTPResult,
         besides id: Int
-    ) async -> [Measurement] {
-        let after = await self.liveness(of: nodes)
-        return nodes.indices.compactMap { index in
-            let effect = self.plan.process(of: nodes[index])
-            let process = self.nodes[nodes[index]]
-            // Ended by itself, which is none of the fault's business.
-            guard process.pid != nil || effect == .killed else { return nil }
-            let others = effect.map { self.plan.faults(keeping: nodes[index], $0) } ?? []
-            let names = others.filter { $0 != id }.map { "f\($0)" }.joined(separator: ", ")
-            return Measurement(
-                process.name,
-                before: Self.text(before[index]),
-                after: Self.text(after[index]) + (names.isEmpty ? "" : " (by \(names))"),
-                expected: Self.expectation(effect),
-                isAsExpected: Self.matches(after[index], effect),
-                unproved: Self.matches(before[index], effect)
-                    ? self.sameAsBefore(nodes[index], others.filter { $0 != id }, id) : nil
-            )
-        }
+    ) -> Measurement? {
+        let (process, effect) = (self.nodes[node], self.plan.process(of: node))
+        // A process that crashed says nothing about the fault.
+        guard process.pid != nil || effect == .killed else { return nil }
+        let others = effect.map { self.plan.faults(keeping: node, $0) }?.filter { $0 != id } ?? []
+        let names = others.map { "f\($0)" }.joined(separator: ", ")
+        // A process that was frozen before it opened its port refuses connections.
+        let isFrozenEarly = effect == .stopped && process.condition == .starting
+        return Measurement(
+            process.name,
+            before: before.text,
+            after: Self.text(after) + (names.isEmpty ? "" : " (by \(names))"),
+            expected: Self.expectation(effect),
+            isAsExpected: Self.matches(after, effect)
+                || isFrozenEarly && after == .failure(.refused),
+            unproved: before.effect == effect ? self.sameAsBefore(node, others, id) : nil
+        )
     }
 
     /// Why a process is as it was, although a fault came or went.
@@ -116,5 +72,23 @@ extension Supervisor {
             return "\(pid)responds in \(Figures.duration(answer.elapsed))"
         case .failure(let failure): return failure.description
         }
+    }
+}
+
+extension NodeProcess {
+    /// The state of the process, in the terms of the fault plan.
+    fileprivate var effect: ProcessEffect? {
+        self.isDown || self.condition == .stopping ? .killed : self.isStopped ? .stopped : nil
+    }
+
+    var stateText: String {
+        ProcessEffect.stateText(pid: self.effect == .killed ? nil : self.pid, self.isStopped)
+    }
+}
+
+extension ProcessEffect {
+    /// Describes a process before a fault changes it.
+    static func stateText(pid: Int32?, _ isStopped: Bool) -> String {
+        pid.map { "process \($0) \(isStopped ? "frozen" : "running")" } ?? "not running"
     }
 }

@@ -23,43 +23,78 @@ extension Supervisor {
         if case .success = result { true } else { false }
     }
 
-    /// Starts dead nodes again, waits until they serve and tells them of the faults in force.
-    ///
-    /// Nobody waits for a region that can never serve again.
+    /// Starts dead nodes, and tries again for those that crash during startup.
+    func startWithRetries(_ nodes: [Int], untilReady: Bool) async throws(FaultError) {
+        for attempt in 1... {
+            do throws(FaultError) {
+                return try await self.startAgain(nodes, untilReady: untilReady)
+            } catch {
+                let dead = self.exitedNodes(except: []).filter { nodes.contains($0.index) }
+                guard attempt < Self.startAttemptsMax, dead.contains(where: { !$0.isDamaged })
+                else { throw error }
+                await self.loop.sleep(milliseconds: 250)
+            }
+        }
+    }
+
+    private static let startAttemptsMax = 3
+
+    /// Starts the dead nodes among these, unless a fault keeps them dead, and awaits their start.
     func startAgain(_ nodes: [Int], untilReady: Bool = true) async throws(FaultError) {
-        try await self.startProcesses(nodes)
+        let processes = nodes.map { self.nodes[$0] }
+        while processes.contains(where: { $0.isBeingWiped || $0.condition == .stopping }) {
+            guard !self.isStopping else { throw FaultError("the cluster is stopping") }
+            await self.loop.sleep(milliseconds: 1)
+        }
+        for process in processes { process.isDueToStart = false }
+        let dead = nodes.filter {
+            self.nodes[$0].isDown && !self.nodes[$0].isGone && self.plan.process(of: $0) != .killed
+        }
+        guard !dead.isEmpty else { return }
+        try await self.startProcesses(dead)
         self.saveState()
+        // A node that a fault freezes must first receive the plan, and open its port.
+        var failure: FaultError?
+        do throws(FaultError) {
+            try await self.awaitStart(of: dead, untilReady: untilReady)
+        } catch {
+            failure = error
+        }
+        let frozen = dead.filter { self.plan.process(of: $0) == .stopped }
+        for index in frozen { self.nodes[index].setStopped(true) }
+        await self.hosts?.tell(frozen)
+        if let failure { throw failure }
+    }
+
+    /// Sends starting nodes their settings, and waits until those that can serve do so.
+    ///
+    /// It stops waiting for a node that a fault kills or freezes in the meantime.
+    func awaitStart(of nodes: [Int], untilReady: Bool = true) async throws(FaultError) {
         let deadline = self.loop.now + self.options.readyMilliseconds * 1_000_000
-        // A node is told of cuts as soon as it answers: it must not talk across them until it is
-        // ready.
-        var untold = Set(nodes)
-        // Who was empty may have been let in since.
-        await self.refreshReadiness()
-        // One that is left alone by other faults has no majority to be ready with.
-        var awaited = nodes.map { self.nodes[$0] }.filter { untilReady && self.mayBeReady($0) }
-        while !awaited.isEmpty || !untold.isEmpty {
-            for index in untold.sorted() {
-                let status = await self.liveness(of: [index])
-                // Who refuses, or is too busy to answer, is told again.
-                if Self.isAnswer(status[0]), await self.apply(toNodes: [index]).isEmpty {
-                    untold.remove(index)
-                }
+        let starts = nodes.map { (node: self.nodes[$0], at: self.nodes[$0].startedAt) }
+        var watched: [NodeProcess] {
+            starts.filter { node, startedAt in
+                node.startedAt == startedAt && !node.isStopped && !node.isDueToStart
+                    && !node.isGone && self.plan.process(of: node.index) != .killed
+            }.map(\.node)
+        }
+        while !watched.isEmpty {
+            // A node must not send across a cut, so it gets its settings as soon as it listens.
+            for node in watched where !node.hasSettings {
+                guard Self.isAnswer(await self.liveness(of: [node.index])[0]) else { continue }
+                await self.settings.sendChanges(toNodes: [node.index])
             }
             await self.refreshReadiness()
-            // Others may have ended since, and their majority with them.
-            awaited = await self.stillStarting(awaited).filter(self.mayBeReady)
+            let unready = untilReady ? await self.stillStarting(watched) : []
             guard !self.isStopping else { throw FaultError("the cluster is stopping") }
-            if let dead = nodes.first(where: { self.nodes[$0].condition == .dead }) {
-                let ending = self.ending(of: self.nodes[dead])
-                throw FaultError(
-                    "\(self.nodes[dead].name) exited during startup: \(ending)",
-                    hint: self.nodes[dead].isDamaged
-                        ? "To \(self.nodes[dead].wayBack)"
-                        : "Log: "
-                            + (self.nodes[dead].agent.map { "see the agent's output on \($0.host)" }
-                                ?? self.directory.nodeLog(self.nodes[dead].name))
-                )
+            if let dead = watched.first(where: { $0.condition == .dead }) {
+                throw self.startFailure(of: dead)
             }
+            // A node that faults leave without a majority cannot become ready.
+            let isDone = watched.allSatisfy { node in
+                node.hasSettings && !(unready.contains { $0 === node } && self.mayBeReady(node))
+            }
+            if isDone { return }
             guard self.loop.now < deadline else {
                 throw FaultError(
                     "timed out waiting for the nodes to become ready",
@@ -68,11 +103,16 @@ extension Supervisor {
             }
             await self.loop.sleep(milliseconds: 20)
         }
-        self.saveState()
-        for index in nodes where self.plan.process(of: index) == .stopped {
-            self.nodes[index].setStopped(true)
-        }
-        await self.hosts?.tell(nodes)
+    }
+
+    private func startFailure(of node: NodeProcess) -> FaultError {
+        let log =
+            node.agent.map { "see the agent's output on \($0.host)" }
+            ?? self.directory.nodeLog(node.name)
+        return FaultError(
+            "\(node.name) exited during startup: \(self.ending(of: node))",
+            hint: node.isDamaged ? "To \(node.wayBack)" : "Log: \(log)"
+        )
     }
 
     private func startProcesses(_ nodes: [Int]) async throws(FaultError) {

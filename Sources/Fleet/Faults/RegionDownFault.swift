@@ -55,88 +55,27 @@ struct RegionDownFault: Fault {
         if !self.paused.isEmpty { plan.add(fault: id, pausing: self.paused) }
     }
 
-    func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        if self.process != nil { try fleet.hosts?.checkAgents(of: self.nodes) }
-        let before = await self.look(at: fleet)
-        fleet.plan.add(fault: id, endpoint: self.region, self.outage.endpoint)
-        if let process = self.process {
-            fleet.plan.add(fault: id, process, nodes: self.nodes)
-            fleet.plan.dax.add(fault: id, process, region: self.name)
+    var stopsProcesses: Bool { self.process != nil }
+
+    func enterOnce(_ id: Int, into plan: inout FaultPlan) {
+        plan.add(fault: id, endpoint: self.region, self.outage.endpoint)
+        guard let process = self.process else { return }
+        plan.add(fault: id, process, nodes: self.nodes)
+        plan.dax.add(fault: id, process, region: self.name)
+    }
+
+    func check(in fleet: Supervisor) throws(FaultError) {
+        if self.stopsProcesses { try fleet.hosts?.checkAgents(of: self.nodes) }
+    }
+
+    func probes(_ change: PlanChange, in fleet: Supervisor) -> [Probe] {
+        var probes = [fleet.endpointProbe(self.region, change)]
+        if self.stopsProcesses {
+            probes.append(fleet.processProbe(self.nodes, change))
+            probes += DaxProbe(change, in: fleet) { $0.region == self.name }.probes()
         }
-        self.enter(id, into: &fleet.plan)
-        let problems = await self.apply(to: fleet)
-        if self.process != nil {
-            before.dax.settle()
-            try await fleet.settleProcesses(self.nodes, startsDead: false)
-        }
-        guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
-        return try await self.measure(id, fleet, before).proven()
-    }
-
-    func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        let before = await self.look(at: fleet)
-        fleet.plan.remove(fault: id)
-        var problems: [String] = []
-        if self.process != nil {
-            // Clients come back when there is somebody to answer them.
-            do throws(FaultError) {
-                try await fleet.settleProcesses(self.nodes, startsDead: self.process == .killed)
-                await fleet.waitUntilReached(self.region)
-            } catch {
-                problems.append(error.message)
-            }
-        }
-        problems += await self.apply(to: fleet)
-        before.dax.settle()
-        guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
-        return try await self.measure(id, fleet, before).proven()
-    }
-
-    /// Tells the gateway and, if links or replication are concerned, every node.
-    @FleetLoop private func apply(to fleet: Supervisor) async -> [String] {
-        let concernsNodes = !self.links.isEmpty || !self.paused.isEmpty
-        return await fleet.apply(
-            toNodes: concernsNodes ? Set(fleet.nodes.indices) : [],
-            endpoints: [self.region]
-        )
-    }
-
-    // MARK: Proof
-
-    /// What probes saw before a change, of each part that the shape has.
-    private struct Look {
-        var endpoint: EndpointLook
-        var processes: [HTTPResult]
-        var dax: DaxProbe
-        var links: Supervisor.LinkSurvey
-        var sources: [Int]
-        var paused: [[String]?]
-    }
-
-    @FleetLoop private func look(at fleet: Supervisor) async -> Look {
-        let sources = fleet.sources(of: self.paused)
-        return Look(
-            endpoint: await fleet.askEndpoint(self.region),
-            processes: self.process == nil ? [] : await fleet.liveness(of: self.nodes),
-            dax: await DaxProbe(in: fleet) { self.process != nil && $0.region == self.name },
-            links: await fleet.survey(self.links.keys),
-            sources: sources,
-            paused: await fleet.pausedReplication(of: sources)
-        )
-    }
-
-    @FleetLoop private func measure(
-        _ id: Int,
-        _ fleet: Supervisor,
-        _ before: Look
-    ) async -> [Measurement] {
-        var measurements = [await fleet.measureEndpoint(self.region, before.endpoint, besides: id)]
-        if self.process != nil {
-            measurements += await fleet.measureProcesses(self.nodes, before.processes, besides: id)
-            measurements += await before.dax.measure(besides: id)
-        }
-        measurements += await fleet.measure(before.links)
-        measurements += await fleet.measureReplication(before.sources, before.paused)
-        return measurements
+        if !self.links.isEmpty { probes.append(fleet.linkProbe(Array(self.links.keys), change)) }
+        if !self.paused.isEmpty { probes.append(fleet.replicationProbe(self.paused, change)) }
+        return probes
     }
 }

@@ -9,9 +9,9 @@ public struct RestartFault: Fault {
     public static let kind = "restart"
     public let title: String
     public let lasts = false
-    public var wipes: Bool { self.wipe != nil }
+    public let stopsProcesses = true
+    public let wipe: DiskWipe?
     private let nodes: [Int]
-    private let wipe: DiskWipe?
 
     public init(_ arguments: FaultArguments) throws(FaultError) {
         self.nodes = try arguments.nodes("target")
@@ -19,7 +19,12 @@ public struct RestartFault: Fault {
         self.title = "restart \(try arguments.text("target"))" + (self.wipe == nil ? "" : " wiped")
     }
 
-    public func inject(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
+    public func enterOnce(_ id: Int, into plan: inout FaultPlan) {
+        for node in self.nodes { plan.forgetKills(of: node) }
+        plan.add(fault: id, .killed, nodes: self.nodes)
+    }
+
+    public func check(in fleet: Supervisor) throws(FaultError) {
         for node in self.nodes {
             let holds = fleet.plan.faults(keeping: node, .stopped).map { "f\($0)" }
             guard let first = holds.first else { continue }
@@ -31,44 +36,31 @@ public struct RestartFault: Fault {
             )
         }
         try fleet.hosts?.checkAgents(of: self.nodes)
-        let losses = try await self.wipe?.losses(in: fleet) ?? DiskLosses()
-        let before = await fleet.liveness(of: self.nodes)
-        await fleet.usage.collect()
-        fleet.filmRestart(of: self.nodes)
-        for index in self.nodes {
-            await fleet.nodes[index].kill()
-            fleet.forgetKills(of: index)
-        }
-        try await self.wipe?.erase(in: fleet)
-        let start = fleet.loop.now
-        // Of a group that is lost nobody can let them in.
-        try await fleet.startAgain(self.nodes, untilReady: losses.isEmpty)
-        let elapsed = Figures.duration(fleet.loop.now - start)
-        let after = await fleet.liveness(of: self.nodes)
-        let measurements = self.nodes.indices.map { index in
-            let process = fleet.nodes[self.nodes[index]]
-            let (old, new) = (Self.facts(before[index]), Self.facts(after[index]))
-            // A wiped node is another replica to its peers, which its incarnation tells.
-            let isOther =
-                self.wipe == nil || old.incarnation ?? 0 == 0 || old.incarnation != new.incarnation
-            // Without a majority of its region it runs, and serves nobody.
-            let state =
-                self.wipe != nil
-                ? "up and empty" : process.condition == .ready ? "ready" : "not ready, up"
-            return Measurement(
-                process.name,
-                before: old.text,
-                after: "\(new.text), \(state) in \(elapsed)",
-                expected: self.wipe == nil ? "a new process" : "a new process and incarnation",
-                isAsExpected: new.pid != nil && new.pid != old.pid && isOther
-            )
-        }
-        return try measurements.proven(or: "some nodes did not restart")
-            + DiskWipe.measurements(losses)
     }
 
-    public func heal(_ id: Int, in fleet: Supervisor) async throws(FaultError) -> [Measurement] {
-        []
+    public func probes(_ change: PlanChange, in fleet: Supervisor) -> [Probe] {
+        let before = self.nodes.map { (pid: fleet.nodes[$0].pid, text: fleet.nodes[$0].stateText) }
+        let probe = Probe("processes") {
+            let elapsed = Figures.duration(fleet.loop.now - change.at)
+            let after = await fleet.liveness(of: self.nodes).map(Self.facts)
+            return self.nodes.indices.map { index in
+                let (process, new) = (fleet.nodes[self.nodes[index]], after[index])
+                // Peers recognize a wiped node as a new replica by its incarnation.
+                let former = change.preparation.incarnations[process.index] ?? 0
+                let isNew = new.pid != before[index].pid.map(Int.init)
+                // A node without a majority in its region runs, but cannot serve.
+                let readiness = process.condition == .ready ? "ready" : "not ready, up"
+                return Measurement(
+                    process.name,
+                    before: before[index].text + (former == 0 ? "" : ", incarnation \(former)"),
+                    after: "\(new.text), \(self.wipes ? "up and empty" : readiness) in \(elapsed)",
+                    expected: self.wipes ? "a new process and incarnation" : "a new process",
+                    isAsExpected: new.pid != nil && isNew
+                        && (former == 0 || former != new.incarnation)
+                )
+            }
+        }
+        return [probe]
     }
 
     private static func facts(_ result: HTTPResult) -> (pid: Int?, incarnation: Int?, text: String)

@@ -6,35 +6,33 @@ import Primitives
 /// A directed link, and what a probe should see on it.
 typealias ProbedLink = (link: DirectedLink, expectation: LinkExpectation)
 
-/// Measuring what links do: the sender tells what came back, the receiver what arrived.
-extension Supervisor {
+extension FaultPlan {
+    /// What a probe should measure on a link; with `former`, also a change of loss or bandwidth.
     func expectation(_ link: DirectedLink, former: LinkSettings? = nil) -> LinkExpectation {
         LinkExpectation(
-            forward: self.plan.links.settings(of: link),
-            backward: self.plan.links.settings(
-                of: DirectedLink(from: link.target, to: link.source)
-            ),
+            forward: self.links.settings(of: link),
+            backward: self.links.settings(of: DirectedLink(from: link.target, to: link.source)),
             former: former
         )
     }
+}
 
+/// Measuring what links do: the sender tells what came back, the receiver what arrived.
+extension Supervisor {
     /// Probes each link until it matches the plan, for about three seconds at most.
     ///
     /// A first probe can miss, because nodes reconnect after a heal and a busy machine delays
     /// replies. Only the links that missed are probed again: under load, all links rarely pass in
     /// the same round. With `former`, loss and bandwidth are measured too.
-    func verify(
-        _ links: [DirectedLink],
-        former: [LinkExpectation]? = nil,
-        before: [LinkProbe?]? = nil
-    ) async -> [Measurement] {
+    func verify(_ links: [DirectedLink], former: FaultPlan? = nil) async -> [Measurement] {
+        let before = links.map { former?.expectation($0) }
         let deadline = self.loop.now + 3_000_000_000
         var measurements = links.map { _ in Measurement?.none }
         var pending = Array(links.indices)
         while true {
             let isLast = self.loop.now > deadline
             let probed = pending.map { index in
-                (links[index], self.expectation(links[index], former: former?[index].forward))
+                (links[index], self.plan.expectation(links[index], former: before[index]?.forward))
             }
             let probes = await self.probe(probed)
             for (position, index) in pending.enumerated() {
@@ -42,14 +40,12 @@ extension Supervisor {
                 let source = self.nodes[link.source].name
                 let probe = probes[position]
                 let isTold =
-                    former.map { former in
-                        probe.map {
-                            expectation.tells($0, after: before?[index] ?? nil, former[index])
-                        } ?? false
+                    before[index].map { former in
+                        probe.map { expectation.tells($0, after: former) } ?? false
                     } ?? true
                 measurements[index] = Measurement(
                     "\(source) → \(self.nodes[link.target].name)",
-                    before: before?[index]?.text ?? "not measured",
+                    before: before[index]?.text ?? "not measured",
                     after: probe?.text ?? "\(source) does not respond",
                     expected: expectation.text
                         + (probe?.distance == nil || probe?.roundTrips == []

@@ -113,12 +113,10 @@ import Views
         await self.learnKeys()
         await self.fleet.refreshReadiness()
         guard self.untold.contains(where: { self.fleet.nodes[$0].answers }) else { return }
-        await self.fleet.faultTurn.enter()
-        defer { self.fleet.faultTurn.leave() }
         let due = self.untold.filter { self.fleet.nodes[$0].answers }
         guard !self.isDetached else { return }
         self.untold.subtract(due)
-        if await !self.fleet.apply(toNodes: due).isEmpty { self.untold.formUnion(due) }
+        if await !self.fleet.settings.sendAll(toNodes: due).isEmpty { self.untold.formUnion(due) }
     }
 
     // MARK: Orders
@@ -178,10 +176,6 @@ import Views
             let trouble = await self.tell([node], .erase)
             if trouble.isEmpty { self.fleet.nodes[node].erased() }
             troubles += trouble.map { $0 + "; its data may or may not have been deleted" }
-        }
-        // Only a fault in force keeps a node down.
-        for node in nodes where !troubles.isEmpty && self.fleet.plan.process(of: node) == nil {
-            self.links[node].wish = .running
         }
         try Self.check(troubles)
     }

@@ -11,8 +11,6 @@ import Topology
 public struct Arrival: Sendable {
     /// In the cluster's directory, until the cluster has served.
     public static let fileName = "arrival.json"
-    /// In the plan, of the pause that no user has asked for.
-    private static let holding = 0
     private static let patience: UInt64 = 3_000_000_000
 
     private let name: String
@@ -49,24 +47,22 @@ public struct Arrival: Sendable {
         let pairs = ranks.flatMap { from in
             ranks.filter { $0 != from }.map { RegionPair(from: from, to: $0) }
         }
-        fleet.plan.add(fault: Self.holding, pausing: Set(pairs))
+        fleet.scheduler.holdReplication(of: Set(pairs))
         for var request in self.faults {
             // That disk has gone before the snapshot was saved.
             request["wipe"] = nil
             do throws(FaultError) {
-                _ = try await fleet.inject(request, isOfStart: true) { true }
+                _ = try await fleet.scheduler.inject(request) { true }
             } catch {
                 let text = "cannot reapply a fault from the snapshot: " + error.message
                 fleet.note(fleet.style.yellow("warning: ") + CellText.line(text))
             }
         }
-        fleet.plan.remove(fault: Self.holding)
+        fleet.scheduler.holdReplication(of: [])
         // A node that missed this would never replicate.
         var problems: [String] = []
         for _ in 0..<5 {
-            await fleet.faultTurn.enter()
-            problems = await fleet.apply(toNodes: Set(fleet.nodes.indices))
-            fleet.faultTurn.leave()
+            problems = await fleet.settings.sendAll(toNodes: Set(fleet.nodes.indices))
             if problems.isEmpty { break }
         }
         if let problem = problems.first { throw ClusterError(problem, hint: "Start it again.") }

@@ -29,8 +29,8 @@ import Topology
             )
         }
         // A load ends all faults, also one that is just being proved.
-        if !isLoad { await fleet.faultTurn.enter() }
-        defer { if !isLoad { fleet.faultTurn.leave() } }
+        if !isLoad { await fleet.changeTurn.enter() }
+        defer { if !isLoad { fleet.changeTurn.leave() } }
         guard fleet.phase == .ready, !fleet.isStopping else {
             return .error(409, "the cluster is starting or stopping", hint: "Wait: atoll status")
         }
@@ -92,7 +92,8 @@ import Topology
             )
         }
         // Those with an end of their own would not be there for long.
-        let faults = fleet.faults.filter { $0.duration == 0 }.map { active -> JSONValue in
+        let endless = fleet.scheduler.faults.filter { $0.schedule.isEndless && $0.ending == nil }
+        let faults = endless.map { active -> JSONValue in
             ["title": .string(active.fault.title), "request": active.request]
         }
         return ["faults": .array(faults), "stoodStillNs": .integer(fleet.loop.now - began)]

@@ -50,10 +50,10 @@ import HTTP
         else { return }
         self.isCatchingUp = true
         FleetLoop.start {
-            await self.fleet.faultTurn.enter()
+            await self.fleet.changeTurn.enter()
             await self.tellGateway()
-            await self.fleet.apply(toNodes: Set(self.behind.map(\.index)))
-            self.fleet.faultTurn.leave()
+            await self.fleet.settings.sendAll(toNodes: Set(self.behind.map(\.index)))
+            self.fleet.changeTurn.leave()
             self.isCatchingUp = false
         }
     }

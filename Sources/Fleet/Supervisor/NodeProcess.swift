@@ -1,6 +1,7 @@
 import CommandKit
 import EventLoop
 import Glibc
+import HTTP
 import Primitives
 import Topology
 
@@ -48,6 +49,14 @@ import Topology
     private(set) var farProcess: AgentReport.Process?
     /// Its agent was asked to start it, and has not told of a process since.
     var isAwaited = false
+    /// A heal has released the node, and will start it when its old process has exited.
+    var isDueToStart = false
+    /// A fault is about to erase the node's disk, so no process may start on it.
+    var isBeingWiped = false
+    /// The settings that the current process has confirmed, by the path of their request.
+    var confirmedSettings: [String: JSONValue] = [:]
+    /// Whether the current process has ever confirmed all of its settings.
+    var hasSettings = false
     private var child: ChildProcess?
     private var exitWaiters: [CheckedContinuation<Void, Never>] = []
 
@@ -66,6 +75,11 @@ import Topology
     var localPid: Int32? { self.child?.pid }
     /// Runs, is not stopped and is within reach: it should answer.
     var answers: Bool { self.pid != nil && !self.isStopped && self.agent?.trouble == nil }
+    /// Whether the process runs and is not being stopped.
+    var takesRequests: Bool { self.answers && self.condition != .stopping && !self.isDown }
+    /// Whether the process has also opened its port.
+    var isListening: Bool { self.takesRequests && (self.hasSettings || self.condition == .ready) }
+    var runsOrWillStart: Bool { self.pid != nil || self.isDueToStart }
     /// Whether it runs is not known: its agent is not heard, and not known to be gone.
     var isOutOfReach: Bool { self.agent.map { $0.trouble != nil && $0.contact != .gone } ?? false }
     /// It does not run, or is to end as soon as its agent hears of that.
@@ -105,6 +119,8 @@ import Topology
         self.lastExit = nil
         self.isDamaged = false
         self.stall = nil
+        self.confirmedSettings = [:]
+        self.hasSettings = false
     }
 
     /// Takes its agent's word; nil when there is no agent any more.
@@ -158,6 +174,9 @@ import Topology
         guard self.child != nil else { return }
         await withCheckedContinuation { self.exitWaiters.append($0) }
     }
+
+    /// Returns once a local process that was told to exit is gone.
+    func awaitPendingExit() async { if self.condition == .stopping { await self.exited() } }
 
     /// Kills the process and returns once it is gone.
     func kill() async {

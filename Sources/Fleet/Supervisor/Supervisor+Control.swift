@@ -1,3 +1,4 @@
+import CommandKit
 import EventLoop
 import HTTP
 import Topology
@@ -128,7 +129,7 @@ extension Supervisor {
 
     private var faultList: JSONValue {
         let now = self.loop.now
-        return ["faults": .array(self.inForce.map { $0.json(now: now) })]
+        return ["faults": .array(self.scheduler.faults.map { $0.json(now: now) })]
     }
 
     private func change(_ request: ControlRequest) async -> ControlAnswer {
@@ -139,7 +140,14 @@ extension Supervisor {
                 return .error(400, "the body must be a JSON object with a kind")
             }
             do throws(FaultError) {
-                return ControlAnswer(200, try await self.inject(body, isWanted: request.isWanted))
+                guard self.phase == .ready else {
+                    throw FaultError(
+                        "the cluster is still starting",
+                        hint: "Try again when it is ready: atoll status"
+                    )
+                }
+                let fault = try await self.scheduler.inject(body, isWanted: request.isWanted)
+                return ControlAnswer(200, fault.injectedJSON(now: self.loop.now))
             } catch {
                 var answer = ControlAnswer.error(409, error.message, hint: error.hint)
                 answer.body["measurements"] = .array(error.measurements.map(\.json))
@@ -186,45 +194,5 @@ extension Supervisor {
             return ControlAnswer(200, ["stopping": true])
         default: return .error(404, "no route \(request.path)", hint: "GET /v1 lists the routes.")
         }
-    }
-
-    private func heal(id: String) async -> ControlAnswer {
-        guard let fault = self.inForce.first(where: { $0.name == id }) else {
-            let names = self.inForce.map(\.name)
-            return .error(
-                404,
-                "no fault \(id) is active",
-                hint: names.isEmpty
-                    ? "No active faults." : "Active faults: \(names.joined(separator: ", "))."
-            )
-        }
-        var results = await self.heal([fault])
-        let isHealed = !self.faults.contains { $0 === fault }
-        if isHealed, results.isEmpty {
-            // While this waited for its turn.
-            var result = fault.json(now: self.loop.now)
-            result["endedBefore"] = fault.end.map { .string($0.rawValue) } ?? .null
-            results = [result]
-        }
-        return ControlAnswer(isHealed ? 200 : 409, ["healed": .array(results), "left": .array([])])
-    }
-
-    private func healAll() async -> ControlAnswer {
-        let results = await self.heal(nil)
-        var started: [String] = []
-        var left: [String] = []
-        var tried: Set<Int> = []
-        repeat {
-            started += await self.startEnded(&tried)
-            left = await self.leftovers()
-            // That a node has ended may show only once it is asked.
-        } while !self.ended(tried).isEmpty
-        return ControlAnswer(
-            left.isEmpty && self.faults.isEmpty ? 200 : 409,
-            [
-                "healed": .array(results), "started": .array(started.map { .string($0) }),
-                "left": .array(left.map { .string($0) }),
-            ]
-        )
     }
 }

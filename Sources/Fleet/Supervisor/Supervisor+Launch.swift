@@ -44,7 +44,7 @@ extension Supervisor {
         if let arrival {
             try await arrival.complete(in: self)
         } else {
-            await self.apply(toNodes: Set(self.nodes.indices))
+            await self.settings.sendAll(toNodes: Set(self.nodes.indices))
         }
         self.settle()
         await self.routes.begin()

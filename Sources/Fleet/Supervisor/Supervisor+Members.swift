@@ -5,7 +5,7 @@ import Topology
 extension Supervisor {
     /// Puts both on disk, follows them here, and tells every process that answers.
     ///
-    /// The caller holds the turnstile of the faults. Nothing has changed when it throws.
+    /// The caller holds ``changeTurn``. Nothing has changed when it throws.
     func adopt(_ charter: Charter, file: (topology: Topology, text: [UInt8])? = nil)
         async throws(ClusterError)
     {
@@ -29,13 +29,13 @@ extension Supervisor {
         self.followTopology()
         await self.briefing.tellGateway()
         await self.dax.brief()
-        await self.apply(toNodes: Set(self.nodes.indices))
+        await self.settings.sendAll(toNodes: Set(self.nodes.indices))
     }
 
     /// Makes a small change of the charter, as it is when its turn has come.
     func amendCharter(_ change: (inout Charter) -> Void) async throws(ClusterError) {
-        await self.faultTurn.enter()
-        defer { self.faultTurn.leave() }
+        await self.changeTurn.enter()
+        defer { self.changeTurn.leave() }
         var charter = self.charter
         change(&charter)
         if charter != self.charter { try await self.adopt(charter) }
@@ -48,8 +48,8 @@ extension Supervisor {
     func dismiss(_ nodes: [NodeProcess], _ retire: (inout Charter) -> Void)
         async throws(ClusterError)
     {
-        await self.faultTurn.enter()
-        defer { self.faultTurn.leave() }
+        await self.changeTurn.enter()
+        defer { self.changeTurn.leave() }
         var charter = self.charter
         retire(&charter)
         guard charter != self.charter, !self.isStopping else { return }
@@ -78,7 +78,7 @@ extension Supervisor {
         self.changes.nodes = self.nodes
         self.copies.nodes = self.nodes
         self.wrongClocks.follow(regions: self.members.map(\.region))
-        self.rebaseFaults()
+        self.scheduler.follow(self.topology)
         self.keepDeclaredDax()
         self.recastFilm()
         self.saveState()

@@ -77,7 +77,7 @@ extension Supervisor {
             "strong": .array(strong.map(\.json)),
             "stranded": self.stranded(), "leaderless": self.json(told),
             "shortStreams": await streams.shortened,
-            "faults": .array(self.inForce.map { $0.json(now: now) }),
+            "faults": .array(self.scheduler.faults.map { $0.json(now: now) }),
             "events": self.latestEvents(now: now),
         ]
     }
@@ -99,7 +99,9 @@ extension Supervisor {
         let holders = self.plan.faults(keeping: node.index, .stopped)
         let isPaused =
             state.isRunning && state.isFrozen
-            && self.faults.contains { holders.contains($0.id) && $0.request["kind"] == "pause" }
+            && self.scheduler.faults.contains {
+                holders.contains($0.id) && $0.request["kind"] == "pause"
+            }
         return [
             "name": .string(node.name), "zone": .string(node.node.zone),
             "port": .integer(node.port), "pid": node.pid.map { .integer($0) } ?? .null,

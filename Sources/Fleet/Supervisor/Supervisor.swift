@@ -100,23 +100,15 @@ struct SupervisorOptions: Sendable {
     ) { [unowned self] in
         self.nodes
     }
-    var plan: FaultPlan {
-        // What is in it is in force: nodes are told at once, and probed only then.
-        didSet {
-            let now = self.loop.now
-            if let fault = self.underWay { fault.begin(at: now) }
-            if let fault = self.healed, !self.plan.holds(fault: fault.id) { fault.end(at: now) }
-            for fault in [self.underWay, self.healed].compactMap({ $0 }) { self.film(fault) }
-        }
-    }
-    /// Proved to be in force, the oldest first.
-    var faults: [ActiveFault] = []
-    /// The fault whose turn it is to be injected.
-    var injected: ActiveFault?
-    /// The fault whose turn it is to be healed.
-    var healed: ActiveFault?
-    var faultCount = 0
-    let faultTurn = Turnstile()
+    private(set) lazy var scheduler = FaultScheduler(
+        FaultPlan(self.topology),
+        host: self,
+        wipeTurn: self.changeTurn,
+        on: self.loop
+    )
+    private(set) lazy var settings = SettingsSender(of: self)
+    /// Serializes membership changes, upgrade steps, snapshots and disk wipes.
+    let changeTurn = Turnstile()
     var server: HTTPServer?
     var phase = ClusterState.Phase.starting
     var failure: String?
@@ -160,8 +152,10 @@ struct SupervisorOptions: Sendable {
             self.wrongClocks,
             path: self.directory.conflictNumbers
         )
-        self.plan = FaultPlan(topology)
     }
+
+    /// The desired state of the cluster under the active faults.
+    var plan: FaultPlan { self.scheduler.plan }
 
     /// The nodes that are not gone.
     var members: [NodeProcess] { self.nodes.filter { !$0.isGone } }
@@ -227,7 +221,6 @@ struct SupervisorOptions: Sendable {
     /// Ends every process: asks first, insists after the grace period, returns when all are gone.
     private func stop(phase: ClusterState.Phase) async {
         self.isStopping = true
-        for fault in self.faults { fault.timer?.cancel() }
         await self.dax.stop()
         if self.phase == .ready { await self.services.backups.stop() }
         let served = self.nodes.filter { $0.condition == .ready }.map(\.name)
@@ -319,26 +312,5 @@ struct SupervisorOptions: Sendable {
         state.options = self.options.start.settings
         state.localCommand = self.options.start.localCommand
         return state
-    }
-}
-
-/// Lets one asynchronous sequence through at a time, in the order of arrival.
-@FleetLoop final class Turnstile {
-    private var isTaken = false
-    private var waiters: [CheckedContinuation<Void, Never>] = []
-
-    func enter() async {
-        if self.isTaken {
-            await withCheckedContinuation { self.waiters.append($0) }
-        }
-        self.isTaken = true
-    }
-
-    func leave() {
-        if self.waiters.isEmpty {
-            self.isTaken = false
-        } else {
-            self.waiters.removeFirst().resume()
-        }
     }
 }

@@ -26,8 +26,8 @@ import Views
     /// Answers `POST /v1/upgrade`: `{"build", "only"}` asks for the steps, `{"build", "nodes"}`
     /// has one taken, and with `"more": true` says that another follows.
     func answer(_ body: JSONValue, for request: ControlRequest) async -> ControlAnswer {
-        await self.fleet.faultTurn.enter()
-        defer { self.fleet.faultTurn.leave() }
+        await self.fleet.changeTurn.enter()
+        defer { self.fleet.changeTurn.leave() }
         let build = body["build"]?.string ?? ""
         var answer: ControlAnswer
         do throws(FaultError) {
@@ -56,8 +56,8 @@ import Views
         guard self.fleet.phase == .ready, !self.fleet.isStopping else {
             throw FaultError("the cluster is starting or stopping", hint: "See: atoll status")
         }
-        guard self.fleet.inForce.isEmpty else {
-            let names = self.fleet.inForce.map(\.name).joined(separator: ", ")
+        guard self.fleet.scheduler.faults.isEmpty else {
+            let names = self.fleet.scheduler.faults.map(\.name).joined(separator: ", ")
             throw FaultError("faults are active: \(names)", hint: "Heal them: atoll heal --all")
         }
         if let change = self.fleet.desk.underWay {

@@ -51,7 +51,7 @@ extension Supervisor {
         guard cast != camera.cast else { return }
         let film = self.makeFilm(of: cast, beganAt: camera.film.beganAtMilliseconds)
         camera.recast(film, cast, cast.regions == camera.cast.regions ? nil : self.makeSampleItem())
-        for active in self.faults { self.film(active) }
+        for active in self.scheduler.faults { self.show(active.occurrence, of: active) }
     }
 
     private func makeFilm(of cast: Cast, beganAt: UInt64?) -> Film {
@@ -90,37 +90,30 @@ extension Supervisor {
 
     // MARK: Faults
 
-    /// Shows how a fault stands now.
-    func film(_ active: ActiveFault) {
-        guard let startedAt = active.startedAt else { return }
-        if self.plan.holds(fault: active.id) {
-            active.reach = self.plan.reach(of: active.id, in: self.topology)
+    func show(_ occurrence: Occurrence, of active: ActiveFault) {
+        if occurrence.liftedAt == nil, self.plan.holds(fault: active.id) {
+            occurrence.reach = self.plan.reach(of: active.id, in: self.topology)
         }
+        let isFirst = occurrence === active.first
         var band = FaultBand(
-            id: active.name,
+            id: occurrence.name,
             kind: type(of: active.fault).kind,
             title: active.fault.title,
-            from: self.camera.time(startedAt),
-            state: active.isHealing ? .healing : active.isBeingMeasured ? .measuring : .inForce
+            from: self.camera.time(occurrence.startedAt),
+            state: isFirst && active.proof == nil ? .measuring : .inForce
         )
-        if active.end != nil || !active.fault.lasts && !active.isBeingMeasured {
+        if occurrence.recovered.isOpen {
             band.state = .healed
-            band.to = self.camera.time(active.endedAt ?? self.loop.now)
+            band.to = occurrence.endedAt.map(self.camera.time)
+        } else if occurrence.liftedAt == nil {
+            band.until = occurrence.plannedEnd.map(self.camera.time)
+        } else if active.fault.lasts {
+            band.state = .healing
         }
-        band.until = active.expiresAt.map(self.camera.time)
-        (band.nodes, band.regions) = self.camera.cast.places(of: active.reach)
-        band.proof = active.proof.map(\.json)
-        if active.end != nil { band.healProof = active.measurements.map(\.json) }
+        (band.nodes, band.regions) = self.camera.cast.places(of: occurrence.reach)
+        if isFirst { band.proof = (active.proof ?? []).map(\.json) }
+        if occurrence === active.occurrence { band.healProof = active.healProof.map(\.json) }
         self.camera.put(band)
-    }
-
-    /// The fault whose turn it is kills nodes now; no plan tells of it, as it is over at once.
-    func filmRestart(of nodes: [Int]) {
-        guard let active = self.injected else { return }
-        active.begin(at: self.loop.now)
-        let regions = Set(nodes.map { Int(self.nodes[$0].node.region.rank) })
-        active.reach = (nodes, regions.sorted())
-        self.film(active)
     }
 
     // MARK: The page

@@ -81,7 +81,7 @@ import Protocols
                 switch fault.end {
                 case .byItself: .expired
                 case .healed, .restarted, .withoutEffect, .removed: .healed
-                case nil: fault.isHealing ? nil : fault.problem.map { .stuck($0) }
+                case nil: fault.problem.map { .stuck($0) }
                 }
             guard let news else { continue }
             self.faults.removeAll { $0.action == action }
@@ -157,7 +157,7 @@ import Protocols
             self.faults.append((region, action, fault))
             news = .injected([
                 "id": .string(fault.name), "title": .string(fault.fault.title),
-                "measurements": .array(fault.proof.map(\.json)),
+                "measurements": .array((fault.proof ?? []).map(\.json)),
             ])
         } catch {
             news = .refused(error.message)

@@ -67,7 +67,7 @@ import Topology
 
     // MARK: Faults
 
-    /// Returns when the fault is proved; `isWanted` is asked when its turn has come.
+    /// Returns when the fault is verified; it starts only if `isWanted` returns true then.
     func inject(
         _ disruption: Disruption,
         lasting span: Nanoseconds,
@@ -77,14 +77,10 @@ import Topology
         json["forMs"] = .integer(max(1, span / 1_000_000))
         // FIS keeps its own time.
         json["isUnscaled"] = true
-        let name = try await self.fleet.inject(json, isWanted: isWanted)["id"]?.string
-        guard let fault = self.fleet.faults.first(where: { $0.name == name }) else {
-            throw FaultError("the fault ended immediately")
-        }
-        return fault
+        return try await self.fleet.scheduler.inject(json, isWanted: isWanted)
     }
 
-    func heal(_ fault: ActiveFault) async { _ = await self.fleet.heal([fault]) }
+    func heal(_ fault: ActiveFault) async { _ = await self.fleet.scheduler.heal([fault]) }
 
     private static func request(_ disruption: Disruption) -> JSONValue {
         let texts = { (texts: [String]) in JSONValue.array(texts.map { .string($0) }) }
