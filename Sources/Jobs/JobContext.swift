@@ -27,6 +27,9 @@ final class JobContext {
         if order["isClosedInside"] == true { Dialling.keepToOwnUser() }
     }
 
+    /// Whether the job's files must survive a power cut: the topology has `durability: disk`.
+    var isSynced: Bool { self.order["isSynced"] == true }
+
     /// Of the vault; nil where that is not encrypted.
     func keys() throws(JobFailure) -> Keychain? {
         guard let path = self.order["storageKeys"]?.string else { return nil }

@@ -40,6 +40,7 @@ extension NodeHost {
             "partitions": .array(report.partitions.map { .integer($0.number) }),
             "held": .array(held.map { .integer($0.number) }),
             "failure": report.failure.map { .string($0) } ?? .null,
+            "lacksQuorum": .bool(report.lacksQuorum),
         ]
     }
 

@@ -31,6 +31,11 @@ public struct Submission: Equatable, Sendable {
     let number: Number
     /// Of the stamp of its first write, given by the log's leader; times rise along the log.
     public internal(set) var time: UInt64 = 0
+    /// The machine's time, free of clock faults, at which the log's leader appended the entry.
+    ///
+    /// Archives use it as the restore time of the writes. It follows the other fields of the
+    /// payload, where earlier versions ignore it; their entries have none.
+    public internal(set) var appendedAt: WallTime?
     public let content: Content
 
     /// The time of its last write.
@@ -41,6 +46,7 @@ extension Submission {
     var payload: [UInt8] {
         var writer = ByteWriter(reserving: 128 + self.content.bytes)
         self.encode(into: &writer)
+        if let time = self.appendedAt { writer.u64(time.nanoseconds) }
         return writer.bytes
     }
 
@@ -48,6 +54,7 @@ extension Submission {
     init?(payload: [UInt8]) {
         var reader = ByteReader(payload)
         try? self.init(decoding: &reader)
+        if !reader.isAtEnd { self.appendedAt = try? reader.time() }
     }
 
     func encode(into writer: inout ByteWriter) {

@@ -131,6 +131,7 @@ public struct Voter {
         var entry = submission
         let earliest = self.bug == .stampFromLeadersClock ? 0 : self.latest + 1
         entry.time = max(earliest, time.wall.nanoseconds)
+        entry.appendedAt = time.exact
         guard let index = try? self.raft.propose(entry.payload) else {
             return self.reject(submission, .overloaded, time.now, &effects)
         }
@@ -255,14 +256,17 @@ public struct Voter {
 }
 
 extension Voter {
-    /// Both clocks: the wall clock gives stamps their times, and decides nothing.
+    /// The voter's clocks; the wall clocks date entries, and decide nothing.
     public struct Time {
         let now: Instant
         let wall: WallTime
+        /// The machine's time, which clock faults do not change.
+        let exact: WallTime?
 
-        public init(now: Instant, wall: WallTime) {
+        public init(now: Instant, wall: WallTime, exact: WallTime? = nil) {
             self.now = now
             self.wall = wall
+            self.exact = exact
         }
     }
 }

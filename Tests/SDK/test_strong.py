@@ -4,12 +4,14 @@ The texts of refusals are those that AWS gives; what is assumed is marked in doc
 """
 import collections
 import concurrent.futures
+import gzip
 import json
 import os
 import re
 import signal
 
 import pytest
+import test_backups as backups
 from botocore.exceptions import ClientError
 from conftest import Cluster, error_of, plain, regions_text, typed, unique, wait_until
 from test_fis import Experiment, pause_of
@@ -509,6 +511,39 @@ def test_a_replica_that_fis_isolates_serves_old_reads_while_two_go_on_and_catche
     experiment.stop()
     assert first_strong_read(cluster, "three", HOME, "lost")["n"] == 2
     cluster.converged("three")
+
+
+def test_backups_restores_and_exports_wait_for_a_quorum_and_lack_no_acknowledged_write(cluster):
+    table, far = create(cluster, unique("saved")), backups.client_of(cluster, FAR)
+    make_strong(cluster, table)
+    far.update_continuous_backups(
+        TableName=table, PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+    wait_until(lambda: "EarliestRestorableDateTime" in backups.window(cluster, table, FAR), 60)
+    (bucket := cluster.cluster_directory / "buckets" / table).mkdir(parents=True)
+    cluster.fault("partition", FAR, "rest")
+    cut, keys = backups.now(), {f"k{number}" for number in range(6)}
+    for name in keys:
+        write(cluster, table, HOME, name)
+    acknowledged = backups.now()
+    write(cluster, table, HOME, "later")
+    past = backups.restore(cluster, FAR, SourceTableName=table, RestoreDateTime=acknowledged)
+    far.export_table_to_point_in_time(
+        TableArn=cluster.describe(table, FAR)["TableArn"], S3Bucket=table, ExportTime=acknowledged)
+    arn = far.create_backup(TableName=table, BackupName="cut")["BackupDetails"]["BackupArn"]
+    report = backups.report(cluster, table)
+    assert [backup["status"] for backup in report["backups"]] == ["CREATING"]
+    assert report["windows"][0]["latestNs"] <= cut.timestamp() * 1e9
+    assert not list(bucket.rglob("*.json.gz")) and cluster.status(past, FAR) == "CREATING"
+
+    cluster.heal()
+    wait_until(lambda: all(job["status"] == "done" for job in backups.report(cluster, table)["jobs"]),
+               backups.PATIENCE, "the backup and the export")
+    # The writes arrived after the restore time, but were acknowledged before it.
+    assert set(backups.restored(cluster, past, FAR)) == keys
+    lines = [line for path in bucket.rglob("*.json.gz") for line in gzip.open(path)]
+    assert {json.loads(line)["Item"]["pk"]["S"] for line in lines} == keys
+    again = backups.restore(cluster, FAR, BackupArn=arn)
+    assert set(backups.restored(cluster, again, FAR)) == keys | {"later"}
 
 
 def test_what_was_answered_outlives_a_region_and_a_restart_of_all(cluster):

@@ -21,6 +21,15 @@ import Testing
         #expect(reports.contains { $0.moments > 10 })
     }
 
+    @Test("every region restores all writes of an MRSC table that were acknowledged by then")
+    func strong() {
+        var given = self.given(.plain, .single)
+        given.isStrong = true
+        given.rate = 20
+        let reports = (1...2).map { SeedRuns.expectNothingWrong($0, given) }
+        #expect(reports.contains { $0.moments > 10 })
+    }
+
     @Test("a size counts the transaction that has replaced another region's later version")
     func totals() {
         var given = SeedRuns.given(10)

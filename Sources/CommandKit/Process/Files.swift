@@ -108,10 +108,23 @@ public enum Files {
     public static func keep(_ bytes: [UInt8], in path: String) throws(FileError) {
         guard (try? self.read(path)) != bytes else { return }
         try self.replace(path, by: bytes, syncs: true)
-        let above = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
-        let folder = open(above, O_RDONLY | O_CLOEXEC)
-        defer { close(folder) }
-        guard fsync(folder) == 0 else { throw FileError("write", path) }
+        try self.sync(self.directory(of: path))
+    }
+
+    /// Makes a file's contents, or a directory's entries, survive a power cut.
+    public static func sync(_ path: String) throws(FileError) {
+        let file = open(path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { throw FileError("sync", path) }
+        defer { close(file) }
+        guard fsync(file) == 0 else { throw FileError("sync", path) }
+    }
+
+    /// Syncs a file, or a directory and everything in it.
+    public static func syncTree(_ path: String) throws(FileError) {
+        if self.isDirectory(path) {
+            for name in self.names(in: path) { try self.syncTree(path + "/" + name) }
+        }
+        try self.sync(path)
     }
 
     private static func replace(_ path: String, by bytes: [UInt8], syncs: Bool) throws(FileError) {

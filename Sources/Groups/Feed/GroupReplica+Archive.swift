@@ -1,6 +1,7 @@
 import Consensus
 import Journaling
 public import Primitives
+import Quorum
 import Replication
 import Tables
 
@@ -43,23 +44,44 @@ extension GroupReplica {
         guard var reader = self.feed.archive, let partition = self.partition else { return }
         if let wanted { reader.wanted = max(reader.wanted, wanted) }
         let record = partition.proposedArchiving
-        let watermark = partition.nextWatermark(
+        var watermark = partition.nextWatermark(
             turn.clocks,
             leadingSince: self.leadsSince ?? turn.now
         )
-        let isDue =
-            if let closedAt = partition.handover?.closedAt {
-                reader.stored >= closedAt && record.cursor < closedAt
-            } else {
-                (watermark > record.watermark || reader.raised == nil)
-                    && reader.isDue(hasChanges: record.latest > record.watermark, now: turn.now)
-            }
+        var isDue = reader.isDue(hasChanges: record.latest > record.watermark, now: turn.now)
+        if let closedAt = partition.handover?.closedAt {
+            isDue = reader.stored >= closedAt && record.cursor < closedAt
+        } else if self.needsArchiveFence(isEnding: reader.endsAt != nil) {
+            let fenced = self.seat?.archiveFence.passedAt ?? record.watermark
+            watermark = max(record.watermark, min(watermark, fenced))
+            if isDue, watermark == record.watermark { self.submitArchiveFence(&turn) }
+            // A region that lags for long must still record its cursor, or its log would grow.
+            isDue =
+                watermark > record.watermark || reader.raised == nil
+                || reader.stored >= record.cursor + GroupLimits.archiveBlockEntries
+        } else {
+            isDue = isDue && (watermark > record.watermark || reader.raised == nil)
+        }
         let command = ArchiveCommand.reached(watermark, cursor: reader.stored)
         if isDue, let index = try? self.propose(partition.proposal(command), &turn) {
             reader.raised = (index.value, watermark, turn.now)
         }
         self.feed.archive = reader
         if reader.stored < partition.appliedIndex { turn.schedule.markDirty(self) }
+    }
+
+    /// Whether the watermark must wait for an ``ArchiveFence``.
+    ///
+    /// The deletion of a replica does not wait for a shared log that has ended or has no quorum.
+    private func needsArchiveFence(isEnding: Bool) -> Bool {
+        self.isStrong && (!isEnding || self.takesSubmissions && !self.archiveLacksQuorum)
+    }
+
+    private func submitArchiveFence(_ turn: inout Turn) {
+        // A transfer of leadership waits until the voter has no requests.
+        guard let seat = self.seat, !seat.isOver, seat.successor == nil else { return }
+        seat.archiveFence.submit(to: &seat.voter, at: turn.clocks.exact, now: turn.now)
+        turn.schedule.markDirty(self)
     }
 
     // MARK: Writing
@@ -150,6 +172,9 @@ extension GroupReplica {
         guard let reader = self.feed.archive, let end = reader.endsAt else { return false }
         return reader.watermark >= end
     }
+
+    /// Whether the watermark has stopped because this region cannot confirm that it is up to date.
+    public var archiveLacksQuorum: Bool { self.seat?.archiveFence.isRejected == true }
 
     /// Why the vault does not take what this leader has for it.
     public var archiveFailure: String? { self.feed.archive?.failure?.text }

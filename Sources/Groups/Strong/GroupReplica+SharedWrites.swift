@@ -1,6 +1,6 @@
 public import Consensus
 public import DataModel
-import Primitives
+public import Primitives
 public import Quorum
 public import Replication
 public import Tables
@@ -42,6 +42,7 @@ extension GroupReplica {
     public func carryOut(
         shared write: WriteRequest,
         _ stamp: Stamp,
+        appendedAt: WallTime?,
         indexes: [IndexDefinition],
         _ turn: inout Turn
     ) -> SharedOutcome? {
@@ -61,7 +62,11 @@ extension GroupReplica {
                 )
             }
             switch try decide(&self.partition!) {
-            case .proposal(let proposal, let written):
+            case .proposal(var proposal, let written):
+                if let appendedAt {
+                    let time = min(appendedAt, turn.clocks.exact)
+                    proposal = self.partition!.backdated(proposal, to: time)
+                }
                 guard let index = try? self.propose(proposal, &turn) else { return nil }
                 seat.written.index = index
                 outcome = .written(written)
@@ -94,6 +99,11 @@ extension GroupReplica {
         }
         // There may be more to hand over, or to submit again.
         turn.schedule.markDirty(self)
-        return seat.voter.applied(entry).map(Ticket.init)
+        var tickets = seat.voter.applied(entry)
+        if let place = tickets.firstIndex(of: ArchiveFence.ticket) {
+            tickets.remove(at: place)
+            seat.archiveFence.pass()
+        }
+        return tickets.map(Ticket.init)
     }
 }

@@ -88,7 +88,8 @@ extension GroupReplica {
 
     /// Leadership in the region is gone, or the log: whoever waits for the voter is told so.
     func vacateSeat(_ turn: inout Turn) {
-        for (ticket, rejection) in self.seat?.voter.abandon() ?? [] {
+        for (ticket, rejection) in self.seat?.voter.abandon() ?? []
+        where ticket != ArchiveFence.ticket {
             turn.ask(.rejected(Ticket(ticket), rejection))
         }
         self.seat = nil
@@ -213,7 +214,9 @@ extension GroupReplica {
 }
 
 extension Turn {
-    fileprivate var voterTime: Voter.Time { Voter.Time(now: self.now, wall: self.wall) }
+    fileprivate var voterTime: Voter.Time {
+        Voter.Time(now: self.now, wall: self.wall, exact: self.clocks.exact)
+    }
 }
 
 extension LogPosition {

@@ -40,6 +40,7 @@ final class VoterSeat {
     var passed: (applied: UInt64, base: SharedLog.Position, at: Instant)
     /// Who is to lead the partition once nobody waits for the voter.
     var successor: ReplicaID?
+    var archiveFence = ArchiveFence()
 
     init(_ voter: Voter, _ log: SharedEntries, _ record: SharedLog) {
         self.voter = voter
@@ -60,6 +61,7 @@ final class VoterSeat {
             case .vote(let term, let region):
                 self.unwritten.append(.voted(term: term.value, region))
             case .append(let entries): self.append(entries)
+            case .rejected(ArchiveFence.ticket, _): self.archiveFence.reject()
             case .rejected(let ticket, let rejection):
                 turn.ask(.rejected(Ticket(ticket), rejection))
             case .send(let message, let region, let node):

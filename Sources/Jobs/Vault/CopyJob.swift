@@ -17,7 +17,8 @@ enum CopyJob {
         if let into = order["into"]?.string {
             defer { if !isOfDeleted { try? archive.folder.remove(copy: table.copy.id) } }
             try JobFailure.catchingFiles { () throws(FileError) in
-                try VaultFolder(into, archive.folder.keys).link(table, of: archive.folder)
+                try VaultFolder(into, archive.folder.keys)
+                    .link(table, of: archive.folder, isSynced: context.isSynced)
             }
         } else {
             try archive.keep(table.copy)

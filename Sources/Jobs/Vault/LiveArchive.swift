@@ -13,6 +13,11 @@ struct LiveArchive {
     private let region: String
     private let context: JobContext
 
+    /// The reason why the archive of an MRSC table stops in a region that is cut off or lags.
+    static let noQuorum =
+        "the region cannot reach a quorum of the MRSC table's regions, or has not caught up with "
+        + "them; use another region, or see: atoll status"
+
     /// Of an order, or of its source.
     init(_ order: JSONValue, _ context: JobContext) throws(JobFailure) {
         self.folder = VaultFolder(try order.required("folder", \.string), try context.keys())
@@ -29,6 +34,12 @@ struct LiveArchive {
         return self.context.postToAll("archive", body, in: self.region)
     }
 
+    /// Returns the reason that nodes report for not advancing the archive.
+    private static func trouble(of nodes: [(port: UInt16, json: JSONValue)]) -> String? {
+        if let failure = nodes.compactMap({ $0.json["failure"]?.string }).first { return failure }
+        return nodes.contains { $0.json["lacksQuorum"] == true } ? self.noQuorum : nil
+    }
+
     /// Waits until the vault has what `isEnough` wants, or for so long.
     ///
     /// - Returns: what the vault has then, and what keeps leaders from writing to it.
@@ -41,11 +52,12 @@ struct LiveArchive {
         var trouble: String?
         _ = try self.context.retry(for: patience) { () throws(JobFailure) -> Void? in
             if isEnough(timeline) { return () }
-            trouble = self.urge(to: moment).compactMap { $0.json["failure"]?.string }.first
+            trouble = Self.trouble(of: self.urge(to: moment))
             timeline = try self.folder.timeline()
             return isEnough(timeline) ? () : nil
         }
-        return (timeline, trouble)
+        // A node reports a missing quorum until its next fence has passed.
+        return (timeline, trouble == Self.noQuorum && isEnough(timeline) ? nil : trouble)
     }
 
     // MARK: Copies
@@ -75,7 +87,9 @@ struct LiveArchive {
 
     /// Makes a copy one of the archive's own, from which restores begin.
     func keep(_ copy: TableCopy) throws(JobFailure) {
-        try JobFailure.catchingFiles { () throws(FileError) in try self.folder.finish(copy) }
+        try JobFailure.catchingFiles { () throws(FileError) in
+            try self.folder.finish(copy, isSynced: self.context.isSynced)
+        }
     }
 
     private func attemptCopy(
@@ -87,6 +101,7 @@ struct LiveArchive {
             (json?.array ?? []).compactMap(\.uint64).map { PartitionID($0) }
         }
         let nodes = self.urge(to: start)
+        trouble = Self.trouble(of: nodes) ?? trouble
         let newest = nodes.max { $0.json["version"]?.uint64 ?? 0 < $1.json["version"]?.uint64 ?? 0 }
         let wanted = partitions(newest?.json["partitions"])
         guard !wanted.isEmpty,

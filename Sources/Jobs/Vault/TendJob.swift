@@ -26,7 +26,10 @@ enum TendJob {
             first.nanoseconds = now.nanoseconds - min(now.nanoseconds, keptFor)
             // Where the logs do not get on they may have a gap, or be gone.
             let isBroken = !isUpToDate(timeline) || Files.exists(folder.damageMark)
-            if isBroken || timeline.wantsCopy(retention, now: now) || folder.bytes > bytesMax {
+            let wantsCopy =
+                isBroken || timeline.wantsCopy(retention, now: now) || folder.bytes > bytesMax
+            // Without a quorum the copy would time out, and delay restores until then.
+            if wantsCopy, trouble != LiveArchive.noQuorum {
                 do throws(JobFailure) {
                     let schema = try TargetTable(context.order).rules(context).schema
                     try archive.keep(try archive.copy(schema).copy)

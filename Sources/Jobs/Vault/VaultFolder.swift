@@ -13,6 +13,7 @@ import Tables
 /// copies/ID/NODE/       a copy of a node's store
 /// copies/ID/manifest    which partition lies where; without it the copy is unfinished
 /// moment-N              the earlier moment that a restore under way makes do with
+/// record.json           the supervisor's record, from which it rebuilds a lost index
 /// damaged               a reader has met rot: the next copy is due at once
 /// ```
 final class VaultFolder: Vault {
@@ -23,6 +24,8 @@ final class VaultFolder: Vault {
     private var opened: (path: String, store: StoreCopy)?
 
     private static let chunkBytes = 64 << 10
+    /// The number of parts in `vault/REGION/backups/ID/copies/ID`.
+    private static let copyDepth = 6
 
     init(_ path: String, _ keys: Keychain?) {
         self.path = path
@@ -113,10 +116,19 @@ final class VaultFolder: Vault {
     /// Finishes a copy.
     ///
     /// Its manifest is encrypted too: partitions may be cut at the key of an item.
-    func finish(_ copy: TableCopy) throws(FileError) {
+    func finish(_ copy: TableCopy, isSynced: Bool) throws(FileError) {
         let cipher = self.keys.map(FileCipher.init)
         let bytes = cipher.map { $0.header + $0.applied(to: copy.encoded, at: 0) } ?? copy.encoded
-        try Files.write(bytes, to: self.manifest(ofCopy: copy.id))
+        guard isSynced else { return try Files.write(bytes, to: self.manifest(ofCopy: copy.id)) }
+        // The manifest allows older copies to be deleted, so all that it names is synced first.
+        try Files.syncTree(self.path(ofCopy: copy.id))
+        try Files.keep(bytes, in: self.manifest(ofCopy: copy.id))
+        // The folders from `copies` up to the cluster's directory may all be new.
+        var folder = self.path(ofCopy: copy.id)
+        for _ in 0..<Self.copyDepth {
+            folder = Files.directory(of: folder)
+            try Files.sync(folder)
+        }
     }
 
     func store(_ name: String, of copy: UInt64) throws(ArchiveError) -> any ReadableStore {
@@ -166,7 +178,7 @@ final class VaultFolder: Vault {
     }
 
     /// Makes this folder hold a table of another one, by hard links, in place of all that it had.
-    func link(_ table: PointInTime, of source: VaultFolder) throws(FileError) {
+    func link(_ table: PointInTime, of source: VaultFolder, isSynced: Bool) throws(FileError) {
         try Files.remove(self.path)
         try self.create()
         for file in table.files { try Files.link(source.path(of: file), to: self.path(of: file)) }
@@ -181,7 +193,8 @@ final class VaultFolder: Vault {
                 try Files.link("\(from)/\(name)", to: "\(to)/\(name)")
             }
         }
-        try self.finish(table.copy)
+        if isSynced { try Files.syncTree(self.path + "/log") }
+        try self.finish(table.copy, isSynced: isSynced)
     }
 }
 

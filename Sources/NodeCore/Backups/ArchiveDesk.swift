@@ -22,6 +22,8 @@ public struct ArchiveReport: Equatable, Sendable {
     public var held: [PartitionID: WallTime] = [:]
     /// Why the vault does not take what a leader here has for it.
     public var failure: String?
+    /// Whether a leader here cannot confirm that it has all acknowledged writes of an MRSC table.
+    public var lacksQuorum = false
 }
 
 /// One node's part in backups: it keeps nothing, and drives the readers of those that it leads.
@@ -92,6 +94,7 @@ enum ArchiveDesk {
             else { continue }
             if group.holdsKeys { report.held[group.id] = archiving.watermark }
             report.failure = report.failure ?? group.archiveFailure
+            if group.archiveLacksQuorum { report.lacksQuorum = true }
         }
         return report
     }

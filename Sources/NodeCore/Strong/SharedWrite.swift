@@ -43,6 +43,7 @@ struct SharedWrite {
                 let outcome = group.carryOut(
                     shared: WriteRequest(plan, key),
                     stamp,
+                    appendedAt: submission.appendedAt,
                     indexes: shared.indexes,
                     &turn
                 )

@@ -49,6 +49,7 @@ final class Archivist {
         if scenario.churn != nil { places += regions.map { Place(table: Churn.table, region: $0) } }
         self.errands = Errands(clients, seed: plan.seed)
         self.judge = VaultJudge(bank, seed: ~plan.seed)
+        self.judge.chronicle.isStrong = scenario.strong != nil
         self.plan = plan
         self.forms = clients.forms
         self.places = places

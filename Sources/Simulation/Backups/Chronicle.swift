@@ -8,6 +8,9 @@ import Tables
 /// It judges what is restored, and knows nothing of archives or their moments: a version came after
 /// its client asked for it, or after its own region had it, and before the first replica applied
 /// it, which is before anybody was told. Times are those of a wall clock that is right.
+///
+/// A version of an MRSC table has the same bounds in every region: its client's request, and its
+/// first application anywhere.
 struct Chronicle {
     /// One life of a table in one region.
     struct Source: Hashable {
@@ -48,6 +51,10 @@ struct Chronicle {
         var stamp: Stamp
     }
 
+    /// Whether the clients' table is an MRSC table.
+    var isStrong = false
+    /// When the client of each MRSC write sent its request.
+    private var requested: [Write: UInt64] = [:]
     /// By key, in the order of the log.
     private var versions: [Source: [[UInt8]: [Version]]] = [:]
     /// When the first replica of any region applied a version.
@@ -100,14 +107,18 @@ struct Chronicle {
         guard record.decision == .applied, isKnown != true else { return }
         let write = Write(key: record.key, stamp: record.stamp)
         var version = Version(record: record, earliest: 0, latest: time + Self.slack)
-        if record.stamp.region != region {
+        // A deletion has no name: it is any of those that are under way.
+        let asked = (names.flatMap { self.open[$0.key] } ?? []).filter {
+            $0.region == record.stamp.region.rank
+                && (record.isDelete ? $0.operation == .delete : $0.write == names?.write)
+        }
+        if self.isStrong, names != nil {
+            version.earliest = self.requested[write] ?? asked.first?.time ?? 0
+            version.latest = (self.firsts[write] ?? time) + Self.slack
+            self.requested[write] = version.earliest
+        } else if record.stamp.region != region {
             version.earliest = self.firsts[write] ?? 0
-        } else if let names {
-            // A deletion has no name: it is any of those that are under way.
-            let asked = (self.open[names.key] ?? []).filter {
-                $0.region == region.rank
-                    && (record.isDelete ? $0.operation == .delete : $0.write == names.write)
-            }
+        } else {
             // One that comes back from another region, into a new replica, was answered long ago.
             if self.firsts[write] == nil { version.earliest = asked.first?.time ?? 0 }
             if asked.count == 1 { version.transaction = asked[0].transaction }

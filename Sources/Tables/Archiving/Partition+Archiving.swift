@@ -13,6 +13,15 @@ extension Partition {
         return Command.dated(proposal.payload, moment)
     }
 
+    /// Returns the proposal with an earlier restore time, which never precedes that of the last.
+    ///
+    /// An MRSC write may be acknowledged in one region long before another region applies it.
+    public func backdated(_ proposal: Proposal, to time: WallTime) -> Proposal {
+        var proposal = proposal
+        proposal.decidedAt = max(time, self.proposedArchiving.latest)
+        return proposal
+    }
+
     public func proposal(_ command: ArchiveCommand) -> Proposal {
         Proposal(payload: Command.archive(command).encoded, archive: command)
     }
