@@ -55,6 +55,10 @@ enum BackupLimits {
     static let bulksMax = 5
 
     // Atoll's.
+    /// The largest ID that is read from a file; as nanoseconds it must not overflow.
+    static let idMax = UInt64.max / 2_000
+    /// The number of unidentified folders that a start lists.
+    static let unknownFoldersShownMax = 10
     /// In a region.
     static let backupsMax = 1_000
     /// Nobody can delete these, so the oldest of a region expire early.

@@ -4,7 +4,7 @@ public import Primitives
 /// The backups, continuous backups, restores, exports, imports and bulk puts of all regions.
 ///
 /// It reads no clock and asks nobody: time is an argument, and what is to be done comes out as
-/// chores. Its host saves it before it begins any of them but removals.
+/// chores. Its host saves it before it begins any of them but removals and records.
 public struct Backups: Sendable {
     public var settings: BackupSettings
     var archives: ArchiveKeeper
@@ -12,7 +12,9 @@ public struct Backups: Sendable {
     /// The oldest first.
     var backups: [BackupRecord]
     var chores: [Chore] = []
-    private var lastID: UInt64
+    var lastID: UInt64
+    /// The records that the host has stored in the vault, by folder; nil before the first ones.
+    var records: [String: JSONValue]?
     /// What was last handed out to be saved.
     private var kept: ([ArchiveRecord], [Work], [BackupRecord])
 
@@ -26,7 +28,7 @@ public struct Backups: Sendable {
         )
         self.works = WorkQueue(saved.elements("works").compactMap(Work.init))
         self.backups = saved.elements("backups").compactMap(BackupRecord.init)
-        self.lastID = min(saved["lastId"]?.uint64 ?? 0, .max / 2_000)
+        self.lastID = min(saved["lastId"]?.uint64 ?? 0, BackupLimits.idMax)
         self.kept = (self.archives.records, self.works.all, self.backups)
     }
 
@@ -105,6 +107,8 @@ public struct Backups: Sendable {
             into: &self.chores
         )
         self.expire(at: now)
+        let hasChanged = self.archives.records != self.kept.0 || self.backups != self.kept.2
+        if hasChanged || self.records == nil { self.updateRecords() }
         defer { self.chores = [] }
         return self.chores
     }
@@ -129,15 +133,6 @@ public struct Backups: Sendable {
     /// Takes the latest that a job has said of how far it is.
     public mutating func hear(progress: JSONValue, of ticket: Ticket) {
         if case .work(let id) = ticket { self.works.hear(progress: progress, of: id) }
-    }
-
-    /// An earlier host has left this folder among a region's archives; it goes if nobody wants it.
-    public mutating func found(archive id: UInt64, in region: String) {
-        if self.settings.regions.contains(region) {
-            self.archives.found(id, in: region)
-        } else if self.archives[id] == nil {
-            self.act(on: .abandoned(id), in: region, at: .zero)
-        }
     }
 
     private mutating func act(

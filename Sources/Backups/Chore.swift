@@ -34,6 +34,8 @@ public enum Chore: Equatable, Sendable {
     case stop(Ticket)
     /// A folder of the vault: to be deleted before the state is saved, so that none is forgotten.
     case remove(String)
+    /// The record to store in a folder of the vault, if that exists, before the state is saved.
+    case record(JSONValue, folder: String)
     /// One of the cluster's events.
     case note(String)
 }

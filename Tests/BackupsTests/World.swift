@@ -38,7 +38,9 @@ final class World {
     /// The host dies when nodes or jobs have done so many more things, before it hears of the last.
     var deedsUntilCrash: Int?
     private(set) var crashes = 0
-    private var shelf: JSONValue?
+    /// The saved index, and the record in each folder.
+    var shelf: JSONValue?
+    var records: [String: JSONValue] = [:]
     private var count = 0
 
     var seconds: UInt64 { self.now.nanoseconds / 1_000_000_000 }
@@ -108,10 +110,16 @@ final class World {
         self.crashes += 1
         self.jobs = []
         self.backups = Backups(self.backups.settings, saved: self.shelf)
-        for parts in self.folders.keys.sorted().map({ $0.split(separator: "/") })
-        where parts[2] == "archives" {
-            self.backups.found(archive: UInt64(parts[3])!, in: String(parts[1]))
+        let entries = self.folders.keys.sorted().map { folder in
+            let parts = folder.split(separator: "/").map(String.init)
+            return VaultEntry(
+                VaultEntry.Kind(rawValue: parts[2])!,
+                id: UInt64(parts[3])!,
+                region: parts[1],
+                record: self.records[folder]
+            )
         }
+        self.backups.reconcile(with: entries)
     }
 
     private func dies() -> Bool {
@@ -125,7 +133,9 @@ final class World {
         var questions: [(Ticket, NodeQuestion)] = []
         for chore in self.backups.advance(to: self.now) {
             switch chore {
-            case .remove(let folder): self.folders[folder] = nil
+            case .remove(let folder): (self.folders[folder], self.records[folder]) = (nil, nil)
+            case .record(let record, let folder):
+                if self.folders[folder] != nil { self.records[folder] = record }
             case .note(let text): self.notes.append(text)
             case .ask(let ticket, let question): questions.append((ticket, question))
             case .stop(let ticket):

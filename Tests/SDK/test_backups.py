@@ -4,6 +4,7 @@ import datetime
 import json
 import os
 import pathlib
+import shutil
 import signal
 import urllib.request
 
@@ -396,3 +397,30 @@ def test_an_archive_that_outgrows_its_limit_gives_up_its_oldest_moments(cluster_
     files = [path for path in pathlib.Path(backup["folder"]).glob("copies/**/*") if path.is_file()]
     assert 100_000 < sum(path.stat().st_size for path in files) < 1 << 20
     assert restored(cluster, restore(cluster, BackupArn=arn)) == cluster.items(table, US)
+
+
+def test_a_lost_index_is_rebuilt_and_deletes_nothing(cluster_factory):
+    cluster = cluster_factory(text=regions_text(US, partitions_per_table=1, durability="disk"))
+    table = filled(cluster, count=5)
+    keep(cluster, table)
+    arn, early, items = back_up(cluster, table), now(), cluster.items(table, US)
+    fill(cluster, table, 5, changed="yes")
+    home = cluster.cluster_directory
+    index = home / "services" / "backups.json"
+    for damage in (lambda: index.write_text(""), lambda: index.write_text("{}"), index.unlink):
+        cluster.stop()
+        damage()
+        cluster.start()
+        wait_until(lambda: "entries rebuilt from the vault: 2" in cluster.output(), PATIENCE)
+        wait_until(index.exists, PATIENCE)
+        assert [backup["arn"] for backup in report(cluster, table)["backups"]] == [arn]
+    assert (home / "services" / "backups.json.corrupt-1").exists()
+    again = restore(cluster, SourceTableName=table, RestoreDateTime=early)
+    assert restored(cluster, again) == items
+    # Without its membership file and its nodes, the cluster starts empty but keeps its backups.
+    cluster.stop()
+    for path in (home / "charter", index):
+        path.unlink()
+    shutil.rmtree(home / "nodes")
+    cluster.start()
+    assert restored(cluster, restore(cluster, BackupArn=arn)) == items

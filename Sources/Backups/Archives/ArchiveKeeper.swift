@@ -100,7 +100,21 @@ struct ArchiveKeeper: Sendable {
         return care.surveyedAt >= time
     }
 
-    /// A folder is in the vault; if it is of no archive, it goes.
+    /// Continues an archive that the index had lost, unless its table has another one.
+    mutating func adopt(_ record: ArchiveRecord) -> Bool {
+        guard record.isContinuous, !record.isEnded,
+            self.live(of: record.table, in: record.region) == nil
+        else { return false }
+        self.records.append(record)
+        return true
+    }
+
+    /// Lists a region's archives again, and switches off those that have no record.
+    mutating func recheck(_ region: String) {
+        self.orders[region, default: ArchiveOrders(region: region)].isUnknown = true
+    }
+
+    /// Deletes the folder of a discarded archive once the nodes have stopped writing to it.
     mutating func found(_ id: UInt64, in region: String) {
         guard self[id] == nil else { return }
         self.orders[region, default: ArchiveOrders(region: region)].abandon(id)
@@ -121,11 +135,13 @@ struct ArchiveKeeper: Sendable {
         {
             self.records.removeAll { $0.id == record.id }
             self.cares[record.id] = nil
+            let folder = settings.folder(archive: record.id, in: record.region)
             if settings.regions.contains(record.region) {
+                chores.append(.record(Backups.discarded, folder: folder))
                 self.found(record.id, in: record.region)
             } else {
                 // No node is left to say that it writes there no more.
-                chores.append(.remove(settings.folder(archive: record.id, in: record.region)))
+                chores.append(.remove(folder))
             }
         }
         for region in settings.regions {

@@ -43,7 +43,7 @@ struct ArchiveOrders: Sendable {
     /// Folders that go once their archives are off.
     private var strays: [UInt64] = []
     /// Nodes may have archives of which nothing else is left.
-    private var isUnknown: Bool
+    var isUnknown: Bool
     private var listAt = WallTime.zero
     private var pausedUntil = WallTime.zero
     /// Why the last question came to nothing.

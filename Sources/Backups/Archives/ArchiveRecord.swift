@@ -52,7 +52,10 @@ extension ArchiveRecord {
     }
 
     init?(saved: JSONValue) {
-        guard let id = saved["id"]?.uint64, let table = saved["table"] else { return nil }
+        // Only an explicit null means that PITR is off, which deletes the archive.
+        guard let id = saved["id"]?.uint64, let table = saved["table"],
+            saved["days"] == JSONValue.null || saved["days"]?.uint64 != nil
+        else { return nil }
         self.init(id: id, region: saved.text("region"), table: table)
         self.days = saved["days"]?.uint64.map { min($0, BackupLimits.recoveryDays) }
         self.since = saved["since"]?.time

@@ -101,19 +101,25 @@ public struct ClusterDirectory: Equatable, Sendable {
         try Files.remove(discarded)
     }
 
-    /// Deletes every node's data.
-    public func discardData() throws(FileError) {
+    /// Deletes every node's data, and the backups unless `keepingBackups` is set.
+    public func discardData(keepingBackups: Bool) throws(FileError) {
         // Without it the nodes' own data still tell what they are.
         try Files.remove(self.charterFile)
         try Files.remove(self.conflictNumbers)
         try Files.remove(self.wrongClocks)
         // Triggers go with their tables, and what these called by name.
         try Files.remove(self.functions)
-        try Files.remove(self.services)
+        if keepingBackups {
+            for name in Files.names(in: self.services) where !name.hasPrefix("backups.json") {
+                try Files.remove(self.services + "/" + name)
+            }
+        } else {
+            try Files.remove(self.services)
+        }
         try Files.remove(self.dax)
         // Buckets stay: they hold what people have put there, or want to keep.
         try Files.remove(self.jobs)
-        try self.discard(self.vault)
+        if !keepingBackups { try self.discard(self.vault) }
         try self.discard(self.nodesDirectory)
     }
 }

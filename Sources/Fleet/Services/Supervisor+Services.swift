@@ -42,6 +42,7 @@ extension Supervisor {
     func makeShelf() -> ServiceShelf {
         ServiceShelf(
             folder: self.directory.services,
+            isSynced: self.topology.durability == .disk,
             isOurs: { [unowned self] in !self.hasLostDirectory },
             warn: { [unowned self] in self.note(self.style.yellow("warning: ") + $0) }
         )

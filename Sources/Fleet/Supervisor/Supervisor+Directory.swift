@@ -17,7 +17,10 @@ extension Supervisor {
         self.warnOfChangedSecurity()
         do throws(FileError) {
             let admission = self.options.admission
-            if admission.beginsAnew { try self.directory.discardData() }
+            if admission.beginsAnew {
+                // A cluster also starts empty when its tables or its nodes' data are gone.
+                try self.directory.discardData(keepingBackups: !self.options.start.isFresh)
+            }
             try self.saveCharter()
             for node in admission.discarded {
                 try self.directory.discard(self.directory.nodeDirectory(node))
@@ -45,7 +48,9 @@ extension Supervisor {
     }
 
     func saveCharter() throws(FileError) {
-        try self.keep(Array(self.charter.text.utf8), at: self.directory.charterFile)
+        let (bytes, path) = (Array(self.charter.text.utf8), self.directory.charterFile)
+        guard self.topology.durability == .disk else { return try self.keep(bytes, at: path) }
+        try Files.keep(bytes, in: path)
     }
 
     /// Sees to it that a process which is about to start finds its files as they should be.

@@ -34,6 +34,10 @@ public struct FunctionFolder {
             name = "\(stem)-\(number)"
             number += 1
         }
+        // The trigger that calls it may be on disk next.
+        for path in ["\(self.path)/\(name).json", self.path, Files.directory(of: self.path)] {
+            try Files.sync(path)
+        }
         return name
     }
 

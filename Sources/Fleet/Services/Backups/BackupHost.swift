@@ -27,6 +27,7 @@ import Topology
     private let context: ServiceContext
     private let cluster: Surroundings
     private let runner: JobRunner
+    private let records: VaultRecords
     /// Nil once it has stopped.
     private var state: Backups?
     /// What KMS has, as its host says.
@@ -36,13 +37,16 @@ import Topology
         self.context = context
         self.cluster = cluster
         self.runner = JobRunner(folder: cluster.directory.jobs, on: context.loop)
-        var state = Backups(self.settings, saved: self.context.shelf.load(Self.shelfName))
-        let vault = self.cluster.directory.vault
-        for region in Files.names(in: vault) {
-            for id in Files.names(in: "\(vault)/\(region)/archives").compactMap({ UInt64($0) }) {
-                state.found(archive: id, in: region)
-            }
-        }
+        self.records = VaultRecords(
+            vault: cluster.directory.vault,
+            isSynced: context.shelf.isSynced
+        )
+        let advice = "Atoll rebuilds it from the vault, without the list of jobs"
+        var state = Backups(
+            self.settings,
+            saved: context.shelf.load(Self.shelfName, advice: advice)
+        )
+        state.reconcile(with: self.records.scan())
         self.state = state
     }
 
@@ -130,9 +134,13 @@ import Topology
         state.settings = self.settings
         let output = body(&state, now)
         let chores = state.advance(to: now)
-        for case .remove(let folder) in chores {
+        for chore in chores {
             do throws(FileError) {
-                try Files.remove(folder)
+                switch chore {
+                case .remove(let folder): try Files.remove(folder)
+                case .record(let record, let folder): try self.records.write(record, in: folder)
+                default: continue
+                }
             } catch {
                 self.context.note("warning: \(error)")
             }
@@ -148,7 +156,7 @@ import Topology
             self.change { $0.finish(ticket, with: outcome, at: $1) }
         }
         switch chore {
-        case .remove: return
+        case .remove, .record: return
         case .note(let text): self.context.note(text)
         case .stop(let ticket): self.runner.stop(ticket)
         case .ask(let ticket, let question):
@@ -157,6 +165,7 @@ import Topology
             var order = members.adding(self.cluster.ports())
             order["buckets"] = .string(self.cluster.directory.buckets)
             order["s3"] = self.s3
+            order["isSynced"] = .bool(self.records.isSynced)
             do throws(ClusterError) {
                 try self.runner.run(order, for: ticket, by: try self.cluster.program()) {
                     finish(ticket, $0)
