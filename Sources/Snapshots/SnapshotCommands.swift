@@ -91,7 +91,9 @@ public struct SnapshotCommands {
             )
         }
         let scratch = try Scratch(in: Replacement(in: .init(cluster: cluster.name)).staging)
-        let answer = try self.ask(cluster, "save", scratch)
+        let lock = try SnapshotLock(cluster, timeout: Self.patience)
+        defer { lock.release() }
+        let answer = try self.ask(lock.cluster, "save", scratch)
         let manifest = try Manifest(of: scratch.path, faults: answer.list("faults"))
         self.tell("packing", manifest)
         try file.pack(scratch.path, manifest)
@@ -113,13 +115,9 @@ public struct SnapshotCommands {
     private func load(_ word: String) throws(ClusterError) {
         let file = try self.store.existing(word)
         let start = "atoll up --snapshot \(StartCommand.quoted(word))"
-        let cluster: ClusterState
-        do throws(ClusterError) {
-            cluster = try ClusterDirectory.running(named: self.command.value("--cluster"))
-        } catch {
-            guard error.hint.hasPrefix("Start") else { throw error }
-            throw ClusterError(error.message, hint: "Start one from it: \(start)")
-        }
+        let lock = try SnapshotLock(self.runningCluster(orStart: start), timeout: Self.patience)
+        defer { lock.release() }
+        let cluster = lock.cluster
         let directory = ClusterDirectory(cluster: cluster.name)
         let copy = try self.store.copy(of: file) { self.tell("unpacking", $0) }
         let stage = try self.stage(copy, word, in: directory, asking: cluster.pid)
@@ -170,6 +168,15 @@ public struct SnapshotCommands {
         }
         if let past = answer["recording"]?.string { text += "  previous recording: \(past)\n" }
         self.console.print(text)
+    }
+
+    private func runningCluster(orStart start: String) throws(ClusterError) -> ClusterState {
+        do throws(ClusterError) {
+            return try ClusterDirectory.running(named: self.command.value("--cluster"))
+        } catch {
+            guard error.hint.hasPrefix("Start") else { throw error }
+            throw ClusterError(error.message, hint: "Start one from it: \(start)")
+        }
     }
 
     /// A snapshot brings its topology along, which must not open a closed cluster.

@@ -39,6 +39,7 @@ struct SnapshotFile {
             defer { close(file) }
             guard fsync(file) == 0 else { throw FileError("write", self.path) }
             try Files.move(beside, to: self.path)
+            try Files.sync(Files.directory(of: self.path))
         }
     }
 

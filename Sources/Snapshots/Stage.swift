@@ -1,5 +1,6 @@
 import CommandKit
 import Fleet
+import Glibc
 import HTTP
 import Topology
 
@@ -10,6 +11,13 @@ struct Stage {
     let topology: Topology
     /// What triggers would have run or written to, each as a line for people.
     private(set) var withheld: [String] = []
+
+    /// Nodes reject writes with less free space than this, or than half of a small disk.
+    private static let reserveBytes = 64 << 20
+    /// A starting node allocates a journal segment, and RocksDB writes its metadata.
+    private static let startBytes = 5 << 20
+    /// The allowance for the tables that a node writes when it replays a long journal.
+    private static let replayBytesMax = 64 << 20
 
     /// - Parameters:
     ///   - copy: of the snapshot.
@@ -29,7 +37,11 @@ struct Stage {
         let staged = ClusterDirectory(path: scratch.path)
         let origin = copy.manifest.cluster
         self.scratch = scratch
-        try attempt { try FileTree.copy(copy.path, into: staged.path) }
+        do throws(FileError) {
+            try FileTree.copy(copy.path, into: staged.path)
+        } catch {
+            throw error.code == ENOSPC ? .noSpace(error.description) : ClusterError(file: error)
+        }
         do throws(TopologyError) {
             self.topology = try Topology.load(nameOrPath: staged.topologyFile, defaultName: origin)
         } catch {
@@ -57,6 +69,27 @@ struct Stage {
             files.append((Arrival.fileName, arrival.json.serialized()))
             for (name, bytes) in files { try Files.write(bytes, to: staged.path + "/" + name) }
         }
+        try Self.checkSpace(toStart: staged)
+        // The previous data is deleted as soon as the cluster serves from these files.
+        if self.topology.durability == .disk { try attempt { try Files.syncTree(staged.path) } }
+    }
+
+    /// Rejects a load whose nodes could not start, because the previous data stays until they do.
+    private static func checkSpace(toStart staged: ClusterDirectory) throws(ClusterError) {
+        var disk = statvfs()
+        guard statvfs(staged.path, &disk) == 0 else { return }
+        let free = Int(clamping: disk.f_bavail * disk.f_frsize)
+        var needed = min(Self.reserveBytes, Int(clamping: disk.f_blocks * disk.f_frsize) / 2)
+        for node in Files.names(in: staged.nodesDirectory) {
+            let journal = staged.dataDirectory(node) + "/journal"
+            let bytes = Files.names(in: journal).reduce(0) { $0 + Files.size(journal + "/" + $1) }
+            needed += Self.startBytes + min(bytes, Self.replayBytesMax)
+        }
+        guard free < needed else { return }
+        throw .noSpace(
+            "its nodes need \(Figures.bytes(UInt64(needed))) to start, and "
+                + "\(Figures.bytes(UInt64(free))) would be free"
+        )
     }
 
     private static func functions(in folder: String) -> [String] {

@@ -3,6 +3,7 @@ import concurrent.futures
 import io
 import itertools
 import json
+import os
 import random
 import shutil
 import subprocess
@@ -10,7 +11,7 @@ import tarfile
 import threading
 
 import pytest
-from conftest import Cluster, is_running, regions_text, typed, wait_until
+from conftest import BINARY, Cluster, is_running, regions_text, typed, wait_until
 
 HOME, OTHER = "us-east-1", "eu-west-1"
 SEED = {f"k{number}": {"pk": f"k{number}", "team": f"t{number % 2}"} for number in range(20)}
@@ -95,6 +96,38 @@ def test_a_running_cluster_is_put_back_again_and_again(seeded):
     seeded.put("music", HOME, "k1", team="new")
     seeded.wait_for_item("music", OTHER, "k1", {"team": "new"}, 60)
     assert [entry["name"] for entry in seeded.json("snapshots")["snapshots"]] == ["seed"]
+
+
+def test_concurrent_loads_take_turns(seeded):
+    seeded.put("music", HOME, "undone")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        loads = list(pool.map(lambda _: seeded.atoll("snapshot", "load", "seed"), range(2)))
+    assert all(load.stdout.startswith("loaded seed") for load in loads)
+    is_as_seeded(seeded, seeded)
+
+
+def test_a_load_without_disk_space_leaves_the_cluster_running(tmp_path):
+    """The small disk, the ports and the processes are in namespaces that end with the script."""
+    (tmp_path / "small.yaml").write_text(regions_text(HOME))
+    script = """ip link set lo up; mkdir "$ATOLL_DIR"; mount -t tmpfs -o size=200m none "$ATOLL_DIR"
+        "$0" up ./small.yaml --detach; "$0" snapshot save seed
+        cp "$ATOLL_DIR"/*/cluster.json before.json
+        for spare in 50000000 0; do
+          free=$(df -B1 --output=avail "$ATOLL_DIR" | tail -1)
+          fallocate -l $((free - spare)) "$ATOLL_DIR/filler-$spare"
+          if "$0" snapshot load seed 2>> refusals; then exit 1; fi
+        done
+        rm "$ATOLL_DIR"/filler-*; cp "$ATOLL_DIR"/*/cluster.json after.json
+        "$0" snapshot load seed"""
+    done = subprocess.run(
+        ["unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-ec", script, BINARY],
+        cwd=tmp_path, env=dict(os.environ, ATOLL_DIR=str(tmp_path / "disk")),
+        capture_output=True, text=True, timeout=180)
+    refusals = (tmp_path / "refusals").read_text()
+    assert done.returncode == 0, done.stdout + done.stderr + refusals
+    assert refusals.count("not enough disk space") == 2, refusals
+    before, after = (json.loads((tmp_path / name).read_text()) for name in ("before.json", "after.json"))
+    assert after["phase"] == "ready" and after["nodes"] == before["nodes"]
 
 
 def test_a_backlog_stays_until_its_fault_is_healed(seeded):

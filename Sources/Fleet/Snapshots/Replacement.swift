@@ -36,6 +36,8 @@ public struct Replacement: Sendable {
     public func finish() throws(FileError) {
         guard Files.exists(self.decided) else { return }
         try Files.createDirectory(self.former)
+        // After a power cut, no move below may be on the disk without the decision.
+        try Files.sync(self.directory.path)
         for name in Files.names(in: self.decided) {
             let place = self.directory.path + "/" + name
             if Files.exists(place) {
@@ -45,5 +47,6 @@ public struct Replacement: Sendable {
             try Files.move(self.decided + "/" + name, to: place)
         }
         try Files.remove(self.decided)
+        try Files.sync(self.directory.path)
     }
 }
