@@ -30,14 +30,17 @@ def test_each_recipe_falls_back_remembers_and_returns(cluster_factory, tmp_path)
         return dict.fromkeys(commands, value)
 
     with contextlib.ExitStack() as stack:
-        patient, eager = (
+        patient, eager, fresh = (
             {name: stack.enter_context(fallback.Client(command, 8000 + cluster.offset, rest))
-             for name, command in commands.items()} for rest in (600, 1))
+             for name, command in commands.items()} for rest in (600, 1, 600))
         # What is the caller's own fault sends nobody away.
         assert each(lambda name: patient[name].put("nothing", name, "once")) == all_say("failed")
-        fault = cluster.fault("endpoint", US, "--shape", "silent")
+        # The region responds to the probe, and then fails the write.
+        fault = cluster.fault("endpoint", US, "--shape", "errors", "--operations", "PutItem")
         assert each(lambda name: patient[name].put("orders", name, "once")) == all_say("unknown")
         assert each(lambda name: cluster.get("orders", EU, name)) == all_say(None)
+        cluster.heal(fault)
+        fault = cluster.fault("endpoint", US, "--shape", "silent")
         for clients in (patient, eager):
             assert each(lambda name: clients[name].put("orders", name)) == all_say("ok")
         assert all(each(lambda name: cluster.get("orders", EU, name)).values())
@@ -47,6 +50,10 @@ def test_each_recipe_falls_back_remembers_and_returns(cluster_factory, tmp_path)
         each(lambda name: wait_until(
             lambda: eager[name].put("orders", f"{name}-back") and US in places(f"{name}-back"),
             what=f"the return of {name}"))
+        # On the shared port a dead region closes the connection instead of refusing it.
+        cluster.fault("region-down", US)
+        assert each(lambda name: fresh[name].put("orders", f"{name}-dead", "once")) == all_say("ok")
+        assert all(each(lambda name: cluster.get("orders", EU, f"{name}-dead")).values())
 
 
 def test_the_sources_in_go_are_formatted():

@@ -29,7 +29,7 @@ type Kind bool
 const (
 	// Repeatable are reads, and writes that do no harm when they happen twice.
 	Repeatable Kind = true
-	// Once is any other write.
+	// Once is any other write. It goes only to a region that has just responded to a probe.
 	Once Kind = false
 )
 
@@ -72,10 +72,13 @@ func (r *Regions) Call(
 ) (err error) {
 	for try := 0; try < failuresMax*len(r.all); try++ {
 		region := r.choose()
-		// By itself the SDK waits for an answer for ever.
-		limited, cancel := context.WithTimeout(ctx, r.timeout)
-		err = ask(limited, region.client)
-		cancel()
+		mayHaveArrived := false
+		if kind == Repeatable {
+			err = r.send(ctx, region, ask)
+		} else if err = r.send(ctx, region, probe); !isOutage(err) {
+			err = r.send(ctx, region, ask)
+			mayHaveArrived = !wasNeverSent(err)
+		}
 		if !isOutage(err) {
 			r.note(region, false)
 			return err
@@ -84,13 +87,29 @@ func (r *Regions) Call(
 		if ctx.Err() == nil {
 			r.note(region, true)
 		}
-		if kind == Once && !wasNeverSent(err) {
+		if mayHaveArrived {
 			return fmt.Errorf("%w: %v", ErrUnknownFate, err)
 		}
 		if ctx.Err() != nil {
 			break
 		}
 	}
+	return err
+}
+
+// send makes one request with a timeout; by default the SDK waits forever.
+func (r *Regions) send(
+	ctx context.Context, region *region, ask func(context.Context, *dynamodb.Client) error,
+) error {
+	limited, cancel := context.WithTimeout(ctx, r.timeout)
+	defer cancel()
+	return ask(limited, region.client)
+}
+
+// probe fails if the region is down. A dead region behind a proxy closes the connection, and an
+// unresponsive one times out. After either, nothing shows whether a write was executed.
+func probe(ctx context.Context, client *dynamodb.Client) error {
+	_, err := client.DescribeEndpoints(ctx, &dynamodb.DescribeEndpointsInput{})
 	return err
 }
 

@@ -3,9 +3,10 @@
     dynamodb = Failover(["us-east-1", "eu-west-1"])
     dynamodb.call("get_item", TableName="orders", Key=key, repeatable=True)
 
-Say `repeatable` of reads, and of writes that do no harm when they happen twice. Any other write
-that may have arrived is not sent again: it raises UnknownFate. Errors that are the caller's own,
-throttling among them, are raised as they are. Copy this file; docs/how-to/failover.md has what it gains.
+Set `repeatable` for reads, and for writes that do no harm when they happen twice. Any other write
+goes only to a region that has just responded to a probe. If it then gets no clear response, it
+raises UnknownFate and is not sent again. Client errors, including throttling, are raised unchanged.
+Copy this file; docs/how-to/failover.md describes its behavior.
 """
 import time
 
@@ -35,7 +36,11 @@ class Failover:
             # The first that does not rest; if all do, the one whose rest ends first.
             now = time.monotonic()
             region = min(self.regions, key=lambda region: max(region.rests_until, now))
+            may_have_arrived = False
             try:
+                if not repeatable:
+                    region.probe()
+                    may_have_arrived = True
                 answer = getattr(region.client, operation)(**request)
                 region.failures = 0
                 return answer
@@ -52,7 +57,7 @@ class Failover:
                 region.rests_until = time.monotonic() + self.rest
             never_sent = isinstance(
                 failure, (exceptions.EndpointConnectionError, exceptions.ConnectTimeoutError))
-            if not (repeatable or never_sent):
+            if may_have_arrived and not never_sent:
                 raise UnknownFate(f"{operation} in {region.name}") from failure
         raise failure
 
@@ -63,3 +68,15 @@ class Region:
         self.client = boto3.client("dynamodb", region_name=name, config=config)
         self.failures = 0
         self.rests_until = 0.0
+
+    def probe(self):
+        """Raises if the region is down.
+
+        A dead region behind a proxy closes the connection, and an unresponsive one times out.
+        After either, nothing shows whether a write was executed, so a read goes first.
+        """
+        try:
+            self.client.describe_endpoints()
+        except exceptions.ClientError as error:
+            if error.response["ResponseMetadata"]["HTTPStatusCode"] >= 500:
+                raise

@@ -3,10 +3,10 @@
 #
 #   failover.sh --repeatable get-item --table-name orders --key '{"pk": {"S": "7"}}'
 #
-# Say --repeatable of reads, and of writes that do no harm when they happen twice. Any other write
-# that may have arrived is not sent again, and ends with status 75: it has happened, or not, or will
-# when its region is back. Errors that are the caller's own, throttling among them, end as the CLI
-# ends. Copy this file; docs/how-to/failover.md has what it gains.
+# Pass --repeatable for reads, and for writes that do no harm when they happen twice. Any other
+# write goes only to a region that has just responded to a probe. If it then gets no clear response,
+# the script exits with status 75: the write may have happened, or may happen later. Client errors,
+# including throttling, exit as the CLI does. Copy this file; see docs/how-to/failover.md.
 set -u
 read -ra regions <<< "${FAILOVER_REGIONS:-us-east-1 eu-west-1}"
 timeout=${FAILOVER_TIMEOUT:-1}
@@ -25,21 +25,30 @@ for region in "${regions[@]}"; do
   if [ "${until:-0}" -gt "$(date +%s)" ]; then resting+=("$region"); else awake+=("$region"); fi
 done
 
-for region in ${awake[@]+"${awake[@]}"} ${resting[@]+"${resting[@]}"}; do
-  # The CLI's own retries stay in the region, and send a write again without a word.
+# Runs one command in $region. Sets $status, $error and $outcome: responded, unsent or unknown.
+send() {
+  # The CLI's own retries stay in the region, and would resend a write.
   { error=$(AWS_MAX_ATTEMPTS=1 aws dynamodb "$@" --region "$region" \
     --cli-connect-timeout "$timeout" --cli-read-timeout "$timeout" 2>&1 >&3); } 3>&1
   status=$?
-  [ -z "$error" ] || echo "$error" >&2
-  # Its status does not tell whose fault it was; its words do.
+  # Only the message distinguishes an outage from a client error.
   case "$error" in
-    *"Could not connect"* | *"Connect timeout"*) may_have_arrived=false ;;
+    *"Could not connect"* | *"Connect timeout"*) outcome=unsent ;;
     *"Read timeout"* | *"Connection was closed"* | *"(Internal"* | *"(ServiceUnavailable"* | *"(50"?")"*)
-      may_have_arrived=true ;;
-    *) exit "$status" ;;
+      outcome=unknown ;;
+    *) outcome=responded ;;
   esac
+}
+
+for region in ${awake[@]+"${awake[@]}"} ${resting[@]+"${resting[@]}"}; do
+  # A dead region behind a proxy closes the connection, and an unresponsive one times out. After
+  # either, nothing shows whether a write was executed, so a read goes first.
+  $repeatable || send describe-endpoints > /dev/null
+  if $repeatable || [ "$outcome" = responded ]; then send "$@"; else outcome=unsent; fi
+  [ -z "$error" ] || echo "$error" >&2
+  [ "$outcome" != responded ] || exit "$status"
   echo $(($(date +%s) + rest)) > "$memory/$region"
-  if $may_have_arrived && ! $repeatable; then
+  if [ "$outcome" = unknown ] && ! $repeatable; then
     echo "the write got no clear answer in $region" >&2
     exit 75
   fi
