@@ -34,6 +34,8 @@ public struct Operation: Sendable {
     /// It was read with a page, whose id it has.
     public var isOfPage = false
     public var outcome: Outcome = .open
+    /// The client got no response, even if the gateway recorded the node's.
+    public var isUnacknowledged = false
     public var condition: WriteCondition
     /// The number of its transaction; `UInt32.max` if it has none.
     public internal(set) var transaction: UInt32 = .max
@@ -154,7 +156,21 @@ public struct Evidence: Sendable {
         case .note(let remark):
             let text = names.display(remark.text)
             if text.hasPrefix(Self.lackOfFinals) { self.whyWithoutFinals = text }
-        case .unheard, .left, .delivery, .fault, .heal: break
+        case .unheard(let departure), .left(let departure): self.markUnacknowledged(departure.id)
+        case .delivery, .fault, .heal: break
+        }
+    }
+
+    /// Marks all operations of the request whose first operation has this id.
+    private mutating func markUnacknowledged(_ id: UInt64) {
+        guard let start = self.open[id].map(Int.init) else { return }
+        let first = self.operations[start]
+        for index in start..<self.operations.count {
+            let operation = self.operations[index]
+            guard operation.client == first.client, operation.invokedAt == first.invokedAt else {
+                return
+            }
+            self.operations[index].isUnacknowledged = true
         }
     }
 

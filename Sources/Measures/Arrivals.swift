@@ -44,7 +44,7 @@ struct Arrivals: Sendable {
             let writes = AcknowledgedWrites(key, file)
             self.untold += writes.untold.map { file.operation($0).returnedAt }
             let passage = Passage(key, file, width)
-            for (row, stamp) in writes.known {
+            for (row, stamp) in writes.known where !file.operation(row).isUnacknowledged {
                 let operation = file.operation(row)
                 let from = operation.region
                 for to in 0..<width where to != Int(from) {

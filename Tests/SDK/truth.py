@@ -40,7 +40,7 @@ class Request:
 
 @dataclass
 class Write:
-    """One that was acknowledged."""
+    """One that a node reported as successful."""
     item: tuple
     name: str
     region: str
@@ -48,6 +48,7 @@ class Write:
     stamp: tuple
     at: int
     transaction: int
+    is_acknowledged: bool
 
 
 def percentile(values, thousandths):
@@ -103,7 +104,7 @@ class History:
             question = asked[event["id"]]
             request = requests[question["client"], question["at"]]
             if event["type"] == "ok":
-                self.take(question, event)
+                self.take(question, event, id(request) not in deaf)
             if event["type"] == "left":
                 request.end = event["at"]
                 deaf.add(id(request))
@@ -114,7 +115,7 @@ class History:
                 request.is_answered = error not in NO_ANSWER
                 request.is_served = not error or error in OWN_AFFAIR
 
-    def take(self, question, answer):
+    def take(self, question, answer, is_acknowledged):
         item = (question["table"], question["key"])
         stamp = tuple(answer.get("stamp") or ())
         if question["operation"] == "get":
@@ -122,7 +123,7 @@ class History:
         elif stamp:
             self.writes.append(Write(
                 item, question["write"], question["region"], question["operation"], stamp,
-                answer["at"], question.get("transaction")))
+                answer["at"], question.get("transaction"), is_acknowledged))
 
     def read_replicas(self):
         """By item and region: when it first decided about each version."""
@@ -163,6 +164,8 @@ class History:
         """By (from, to): every write with its arrival."""
         found = collections.defaultdict(list)
         for write in self.writes:
+            if not write.is_acknowledged:
+                continue
             for region in self.homes[write.item[0]] - {write.region}:
                 found[write.region, region].append((write, self.arrival(write, region)))
         return found
@@ -205,7 +208,7 @@ class History:
             for stamp in [max(bases), *whole]:
                 while (stamp := bases.get(stamp)) is not None:
                     kept.add(stamp)
-            found += [write for write in writes if write.stamp not in kept]
+            found += [write for write in writes if write.is_acknowledged and write.stamp not in kept]
         return found
 
     def staleness(self, is_consistent):

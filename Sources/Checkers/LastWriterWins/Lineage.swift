@@ -172,7 +172,7 @@ extension CaseFile {
             for version in lost {
                 guard let row = makers[version.stamp] else { continue }
                 let operation = self.operation(row)
-                guard let write = operation.write else { continue }
+                guard let write = operation.write, !operation.isUnacknowledged else { continue }
                 found.writes.append(
                     LostWrite(
                         key: self.decision(first).key,
