@@ -9,11 +9,14 @@ protocol Conversation: AnyObject {
     func received(_ bytes: UnsafeRawBufferPointer)
     /// All that was written has left.
     func drained()
+    /// The peer sends nothing more; returns whether the connection must stay open for responses.
+    func inputEnded() -> Bool
     func closed()
 }
 
 extension Conversation {
     var heldBytes: Int { 0 }
+    func inputEnded() -> Bool { false }
     func closed() {}
 }
 
@@ -51,6 +54,9 @@ final class Clients {
             client.conversation?.received(bytes)
         }
         tcp.onDrain = { client.conversation?.drained() }
+        tcp.onEnd = {
+            if client.conversation?.inputEnded() == true { tcp.keepHalfOpen() } else { tcp.close() }
+        }
         tcp.onClose = { _ in
             self.clients[ObjectIdentifier(client)] = nil
             client.conversation.take()?.closed()

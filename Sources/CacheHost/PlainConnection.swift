@@ -35,6 +35,11 @@ final class PlainConnection: Conversation {
 
     func drained() { self.advance() }
 
+    func inputEnded() -> Bool {
+        self.advance()
+        return self.request != nil || self.parser.pendingBytes > 0
+    }
+
     /// Begins requests until one has to wait for its answer or none is complete.
     private func advance() {
         guard !self.isAdvancing, !self.isClosing, self.tcp.isOpen else { return }
@@ -44,7 +49,7 @@ final class PlainConnection: Conversation {
             do throws(HTTPError) {
                 guard let request = try self.parser.next() else {
                     if self.parser.takeContinue() { self.tcp.append(ResponseWriter.appendContinue) }
-                    return self.tcp.resumeReading()
+                    return self.tcp.awaitRequest()
                 }
                 self.request = request
                 self.route(request)

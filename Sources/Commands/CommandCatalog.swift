@@ -362,6 +362,7 @@ public enum CommandCatalog {
     private static let outage = """
         --error CODE: with --shape errors: an HTTP status or error name (default 503)
         --latency DURATION: with --shape slow: the delay per request (default 1s)
+        --in-flight POLICY: when silent or cut: drop writes (default), or deliver them on heal
         """
 
     private static let outages = """

@@ -69,14 +69,35 @@ private struct SocketQuery {
 
     /// All zeros when there is no such socket, or no descriptor to ask with; nil when the kernel
     /// has no such service.
-    func ask() -> inet_diag_msg? {
+    func ask() -> inet_diag_msg? { self.reply()?.socket }
+
+    /// The kernel's reply, up to the end of its first attribute.
+    struct Reply {
+        var header = nlmsghdr()
+        var socket = inet_diag_msg()
+        var attribute: (length: UInt16, type: UInt16, value: UInt8) = (0, 0, 0)
+
+        /// Whether a process still has the socket open for reading.
+        ///
+        /// `close` sends the FIN before it clears the inode, so the shutdown state counts too.
+        var isReadable: Bool {
+            let receiveShutdown: UInt8 = 1
+            let isShutDown =
+                Int(self.attribute.type) == INET_DIAG_SHUTDOWN
+                && self.attribute.value & receiveShutdown != 0
+            return self.socket.idiag_inode != 0 && Int(self.socket.idiag_state) != TCP_LISTEN
+                && !isShutDown
+        }
+    }
+
+    func reply() -> Reply? {
         let kind = Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue)
         let kernel = socket(AF_NETLINK, kind, NETLINK_SOCK_DIAG)
         guard kernel >= 0 else {
-            return [EMFILE, ENFILE, ENOMEM, ENOBUFS].contains(errno) ? inet_diag_msg() : nil
+            return [EMFILE, ENFILE, ENOMEM, ENOBUFS].contains(errno) ? Reply() : nil
         }
         defer { close(kernel) }
-        var answer = (header: nlmsghdr(), socket: inet_diag_msg())
+        var answer = Reply()
         // The answer is there when `send` returns.
         guard withUnsafeBytes(of: self, { send(kernel, $0.baseAddress, $0.count, 0) }) > 0,
             withUnsafeMutableBytes(
@@ -84,11 +105,34 @@ private struct SocketQuery {
                 { recv(kernel, $0.baseAddress, $0.count, Int32(MSG_DONTWAIT)) }
             ) > 0
         else { return nil }
-        return answer.header.nlmsg_type == SOCK_DIAG_BY_FAMILY ? answer.socket : inet_diag_msg()
+        return answer.header.nlmsg_type == SOCK_DIAG_BY_FAMILY ? answer : Reply()
     }
 }
 
+/// Whether a peer that has stopped sending can still receive a response.
+///
+/// A half-close and a full close send the same FIN. Only the peer's kernel can distinguish them.
+public enum PeerState: Sendable {
+    case halfClosed
+    case closed
+    /// The peer is on another machine, or the kernel lacks `sock_diag`.
+    case unknown
+}
+
 extension TCPConnection {
+    private static let kernelReportsSockets = SocketOwner.isTold
+
+    var peerState: PeerState {
+        // Atoll's own connections between hosts never half-close.
+        guard self.cipher == nil, let local = self.address(by: uv_tcp_getsockname),
+            let remote = self.address(by: uv_tcp_getpeername)
+        else { return .closed }
+        guard ListenAddress(remote).isLoopback, Self.kernelReportsSockets,
+            let reply = SocketQuery(local: remote, remote: local).reply()
+        else { return .unknown }
+        return reply.isReadable ? .halfClosed : .closed
+    }
+
     /// Who has connected; asks the kernel each time, unless the caller has proved the hosts' key.
     public var caller: SocketOwner {
         self.cipher == nil ? self.ownerOfPeer(wasDialled: false) : .own

@@ -15,6 +15,8 @@ public final class TCPConnection: LoopHandle {
     /// How many times their bound may wait for slow readers before nobody is given time any more.
     private static let excessMax = 8
     private static let lingerNanoseconds: UInt64 = 1_000_000_000
+    /// The interval between checks of a half-closed peer, which doubles within this range.
+    private static let peerCheckNanoseconds: ClosedRange<UInt64> = 5_000_000...1_000_000_000
     /// For a connection that is always busy; see ``retainedBytesMax``.
     public static let busyRetainedBytes = 256 << 10
 
@@ -39,6 +41,9 @@ public final class TCPConnection: LoopHandle {
     private var isLingering = false
     private var lingerTimer: LoopTimer?
     private var isReading = false
+    /// The peer sends nothing more; see ``onEnd``.
+    @exclusivity(unchecked) public private(set) var hasInputEnded = false
+    private var peerCheck: LoopTimer?
     @exclusivity(unchecked) private var inflight: WriteRequest?
     private var closeReason: LoopError?
     /// Nil within a machine.
@@ -147,7 +152,8 @@ public final class TCPConnection: LoopHandle {
 
     /// Starts (or, after ``pauseReading()``, continues) to deliver input.
     public func resumeReading() {
-        guard let stream = self.stream, !self.isReading, !self.isClosing else { return }
+        guard let stream = self.stream, !self.isReading, !self.isClosing, !self.hasInputEnded
+        else { return }
         self.isReading = true
         let status = uv_read_start(stream, lendReadBuffer) { stream, count, buffer in
             let connection = owner(stream?.pointee.data, TCPConnection.self)
@@ -155,6 +161,11 @@ public final class TCPConnection: LoopHandle {
             connection?.received(count, buffer?.pointee.base)
         }
         if status < 0 { self.fail(LoopError(status, while: "read from a connection")) }
+    }
+
+    /// Reads on, or closes if the peer sends no more; for a server that has no complete request.
+    public func awaitRequest() {
+        if self.hasInputEnded { self.close() } else { self.resumeReading() }
     }
 
     /// Stops delivering input; the kernel's window then holds the peer back.
@@ -175,7 +186,7 @@ public final class TCPConnection: LoopHandle {
         } else if self.wasReset {
             self.fail(LoopError(UV_ECONNRESET.rawValue, while: "read from a connection"))
         } else {
-            self.ended()
+            self.endInput()
         }
     }
 
@@ -193,10 +204,35 @@ public final class TCPConnection: LoopHandle {
         return uv_fileno(handle, &descriptor) == 0 ? descriptor : nil
     }
 
-    private func ended() {
-        guard let onEnd = self.onEnd, !self.isClosing else { return self.beginClose() }
+    /// Handles the end of the peer's stream, which a protocol such as TLS may signal before TCP.
+    public func endInput() {
+        guard let onEnd = self.onEnd else { return self.beginClose() }
         self.pauseReading()
-        onEnd()
+        self.hasInputEnded = true
+        guard self.isClosing else { return onEnd() }
+        self.isLingering = false
+        self.closeWhenDrained()
+    }
+
+    /// Keeps the connection open for a pending response after ``onEnd``.
+    ///
+    /// The connection is aborted as soon as the peer is known to have closed its socket fully.
+    @discardableResult
+    public func keepHalfOpen() -> PeerState {
+        self.checkPeer(againAfter: Self.peerCheckNanoseconds.lowerBound)
+    }
+
+    @discardableResult
+    private func checkPeer(againAfter interval: UInt64) -> PeerState {
+        self.peerCheck.take()?.cancel()
+        let state = self.peerState
+        if state == .closed { self.abort() }
+        guard state == .halfClosed else { return state }
+        let next = min(2 * interval, Self.peerCheckNanoseconds.upperBound)
+        self.peerCheck = LoopTimer.start(self.state, after: interval, every: nil) { [weak self] in
+            self?.checkPeer(againAfter: next)
+        }
+        return state
     }
 
     // MARK: Close
@@ -219,7 +255,7 @@ public final class TCPConnection: LoopHandle {
         guard self.isOpen, !self.isClosing else { return }
         self.resumeReading()
         self.isClosing = true
-        self.isLingering = true
+        self.isLingering = !self.hasInputEnded
         if !self.isQueued { self.flush() }
         self.closeWhenDrained()
     }
@@ -276,6 +312,7 @@ public final class TCPConnection: LoopHandle {
     override func didClose() {
         let onClose = self.onClose
         self.lingerTimer.take()?.cancel()
+        self.peerCheck.take()?.cancel()
         self.onRead = nil
         self.onEnd = nil
         self.onClose = nil

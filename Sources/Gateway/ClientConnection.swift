@@ -19,7 +19,7 @@ final class ClientConnection {
         case closed
     }
 
-    private unowned let gateway: Gateway
+    unowned let gateway: Gateway
     let tcp: TCPConnection
     @exclusivity(unchecked) private(set) var stream: SecureStream
     /// Until its first byte has chosen for TLS or against it; nil where there is none.
@@ -35,7 +35,7 @@ final class ClientConnection {
     private var parser = RequestParser()
     private(set) var pace: ClientPace
     private var state = State.idle
-    private var request: HTTPRequest?
+    private(set) var request: HTTPRequest?
     /// The request under way as it has come, if that was in signed chunks.
     @exclusivity(unchecked) private(set) var chunked: (request: HTTPRequest, bytes: [UInt8])?
     private var isAdvancing = false
@@ -47,17 +47,23 @@ final class ClientConnection {
     var number: UInt32?
     /// What the history holds of the request under way.
     var record: (any RequestRecord)?
-    /// Of a request that a node has, and of which the client is told nothing.
+    /// The record of a request that may execute although a fault withholds its response.
     private var unanswered: (any RequestRecord)?
     /// Of the client; the kernel is asked once.
     private(set) lazy var address = self.tcp.peer?.text
-    private lazy var owner = self.tcp.caller
+    private(set) lazy var owner = self.tcp.caller
     /// Tells the door how the request under way has ended.
     @exclusivity(unchecked) var onEnd: ((VisitAnswer?) -> Void)?
     /// The span of the request under way.
     @exclusivity(unchecked) private var trace: TracedRequest?
     /// Whether bytes of the request under way may have reached a node.
     private var isSent = false
+    /// The request has not been sent yet, and executes even if its client gets no response.
+    @exclusivity(unchecked) private var outlivesClient = false
+    /// Ends the delay of a slow endpoint.
+    private var delay: LoopTimer?
+    /// The client counts as disconnected, although it may only have half-closed its socket.
+    @exclusivity(unchecked) private var hasLeft = false
     /// Its share is given back with its buffer: a request outlives a client that has left, for as
     /// long as it waits or a node has it.
     private var held: RequestBytes.Share
@@ -73,6 +79,7 @@ final class ClientConnection {
         self.pace = ClientPace(now: gateway.loop.now)
         tcp.onRead = { self.received($0) }
         tcp.onDrain = { self.drained() }
+        tcp.onEnd = { self.inputEnded() }
         tcp.onClose = { _ in self.closed() }
     }
 
@@ -80,11 +87,13 @@ final class ClientConnection {
     /// A request is under way, and its answer is awaited.
     var isWaiting: Bool { self.state == .busy }
     var isClosed: Bool { self.state == .closed }
+    /// Whether the gateway still has to send the current request to a node.
+    var shouldExecute: Bool { self.state == .busy || self.outlivesClient }
 
     /// The request's bytes for a node, straight into its output.
     func appendRequest(to upstream: TCPConnection) {
         guard let request = self.request else { return }
-        self.isSent = true
+        self.markSent()
         // Nodes behind closed doors turn pages away, unless these have come this way.
         let isVouched = self.gateway.isClosedInside && request.mayBeOfPage(self.parser.bytes)
         guard self.record != nil || self.trace != nil || isVouched else {
@@ -99,6 +108,11 @@ final class ClientConnection {
             // Before the empty line that ends the head.
             out.insert(contentsOf: lines, at: out.count - request.body.count - 2)
         }
+    }
+
+    private func markSent() {
+        self.isSent = true
+        self.releaseRequest()
     }
 
     /// Asks the node to tell of versions, in an answer that can be read; of headers that are there
@@ -181,6 +195,7 @@ final class ClientConnection {
         fields: [UInt8] = [],
         isError: Bool
     ) {
+        self.releaseRequest()
         let onEnd = self.onEnd.take()
         guard self.state == .busy else {
             onEnd?(VisitAnswer(status: status, body: body[...], requestID: []))
@@ -213,25 +228,13 @@ final class ClientConnection {
         region.traffic.answered(
             bytes[request.operation],
             body: bytes[request.body],
-            isError: isError
+            isError: isError || self.hasLeft
         )
     }
 
     /// Whether the request under way has waited for so long, also where nobody will answer it.
     func hasWaited(_ span: UInt64, now: UInt64) -> Bool {
         (self.state == .busy || self.state == .swallowed) && self.askedAt + span < now
-    }
-
-    /// Never answers; what was sent has an effect all the same.
-    func swallow() {
-        self.state = .swallowed
-        self.trace?.swallowed(at: self.gateway.loop.now)
-        if self.isSent {
-            self.record?.silenced()
-            self.unanswered = self.record
-        }
-        // Only who listens learns that the client has gone, and the history tells when.
-        self.tcp.resumeReading()
     }
 
     private func finish() {
@@ -257,9 +260,19 @@ final class ClientConnection {
             self.stream.beginTLS(tls)
         }
         let goesOn = self.stream.read(bytes) { self.parser.append($0) }
-        // As at the end of a plain connection, nothing is begun that nobody waits for.
-        guard goesOn else { return self.tcp.closeGently() }
         self.advance()
+        guard !goesOn else { return }
+        // TLS has ended the client's stream, by close_notify or by an error.
+        if self.state == .busy { self.tcp.endInput() } else { self.tcp.closeGently() }
+    }
+
+    /// Responds to the requests that have arrived, and then closes.
+    private func inputEnded() {
+        self.advance()
+        guard self.state == .busy || self.state == .swallowed, self.tcp.keepHalfOpen() == .unknown
+        else { return }
+        // SDKs never half-close, so a remote client has most likely timed out.
+        if self.state == .swallowed { self.tcp.abort() } else { self.recordDeparture() }
     }
 
     private func drained() {
@@ -306,7 +319,11 @@ final class ClientConnection {
             self.askedAt = self.gateway.loop.now
             self.route()
         }
-        self.held.bytes = self.parser.bytes.count + (self.chunked?.bytes.count ?? 0)
+        self.held.bytes = self.heldBytes
+        if isIncomplete, self.tcp.hasInputEnded {
+            self.state = .closed
+            return self.stream.closeGently()
+        }
         if isIncomplete, self.isTooMuch { return self.refuseUnfinished() }
         let isAhead = self.parser.pendingBytes > self.gateway.limits.pipelinedBytesMax
         if isIncomplete || !isAhead {
@@ -396,7 +413,7 @@ final class ClientConnection {
     /// Has the door look at the request, if there is one.
     func knock(for region: Region, service: String? = nil) {
         guard let door = self.gateway.door else { return self.pass(to: region, service: service) }
-        guard self.isWaiting, let request = self.request else { return }
+        guard self.shouldExecute, let request = self.request else { return }
         door.admit(
             Visit(
                 client: self,
@@ -419,7 +436,7 @@ final class ClientConnection {
     /// Sends the request to a node of the region, or through `relay` to their supervisor.
     func deliver(to region: Region, _ relay: ServiceRelay?, service: String?) {
         if let service, let request = self.request {
-            self.isSent = true
+            self.markSent()
             relay?.pass(request, self.parser.bytes, to: service, in: region.name, for: self)
         } else if !self.passesToBackups(in: region, relay) {
             region.dispatch(self)
@@ -429,10 +446,10 @@ final class ClientConnection {
     /// Hands an operation on backups, which the endpoint's faults have let pass, to the supervisor.
     private func passesToBackups(in region: Region, _ relay: ServiceRelay?) -> Bool {
         guard let target = self.request?.operation, let relay,
-            relay.isOfBackups(target, self.parser.bytes), self.isWaiting,
+            relay.isOfBackups(target, self.parser.bytes), self.shouldExecute,
             let request = self.request, request.method == .post
         else { return false }
-        self.isSent = true
+        self.markSent()
         relay.pass(request, self.parser.bytes, to: "dynamodb", in: region.name, for: self)
         return true
     }
@@ -486,45 +503,63 @@ final class ClientConnection {
         return self.routedTo
     }
 
-    private static let controlPrefix = Array("/_atoll/".utf8)
-
-    private var isControlPath: Bool {
-        let path = self.pathRange
-        return path.count >= Self.controlPrefix.count
-            && self.parser.bytes[path.prefix(Self.controlPrefix.count)]
-                .elementsEqual(Self.controlPrefix)
-    }
-
     var bytes: [UInt8] { self.parser.bytes }
-    var path: String { String(decoding: self.parser.bytes[self.pathRange], as: UTF8.self) }
-    var body: [UInt8] { Array(self.parser.bytes[self.request?.body ?? 0..<0]) }
-    var isControl: Bool { self.request?.isControl ?? false && !self.isOfPage }
-    /// A page whose name was made to lead here can send any header but these, which it must send.
-    var isOfPage: Bool { self.request?.isOfPage ?? false }
-    /// Of a process of this one's user, as far as the kernel tells; root can be anybody.
-    var isOfOwner: Bool {
-        self.owner == .own || self.owner != .stranger && !self.gateway.isClosedInside
+    var heldBytes: Int { self.parser.bytes.count + (self.chunked?.bytes.count ?? 0) }
+
+    // MARK: Endpoint faults
+
+    /// Delays the request; a write then executes even if its client disconnects first.
+    func delay(by latency: UInt64, for region: Region) {
+        if self.mayWrite { self.outliveClient() }
+        self.delay = self.gateway.loop.timer(afterNanoseconds: latency) { self.resume(for: region) }
     }
-    private var mayControl: Bool {
-        guard self.gateway.isClosedInside else {
-            return self.method == .get ? self.tcp.isFromHere : self.isOfOwner
+
+    /// Continues a request that a fault has delayed or held.
+    func resume(for region: Region) {
+        self.delay = nil
+        self.gateway.proceed(self, for: region)
+    }
+
+    /// Withholds the response.
+    ///
+    /// A request that a node has received executes anyway. Another write executes only with
+    /// `keepsRequest`.
+    func swallow(keepsRequest: Bool) {
+        if keepsRequest, !self.isSent, self.mayWrite, self.gateway.lateRequests.add(self) {
+            self.outliveClient()
+        } else {
+            self.dropRequest()
         }
-        return self.isOfOwner && self.request?.namesLoopback(self.parser.bytes) == true
+        guard self.state != .closed else { return }
+        self.state = .swallowed
+        self.trace?.swallowed(at: self.gateway.loop.now)
+        if self.isSent || self.outlivesClient, self.unanswered == nil {
+            self.record?.silenced()
+            self.unanswered = self.record
+        }
+        // Reading detects the client's disconnect, whose time the history records.
+        if self.hasLeft { self.tcp.abort() } else { self.tcp.resumeReading() }
     }
-    private var pathRange: Range<Int> { self.request?.path ?? 0..<0 }
 
-    /// `GET /`, by which load balancers and people see whether the service is there.
-    var isHealthCheck: Bool { self.method == .get && self.pathRange.count == 1 }
+    /// Stops keeping a request that no node has received.
+    func dropRequest() {
+        self.delay.take()?.cancel()
+        self.releaseRequest()
+        guard self.state == .closed, !self.isSent else { return }
+        self.record.take()?.refused("the client has gone")
+        self.onEnd.take()?(nil)
+    }
 
-    /// One of the global endpoint, which goes on to a node.
-    var isRouteCheck: Bool {
-        guard let query = self.request?.query, !query.isEmpty,
-            self.parser.bytes[query].elementsEqual(GlobalEndpoint.checkQuery.utf8)
-        else { return false }
-        // Nothing that writes may pass the history by.
-        return self.isHealthCheck
-            || self.parser.bytes[self.request?.operation ?? 0..<0]
-                .elementsEqual(GlobalEndpoint.checkOperation.utf8)
+    private func outliveClient() {
+        self.outlivesClient = true
+        // Authorization needs these, and the kernel reports them only while the socket is open.
+        if self.gateway.door != nil { _ = (self.address, self.owner) }
+    }
+
+    private func releaseRequest() {
+        guard self.outlivesClient else { return }
+        self.outlivesClient = false
+        self.gateway.lateRequests.remove(self)
     }
 
     // MARK: Patience
@@ -548,13 +583,15 @@ final class ClientConnection {
         if self.state == .busy || self.state == .swallowed { self.region?.traffic.errors += 1 }
         self.state = .closed
         self.trace.take()?.closed(at: self.gateway.loop.now)
-        // What was sent has an effect all the same; the node's answer tells.
-        if self.isSent {
-            (self.unanswered ?? self.record)?.left()
-        } else {
-            self.record.take()?.refused("the client has gone")
-            self.onEnd.take()?(nil)
-        }
+        let mayExecute = self.isSent || self.outlivesClient && self.gateway.lateRequests.add(self)
+        if mayExecute || self.unanswered != nil { self.recordDeparture() }
+        if !mayExecute { self.dropRequest() }
         self.gateway.clientClosed(self)
+    }
+
+    private func recordDeparture() {
+        guard !self.hasLeft else { return }
+        self.hasLeft = true
+        (self.unanswered ?? self.record)?.left()
     }
 }

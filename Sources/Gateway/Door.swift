@@ -86,13 +86,13 @@ public struct Visit {
 
     /// `onEnd` hears once what is answered; nil when the client has gone and nobody was asked.
     public func watch(_ onEnd: @escaping (VisitAnswer?) -> Void) {
-        guard !self.client.isClosed else { return onEnd(nil) }
+        guard !self.client.isClosed || self.client.shouldExecute else { return onEnd(nil) }
         self.client.onEnd = onEnd
     }
 
     public func proceed() {
         // While it waited the client may have gone, or a fault may have swallowed it.
-        guard self.client.isWaiting else { return }
+        guard self.client.shouldExecute else { return }
         self.client.pass(to: self.target, service: self.service)
     }
 

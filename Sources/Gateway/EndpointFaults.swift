@@ -6,6 +6,8 @@ public struct EndpointFaults: Equatable, Sendable {
     public var refuses: Bool
     /// Connections are accepted and requests are never answered.
     public var isSilent: Bool
+    /// While ``isSilent``, the gateway holds writes and delivers them when the silence ends.
+    public var deliversInFlight = false
     /// What to answer instead of asking a node.
     public var answer: ErrorAnswer?
     /// What to answer to some requests; the first that strikes does.
@@ -25,12 +27,16 @@ public struct EndpointFaults: Equatable, Sendable {
     /// The longest delay, in nanoseconds.
     static let latencyMax: UInt64 = 600_000_000_000
 
-    /// Reads `{"refuse", "silent", "error", "rules", "latencyUs", "emptyRecord"}`, all optional.
+    /// Reads the body of `POST /_atoll/endpoint`.
+    ///
+    /// Its members are all optional: `refuse`, `silent`, `deliversInFlight`, `error`, `rules`,
+    /// `latencyUs` and `emptyRecord`.
     public init(json: JSONValue) throws(GatewayError) {
         self.init(
             refuses: json["refuse"]?.bool ?? false,
             isSilent: (json["silent"] ?? json["blackhole"])?.bool ?? false
         )
+        self.deliversInFlight = json["deliversInFlight"]?.bool ?? false
         self.hasEmptyRecord = json["emptyRecord"]?.bool ?? false
         if let error = json["error"], error != .null { self.answer = try ErrorAnswer(json: error) }
         for rule in json["rules"]?.array ?? [] { self.rules.append(try ErrorRule(json: rule)) }

@@ -40,6 +40,7 @@ public final class Gateway {
     private var sweeper: LoopTimer?
     /// What the connections of clients hold of their requests.
     let requestBytes = RequestBytes()
+    var lateRequests: LateRequests
     let services: ServiceRelay?
     let global: GlobalEndpoint?
     /// Nil unless the gateway replaces DynamoDB Local.
@@ -57,6 +58,7 @@ public final class Gateway {
         self.isClosedInside = configuration.isClosedInside
         if configuration.isClosedInside { Dialling.keepToOwnUser() }
         self.limits = configuration.limits
+        self.lateRequests = LateRequests(configuration.limits)
         self.port = configuration.port
         self.address = configuration.address
         self.regions = configuration.regions.map { Region($0, loop, configuration) }
@@ -272,19 +274,24 @@ public final class Gateway {
 
     func handle(_ client: ClientConnection, for region: Region) {
         if !client.isRouteCheck { region.requests += 1 }
+        // The recorder has skipped this request, so it must not execute.
+        guard !client.isClosed else { return client.dropRequest() }
         let faults = region.faults
         guard faults.latency > 0, !faults.refuses, !faults.isSilent else {
             return self.proceed(client, for: region)
         }
-        self.loop.timer(afterNanoseconds: faults.latency) { self.proceed(client, for: region) }
+        client.delay(by: faults.latency, for: region)
     }
 
-    private func proceed(_ client: ClientConnection, for region: Region) {
+    /// Applies the endpoint's faults other than its delay, and passes on what they let through.
+    func proceed(_ client: ClientConnection, for region: Region) {
         // The faults may have changed during a delay.
         if region.faults.refuses {
+            client.dropRequest()
             client.tcp.abort()
         } else if region.faults.isSilent {
-            client.swallow()
+            client.swallow(keepsRequest: region.faults.deliversInFlight)
+            if client.shouldExecute { region.held.append(client) }
         } else if let answer = region.faults.answer {
             client.answer(answer)
         } else if !region.faults.rules.isEmpty, let answer = self.ruled(client, in: region) {
@@ -304,7 +311,7 @@ public final class Gateway {
         if client.isHealthCheck, client.isRouteCheck {
             return region.faults.rules.first { $0.strikes("", on: { [] }) }?.answer
         }
-        guard client.isWaiting, let (bytes, target, body) = client.operation else { return nil }
+        guard client.shouldExecute, let (bytes, target, body) = client.operation else { return nil }
         let operation = RequestNames.operation(of: bytes[target])
         // The body is read once at most, however many rules there are.
         lazy var tables = RequestNames.tables(in: bytes, body: body)
@@ -330,15 +337,21 @@ public final class Gateway {
         }
         region.faults = faults
         self.global?.noteFaults(of: region)
-        if faults.refuses && !before.refuses { region.close() }
+        if faults.refuses && !before.refuses {
+            region.close()
+            region.held = []
+            for client in self.lateRequests.clients(of: region) { client.dropRequest() }
+        }
         for client in self.clients.values
         where client.portRegion === region || client.region === region {
+            if faults.refuses { client.dropRequest() }
             if faults.refuses || client.isSwallowed && !faults.isSilent {
                 client.tcp.abort()
             } else if faults.isSilent, client.isWaiting {
-                client.swallow()
+                client.swallow(keepsRequest: faults.deliversInFlight)
             }
         }
+        region.deliverHeld()
     }
 }
 

@@ -155,6 +155,9 @@ public struct GatewayLimits: Sendable {
     public var longAnswersMax = 4
     /// Requests of a region that wait for a connection.
     public var waitingRequestsMax = 4096
+    /// Requests of all regions that a fault has delayed and whose clients will get no response.
+    public var lateRequestsMax = 4096
+    public var lateRequestBytesMax = 64 << 20
     public var healthInterval: UInt64 = 200_000_000
     /// Between attempts to reach a node that is down.
     public var retryInterval: UInt64 = 50_000_000

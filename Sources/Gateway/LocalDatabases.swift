@@ -179,6 +179,6 @@ private final class LocalDatabase {
 
     private func takeWaiting() -> [(client: ClientConnection, service: String?)] {
         defer { self.waiting = [] }
-        return self.waiting.filter(\.client.isWaiting)
+        return self.waiting.filter(\.client.shouldExecute)
     }
 }

@@ -207,8 +207,8 @@ final class NodeConnection {
     }
 
     func begin(_ client: ClientConnection) {
-        // A client that has gone meanwhile asks nothing.
-        guard client.isWaiting else { return self.pool.release(self) }
+        // The client may have disconnected while this connection was being opened.
+        guard client.shouldExecute else { return self.pool.release(self) }
         self.client = client
         self.wasUsed = true
         client.appendRequest(to: self.tcp)

@@ -18,6 +18,10 @@ final class Region {
     /// Nil before the head: a connection counts with its request for as long as it is held.
     private var waiting: [ClientConnection?] = []
     private var waitingHead = 0
+    /// Requests that a silent endpoint delivers after the heal, the oldest first.
+    ///
+    /// ``LateRequests`` bounds their number.
+    var held: [ClientConnection] = []
     private var turn = 0
     /// The best that any node is, if only a suspect; who is worse gets nothing.
     private(set) var best: NodePool.Health?
@@ -32,6 +36,8 @@ final class Region {
     var requests: UInt64 = 0
     var failures: UInt64 = 0
     var retries: UInt64 = 0
+    /// Requests dropped since the start because ``LateRequests`` was full.
+    var lateRequestsDropped: UInt64 = 0
 
     init(
         _ configuration: GatewayConfiguration.Region,
@@ -77,7 +83,7 @@ final class Region {
 
     /// Sends a client's request to the next node in turn, or queues it when all are busy.
     func dispatch(_ client: ClientConnection) {
-        guard client.isWaiting else { return }
+        guard client.shouldExecute else { return }
         for _ in self.nodes {
             self.turn = (self.turn + 1) % self.nodes.count
             let node = self.nodes[self.turn]
@@ -129,7 +135,7 @@ final class Region {
                 self.waiting.removeFirst(self.waitingHead)
                 self.waitingHead = 0
             }
-            if client?.isWaiting == true { return client }
+            if client?.shouldExecute == true { return client }
         }
         return nil
     }
@@ -143,6 +149,15 @@ final class Region {
             self.nodes.contains { $0.health == health && (self.needsAll || !$0.isDraining) }
         }
         for client in self.takeWaiting() { self.dispatch(client) }
+        self.deliverHeld()
+    }
+
+    /// Passes the held requests on once the silence has ended and a node responds.
+    func deliverHeld() {
+        guard !self.faults.isSilent, self.best != nil else { return }
+        let held = self.held
+        self.held = []
+        for client in held { client.resume(for: self) }
     }
 
     private func takeWaiting() -> [ClientConnection] {

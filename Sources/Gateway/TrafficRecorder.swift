@@ -30,10 +30,10 @@ public protocol RequestRecord: AnyObject {
     /// A node was asked, and its answer is lost.
     func lost(_ reason: String)
 
-    /// A node was asked, and the client is given no answer, whatever the node says.
+    /// The request may execute, but the client gets no response.
     func silenced()
 
-    /// A node was asked, and the client has gone; the node's answer may be told later.
+    /// The client has disconnected, but the request may execute; its outcome may follow.
     func left()
 }
 

@@ -85,6 +85,10 @@ public final class ClientFront {
             client.pace.seen(now: self.loop.now)
             self.readRequests(of: client)
         }
+        connection.onEnd = { [unowned self, unowned client] in
+            if !client.isBusy { self.readRequests(of: client) }
+            if client.isBusy { client.connection.keepHalfOpen() }
+        }
         // Keeps the client until then.
         connection.onClose = { [unowned self] _ in
             self.connections.removeAll { $0 === client }
@@ -129,7 +133,7 @@ public final class ClientFront {
                     if client.parser.takeContinue() {
                         client.connection.append { ResponseWriter.appendContinue(to: &$0) }
                     }
-                    return client.connection.resumeReading()
+                    return client.connection.awaitRequest()
                 }
                 client.pace.taken()
                 client.isBusy = true
@@ -335,10 +339,12 @@ public final class ClientFront {
     }
 
     public func answer(_ id: RequestID, _ answer: Answer) {
-        let shown = self.pending[id.number].map { answer.restoring($0.arns) } ?? answer
+        let client = self.pending.removeValue(forKey: id.number)
+        let shown = client.map { answer.restoring($0.arns) } ?? answer
         let encoded = AnswerEncoder.encode(shown, bytesMax: self.limits.answerBytesMax)
         let status = Int(encoded.status)
-        guard let client = self.end(id, status, encoded.body) else { return }
+        self.end(id, status, encoded.body)
+        guard let client else { return }
         let now = self.loop.now
         if let subject = client.subject.take() {
             let took = now - min(now, client.request.arrivedAt)
@@ -354,7 +360,8 @@ public final class ClientFront {
         _ body: [UInt8],
         _ fields: [UInt8] = []
     ) {
-        guard let client = self.end(id, status, body) else { return }
+        self.end(id, status, body)
+        guard let client = self.pending.removeValue(forKey: id.number) else { return }
         client.subject = nil
         self.send(to: client, status, type, body, fields, now: self.loop.now)
     }
@@ -365,10 +372,9 @@ public final class ClientFront {
         return self.requests
     }
 
-    private func end(_ id: RequestID, _ status: Int, _ body: [UInt8]) -> ClientConnection? {
+    private func end(_ id: RequestID, _ status: Int, _ body: [UInt8]) {
         self.lanes.answered(id)
         self.spans?.answered(id, status: status, body: body)
-        return self.pending.removeValue(forKey: id.number)
     }
 
     private func send(

@@ -311,7 +311,7 @@ public final class HistoryRecorder: TrafficRecorder {
         self.append(.unheard(Departure(id: request.firstID, time: self.loop.now)))
     }
 
-    /// The client has gone, and a node has its request.
+    /// The client has disconnected, and its request may still execute.
     func left(_ request: RecordedRequest) {
         guard request.isNumbered else { return }
         self.append(.left(Departure(id: request.firstID, time: self.loop.now)))

@@ -198,7 +198,7 @@ final class Run: WorldObserver {
             }
         case .permit(let region):
             self.world.machines(in: region).forEach(self.injector.tellPermission)
-        case .endpoint(let region, let trouble): self.clients.endpoints[region] = trouble
+        case .endpoint(let region, let trouble): self.clients.setEndpoint(of: region, to: trouble)
         case .caches(let faults): self.caches?.obey(faults)
         case .leave(let region):
             self.leaves[region] += 1
@@ -349,7 +349,7 @@ final class Run: WorldObserver {
             where !self.world.serves(RequestForms.table, region) {
                 self.changeMembership(region)
             }
-            return !self.isChanging.contains(true)
+            return !self.isChanging.contains(true) && self.clients.lateWrites.isEmpty
                 && all.allSatisfy { self.world.serves(RequestForms.table, $0) }
                 && self.world.plan.regions.indices.allSatisfy(self.world.isWhole)
                 && self.strong?.fault == nil

@@ -12,6 +12,7 @@ from boto3.dynamodb.conditions import Attr, Key
 from botocore.exceptions import ClientError
 
 from conftest import Cluster, error_of, typed, unique, wait_until
+from rawhttp import request
 
 # One node, so that what it holds is certain; and two nodes whose entries end soon.
 STEADY, BRIEF = "us-east-1", "eu-west-1"
@@ -445,3 +446,16 @@ def test_a_client_that_does_not_wait_or_speak_the_protocol(cluster, dax):
         answers = raw.makefile("rb").read()
     assert answers.startswith(b"\x80\xa0") and answers.count(b"x" * 20_000) == 500
     assert b"does not support the method 5" in answers[-100:]
+
+
+def test_a_client_that_half_closes_gets_the_response_to_a_miss(cluster):
+    table = create(cluster, "S")
+    cluster.put(table, STEADY, "a", v="half-closed")
+    get = bytes.fromhex("011a0fb0cc6a") + bytes([0x40 + len(table)]) + table.encode()
+    read = {"TableName": table, "Key": {"pk": {"S": "a"}}, "ConsistentRead": True}
+    port = int(cluster.dax_url(STEADY).rsplit(":", 1)[1])
+    for message in (b"gJ7yne5G\0\xf6\xa0\0" + get + b"\x41a\xf6", request("GetItem", read)):
+        with socket.create_connection(("127.0.0.1", port), timeout=60) as raw:
+            raw.sendall(message)
+            raw.shutdown(socket.SHUT_WR)
+            assert b"half-closed" in raw.makefile("rb").read()

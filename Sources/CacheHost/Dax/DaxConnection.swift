@@ -39,12 +39,16 @@ final class DaxConnection: Conversation {
 
     func drained() { self.goOn() }
 
+    func inputEnded() -> Bool { self.isHeld }
+
     private var isHeld: Bool {
         self.isWaiting || self.tcp.pendingBytes > HostLimits.backlogBytesMax
     }
 
     private func goOn() {
-        guard !self.isServing, !self.input.isEmpty else { return }
+        guard !self.isServing else { return }
+        defer { if self.tcp.hasInputEnded, !self.isHeld { self.tcp.close() } }
+        guard !self.input.isEmpty else { return }
         let taken = self.input.withUnsafeBytes { self.serve($0) }
         if taken == self.input.count { self.input = [] } else { self.input.removeFirst(taken) }
         if self.isHeld, !self.input.isEmpty {

@@ -65,6 +65,7 @@ public enum FaultCommand {
                 }
                 json[String(option.dropFirst(2))] = true
             case "--shape", "--error": json[String(option.dropFirst(2))] = .string(value)
+            case "--in-flight": json["inFlight"] = .string(value)
             case "--table" where isOfRegion: json["table"] = .string(value)
             case "--table": json["tables"] = .array(json.list("tables") + [.string(value)])
             case "--operations":

@@ -160,7 +160,12 @@ struct SimulatedFaults {
         guard try PartialErrors(arguments, outage) == nil else {
             throw FaultError.notSimulated("errors for only some requests are not simulated")
         }
-        guard let trouble = EndpointTrouble(outage.shape.rawValue, latency: outage.latency) else {
+        let trouble = EndpointTrouble(
+            outage.shape.rawValue,
+            latency: outage.latency,
+            deliversInFlight: outage.inFlight == .deliver
+        )
+        guard let trouble else {
             throw FaultError.notSimulated("the shape \(outage.shape.rawValue) is not simulated")
         }
         return trouble
@@ -175,12 +180,13 @@ struct SimulatedFaults {
             Simulation.Fault.endpoint(region: region, trouble)
         }
         let outage = try Outage(arguments, among: OutageShape.allCases, default: .dead)
+        let silence = endpoint(outage.inFlight == .deliver ? .holding : .silent)
         switch outage.shape {
         case .dead: return [endpoint(.refuse), .regionCrash(region: region)]
         case .silent:
             let cache = self.cacheFaults("freeze", of: self.topology.regions[region].name + "-dax")
-            return [endpoint(.silent)] + nodes.map { .freeze(node: $0) } + (cache ?? [])
-        case .cut: return [endpoint(.silent), .regionIsolate(region: region)]
+            return [silence] + nodes.map { .freeze(node: $0) } + (cache ?? [])
+        case .cut: return [silence, .regionIsolate(region: region)]
         case .refuse:
             return [endpoint(.refuse)]
                 + others.flatMap { other -> [Simulation.Fault] in

@@ -14,6 +14,9 @@ struct EndpointFault: Fault {
         self.region = try arguments.region("region")
         let shapeless = try Self.outagesWithoutShape(arguments)
         if !shapeless.isEmpty {
+            guard arguments.json["inFlight"] ?? .null == .null else {
+                throw FaultError("--in-flight requires --shape silent")
+            }
             // Rejects --operations, --table and --share, which need an explicit shape.
             var probe = shapeless[0]
             probe.error = nil

@@ -20,6 +20,26 @@ public enum OutageShape: String, CaseIterable, Sendable {
 
     /// What an endpoint can do while the nodes behind it are well.
     public static let ofEndpoints: [OutageShape] = [.refuse, .silent, .errors, .slow]
+
+    /// Whether clients at the region's endpoint get no response.
+    var isSilent: Bool { self == .silent || self == .cut }
+}
+
+/// The fate of a write that reaches the endpoint of a silent or cut-off region.
+public enum InFlightPolicy: String, CaseIterable, Sendable {
+    /// The write never executes.
+    case drop
+    /// The write executes after the heal.
+    case deliver
+
+    /// Combines the requests for all faults of one endpoint; `drop` overrides `deliver`.
+    init(combining requests: [JSONValue]) {
+        let silent = requests.filter {
+            OutageShape(rawValue: $0["shape"]?.string ?? "")?.isSilent ?? ($0["blackhole"] == true)
+        }
+        let delivers = silent.allSatisfy { $0["inFlight"]?.string == Self.deliver.rawValue }
+        self = delivers && !silent.isEmpty ? .deliver : .drop
+    }
 }
 
 /// A shape with what it needs: an error's name, or a delay.
@@ -29,11 +49,13 @@ public struct Outage: Equatable, Sendable {
     public var error: String?
     /// Only of ``OutageShape/slow``.
     public var latency: Nanoseconds = 0
+    /// Applies only to ``OutageShape/silent`` and ``OutageShape/cut``.
+    public var inFlight = InFlightPolicy.drop
 
     private static let errorDefault = "ServiceUnavailableException"
     private static let latencyDefault: Nanoseconds = .seconds(1)
 
-    /// Reads `{"shape", "error", "latencyUs"}`; a shape without a default is needed.
+    /// Reads `{"shape", "error", "latencyUs", "inFlight"}`; a shape without a default is needed.
     public init(
         _ arguments: FaultArguments,
         among known: [OutageShape],
@@ -74,6 +96,18 @@ public struct Outage: Equatable, Sendable {
         }
         if shape == .errors { self.error = error ?? Self.errorDefault }
         if shape == .slow { self.latency = latency == 0 ? Self.latencyDefault : latency * 1_000 }
+        guard let policy = arguments.json["inFlight"], policy != .null else { return }
+        guard let inFlight = policy.string.flatMap(InFlightPolicy.init) else {
+            let text = policy.string ?? String(decoding: policy.serialized(), as: UTF8.self)
+            throw FaultError("invalid value \(text) for --in-flight", hint: "Use drop or deliver.")
+        }
+        guard shape.isSilent else {
+            let option = "--in-flight \(inFlight.rawValue)"
+            var error = Self.mismatch(arguments, option, .silent)
+            if known.contains(.cut) { error.message += " or cut" }
+            throw error
+        }
+        self.inFlight = inFlight
     }
 
     private static func mismatch(
@@ -102,7 +136,8 @@ public struct Outage: Equatable, Sendable {
     /// `errors AccessDeniedException`, `slow +1s`.
     public var text: String {
         switch self.shape {
-        case .dead, .cut, .refuse, .silent: self.shape.rawValue
+        case .dead, .cut, .refuse, .silent:
+            self.shape.rawValue + (self.inFlight == .deliver ? ", writes held" : "")
         case .errors: "errors \(self.error ?? "")"
         case .slow: "slow +" + Quantity.text(nanoseconds: self.latency)
         }

@@ -91,7 +91,7 @@ public enum ServerAnswer {
                         if parser.takeContinue() {
                             tcp.append { ResponseWriter.appendContinue(to: &$0) }
                         }
-                        return
+                        return tcp.awaitRequest()
                     }
                     if let refusal = self.refusal(request, parser.bytes, on: tcp) {
                         self.answer(.control(refusal), to: request, on: tcp)
@@ -114,6 +114,11 @@ public enum ServerAnswer {
         tcp.onRead = { bytes in
             parser.append(bytes)
             advance()
+        }
+        tcp.onEnd = {
+            guard isBusy else { return tcp.close() }
+            // An interrupted command must cancel its request, so doubt counts as a full close.
+            if tcp.keepHalfOpen() == .unknown { tcp.abort() }
         }
         tcp.onClose = { _ in self.connections[ObjectIdentifier(tcp)] = nil }
     }
@@ -150,7 +155,10 @@ public enum ServerAnswer {
             let headers = reply.headers + [ServiceCall.Parameter("Content-Type", reply.contentType)]
             fields = headers.map { "\r\n\($0.name): \($0.value)" }.joined()
             body = reply.body
-        case .events(let begin): return begin(EventStream(tcp))
+        case .events(let begin):
+            // An event stream lasts until its client ends the connection.
+            tcp.onEnd = nil
+            return begin(EventStream(tcp))
         }
         tcp.append { self.writer.append(head, body: body, fields: Array(fields.utf8), to: &$0) }
         if !request.keepsAlive { tcp.close() }

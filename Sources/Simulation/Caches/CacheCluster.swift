@@ -278,6 +278,8 @@ final class CacheCluster {
         case .refuse: done(nil)
         case .errors: done(unavailable)
         case .silent: break
+        case .holding:
+            self.clients.hold(operation, as: self.clients.takeNumber(), in: self.plan.region)
         }
     }
 

@@ -47,7 +47,7 @@ final class Clients {
     @exclusivity(unchecked) var source: WorkloadSource
     @exclusivity(unchecked) private var random: SplitMix64
     @exclusivity(unchecked) private var clients: [[Client]]
-    @exclusivity(unchecked) private var pending: [UInt64: Pending] = [:]
+    @exclusivity(unchecked) private(set) var pending: [UInt64: Pending] = [:]
     /// Requests by deadline: all have the same patience, so the oldest is due first.
     @exclusivity(unchecked) private var deadlines: [(at: Instant, id: UInt64)] = []
     @exclusivity(unchecked) private var deadlineHead = 0
@@ -80,8 +80,10 @@ final class Clients {
     var detour: ((Pending) -> Bool)?
     /// Nil where clients ask regions themselves.
     var routes: RouteStage?
-    /// Requests that a slow endpoint has let go on.
-    @exclusivity(unchecked) private var delayed: Set<UInt64> = []
+    /// Requests that a slow endpoint is delaying.
+    @exclusivity(unchecked) var delayed: Set<UInt64> = []
+    /// Writes that an endpoint will deliver although their clients get no response, by number.
+    var lateWrites: [UInt64: LateWrite] = [:]
     /// When each region last served a request, for liveness.
     @exclusivity(unchecked) private(set) var servedAt: [Instant]
     /// When each last served either by the log of a strong table.
@@ -195,7 +197,7 @@ final class Clients {
     }
 
     /// Entries of the agenda carry 32 bits.
-    private func schedule(_ kind: Agenda.Kind, _ id: UInt64, after span: Nanoseconds) {
+    func schedule(_ kind: Agenda.Kind, _ id: UInt64, after span: Nanoseconds) {
         self.world.agenda.plan(kind, Int(id & 0xFFFF_FFFF), at: self.world.now + span)
     }
 
@@ -261,39 +263,6 @@ final class Clients {
     }
 
     // MARK: Gateway
-
-    /// A request arrives at the gateway of its region, which picks a node.
-    func dispatch(_ number: UInt64) {
-        guard let pending = self.pending[number] else { return }
-        // A survey compares what the regions hold.
-        if let detour = self.detour, !self.isSurveying, !self.delayed.contains(number),
-            detour(pending)
-        {
-            return
-        }
-        guard self.mayPass(number, to: pending.drawn.region) else { return }
-        guard let machine = self.world.nextMachine(of: pending.drawn.region) else {
-            return self.finish(number, .refused("ServiceUnavailable"))
-        }
-        machine.requests.append(number)
-        let origin = Origin.client(RequestID(number))
-        self.world.put(.operation(pending.operation, origin), to: machine)
-    }
-
-    /// Whether a region's endpoint takes a request on; else it deals with it, or never does.
-    private func mayPass(_ number: UInt64, to region: Int) -> Bool {
-        switch self.endpoints[region] {
-        case nil: return true
-        case .silent: break
-        case .refuse: self.finish(number, .refused("ConnectionRefused"))
-        case .errors: self.finish(number, .refused("ServiceUnavailableException"))
-        case .slow(let latency):
-            if self.delayed.remove(number) != nil { return true }
-            self.delayed.insert(number)
-            self.schedule(.request, number, after: latency)
-        }
-        return false
-    }
 
     /// The process that had requests died: nobody knows what became of them.
     func lost(_ machine: Machine) {
@@ -387,6 +356,7 @@ final class Clients {
                 self.deadlineHead += 1
             } else if next.at <= self.world.now {
                 self.deadlineHead += 1
+                self.keepIfDelayed(next.id)
                 self.finish(next.id, .unknown("Timeout"))
             } else {
                 break
@@ -474,13 +444,14 @@ final class Clients {
         self.ask(pending.drawn, client: pending.client, attempt: pending.attempt + 1)
     }
 
-    var waitingCount: Int { self.pending.count + self.retries.count }
+    var waitingCount: Int { self.pending.count + self.retries.count + self.lateWrites.count }
 
     /// Whatever still waits stays open for ever.
     func abandonAll() {
         self.isAsking = false
         self.isSurveying = false
         self.retries = []
+        self.lateWrites = [:]
         let waiting = self.pending.keys.sorted()
         for number in waiting { self.finish(number, .unknown("Abandoned")) }
     }

@@ -100,6 +100,8 @@ public enum Fault: Equatable, Sendable {
 /// How an endpoint fails its clients.
 public enum EndpointTrouble: Equatable, Sendable {
     case refuse, silent, errors
+    /// The endpoint is silent, and delivers the writes that it has received after the heal.
+    case holding
     /// Each request waits so long before it goes on.
     case slow(Nanoseconds)
 
@@ -108,17 +110,17 @@ public enum EndpointTrouble: Equatable, Sendable {
     public var name: String {
         switch self {
         case .refuse: "refuse"
-        case .silent: "silent"
+        case .silent, .holding: "silent"
         case .errors: "errors"
         case .slow: "slow"
         }
     }
 
     /// Nil for a name that is none.
-    public init?(_ name: String, latency: Nanoseconds) {
+    public init?(_ name: String, latency: Nanoseconds, deliversInFlight: Bool) {
         switch name {
         case "refuse": self = .refuse
-        case "silent": self = .silent
+        case "silent": self = deliversInFlight ? .holding : .silent
         case "errors": self = .errors
         case "slow": self = .slow(latency)
         default: return nil

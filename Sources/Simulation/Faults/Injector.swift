@@ -361,6 +361,10 @@ final class Injector {
     private func trouble(_ region: Int) {
         var trouble: EndpointTrouble?
         for case .endpoint(region, let other) in self.inForce { trouble = other }
+        // As on a real cluster, a silence that drops writes overrides one that holds them.
+        if trouble == .holding, self.inForce.contains(.endpoint(region: region, .silent)) {
+            trouble = .silent
+        }
         self.operate?(.endpoint(region: region, trouble))
     }
 
@@ -434,7 +438,8 @@ extension Fault {
         case .reboot(let away, let uptime):
             return "reboot after \(away.seconds), up for \(uptime.seconds)"
         case .endpoint(let region, let trouble):
-            return "endpoint \(regions[region]) \(trouble.name)"
+            let suffix = trouble == .holding ? ", writes held" : ""
+            return "endpoint \(regions[region]) \(trouble.name)\(suffix)"
         }
     }
 

@@ -103,7 +103,7 @@ final class RouteStage {
         var wait: Nanoseconds = 0
         switch self.clients.endpoints[region] {
         case .refuse, .errors: return (false, 0)
-        case .silent: return (false, .max)
+        case .silent, .holding: return (false, .max)
         case .slow(let latency): wait = latency
         case nil: break
         }

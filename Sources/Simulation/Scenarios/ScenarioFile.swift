@@ -372,9 +372,12 @@ extension PlannedFault {
             let link = LinkSettings(json: json["link"] ?? .null)
             return .link(from: try region("from"), to: try region("to"), link)
         case "endpoint":
-            let shape = json["shape"]?.string ?? ""
-            let latency = json["latency"]?.uint64 ?? 0
-            guard let trouble = EndpointTrouble(shape, latency: latency) else {
+            let trouble = EndpointTrouble(
+                json["shape"]?.string ?? "",
+                latency: json["latency"]?.uint64 ?? 0,
+                deliversInFlight: json["deliversInFlight"]?.bool ?? false
+            )
+            guard let trouble else {
                 let known = EndpointTrouble.names.joined(separator: ", ")
                 throw ScenarioError("\"shape\" must be one of \(known)")
             }
@@ -430,6 +433,7 @@ extension Fault {
             var details = within(region)
             details["shape"] = .string(trouble.name)
             if case .slow(let latency) = trouble { details["latency"] = .integer(latency) }
+            if trouble == .holding { details["deliversInFlight"] = true }
             return ("endpoint", details)
         case .cut(let from, let to): return ("cut", between(from, to))
         case .stall(let from, let to): return ("stall", between(from, to))

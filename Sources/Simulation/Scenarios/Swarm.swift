@@ -375,8 +375,8 @@ public struct Swarm: Sendable {
         case .endpoint:
             let region = self.region(plan)
             let delay = self.spread(1_000_000, 2_000_000_000)
-            let trouble: EndpointTrouble = self.one(of: [.refuse, .silent, .errors, .slow(delay)])
-            return .endpoint(region: region, trouble)
+            let troubles: [EndpointTrouble] = [.refuse, .silent, .holding, .errors, .slow(delay)]
+            return .endpoint(region: region, self.one(of: troubles))
         }
     }
 
