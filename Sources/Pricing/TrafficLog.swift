@@ -23,6 +23,9 @@ public struct TrafficLog: Sendable {
 
     public init(samplesMax: Int = 100_000) { self.samplesMax = samplesMax }
 
+    /// The number of samples kept: about a megabyte for a few resources, and more for many.
+    private var capacity: Int { min(self.samplesMax, 20_000 + 100 * self.samples.count) }
+
     public var names: [Resource.Name] { self.samples.keys.sorted() }
 
     /// Spreads what was counted evenly over its time, which is not before that of earlier calls.
@@ -43,7 +46,7 @@ public struct TrafficLog: Sendable {
             let end = min(to, Double(slot + 1) * self.width)
             let part = traffic * ((end - start) / (to - from))
             self.append(Sample(slot: slot, from: start, to: end, traffic: part), to: name)
-            while self.count > self.samplesMax { self.coarsen() }
+            while self.count > self.capacity { self.coarsen() }
             start = end
         }
         return true

@@ -34,4 +34,22 @@ import Testing
         }
         #expect(truth.values.allSatisfy { $0 <= merged.othersMax })
     }
+
+    @Test("encoding preserves keys, partitions and bounds")
+    func encoding() throws {
+        let list: JSONValue = [
+            "total": 900, "othersMax": 7, "keyCount": 40,
+            "keys": [
+                ["key": "größe", "partition": 3, "reads": 300, "writes": 2, "error": 5],
+                ["key": "", "writes": 1],
+            ],
+        ]
+        let keys = HotKeys(list, .accessedKeys)
+        var writer = ByteWriter()
+        keys.encode(into: &writer)
+        var reader = ByteReader(writer.bytes)
+        let decoded = try HotKeys(decoding: &reader)
+        #expect(decoded == keys)
+        #expect(decoded.hottest.map(\.least) == [306, 3])
+    }
 }

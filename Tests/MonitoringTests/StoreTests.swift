@@ -70,6 +70,28 @@ import Testing
         #expect(self.values(bench, 3_600, 0..<end).isEmpty)
     }
 
+    @Test func lateSamplesOfAnyValueAreKeptExactly() {
+        var bench = Bench()
+        let kinds = [0, 7, 0.123456, 1.0 / 3, -2.5, 0x1p70, 1e12, 5e-324]
+        var sums = [Double](repeating: 0, count: 500)
+        // Every second gets two samples, in an order that jumps back and forth.
+        for step in 0..<1_000 {
+            let (second, value) = (step * 137 % 500, kinds[step % 500 % kinds.count])
+            sums[second] += value
+            bench.watch.record(Tally(value), of: self.metric, at: Bench.time(second))
+        }
+        #expect(self.values(bench, 1, 0..<500) == sums.reversed())
+        #expect(self.values(bench, 1, 123..<301) == sums[123..<301].reversed())
+    }
+
+    @Test func aBusyCounterTakesAFewBytesPerSecond() {
+        var bench = Bench()
+        for second in 0..<3_600 {
+            bench.watch.record(Tally(1, count: 50), of: self.metric, at: Bench.time(second))
+        }
+        #expect((900 * 5..<900 * 16).contains(bench.watch.metricBytes))
+    }
+
     @Test func aFloodOfMetricsPushesOutThoseWrittenLongestAgo() {
         var bench = Bench()
         for number in 0...20_000 {

@@ -1,5 +1,6 @@
 import CommandKit
 public import HTTP
+public import Primitives
 
 /// What is known of the hottest keys of a table or an index, put together from nodes and times.
 ///
@@ -100,6 +101,37 @@ public struct HotKeys: Equatable, Sendable {
         for key in self.hottest.dropFirst(count) {
             self.othersMax = max(self.othersMax, key.least &+ key.error)
             self.keys[key.text] = nil
+        }
+    }
+}
+
+extension HotKeys {
+    /// Appends a compact, lossless encoding.
+    public func encode(into writer: inout ByteWriter) {
+        for number in [self.total, self.othersMax, self.keyCount, UInt64(self.keys.count)] {
+            writer.varint(number)
+        }
+        for key in self.keys.values {
+            writer.string(key.text)
+            writer.bool(key.partition != nil)
+            if let partition = key.partition {
+                writer.varint(UInt64(truncatingIfNeeded: partition))
+            }
+            for number in [key.reads, key.writes, key.least, key.error] { writer.varint(number) }
+        }
+    }
+
+    /// Reads the result of ``encode(into:)``.
+    public init(decoding reader: inout ByteReader) throws(DecodingError) {
+        self.total = try reader.varint()
+        self.othersMax = try reader.varint()
+        self.keyCount = try reader.varint()
+        for _ in 0..<(try reader.count()) {
+            var key = Key(text: try reader.string())
+            if try reader.bool() { key.partition = Int(truncatingIfNeeded: try reader.varint()) }
+            (key.reads, key.writes) = (try reader.varint(), try reader.varint())
+            (key.least, key.error) = (try reader.varint(), try reader.varint())
+            self.keys[key.text] = key
         }
     }
 }

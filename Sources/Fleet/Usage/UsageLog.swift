@@ -4,12 +4,12 @@
 /// be more than ``weightMax`` figures, the oldest go.
 struct UsageLog {
     struct Entry {
-        private(set) var whole = Consumption()
+        var whole = Consumption()
         /// Of the writes, in half units.
-        private(set) var replicated: UInt64 = 0
+        var replicated: UInt64 = 0
         /// The most half units a second, between two rounds that are about a second apart.
-        fileprivate(set) var peak = Consumption()
-        private(set) var partitions: [Int: Consumption] = [:]
+        var peak = Consumption()
+        var partitions: [Int: Consumption] = [:]
 
         init() {}
 
@@ -32,13 +32,13 @@ struct UsageLog {
 
     struct Slice {
         /// On the wall clock.
-        fileprivate(set) var start: UInt64
-        fileprivate(set) var entries: [UsageSubject: Entry] = [:]
-        fileprivate(set) var keys: [UsageRound.Ranking: HotKeys] = [:]
+        var start: UInt64
+        var entries: [UsageSubject: Entry] = [:]
+        var keys: [UsageRound.Ranking: HotKeys] = [:]
         /// Nodes that took something with them.
-        fileprivate(set) var lost: Set<String> = []
+        var lost: Set<String> = []
 
-        fileprivate var weight: Int {
+        var weight: Int {
             self.entries.values.reduce(1) { $0 + 2 + 2 * $1.partitions.count }
                 + self.keys.values.reduce(0) { $0 + 2 + $1.count }
         }
@@ -57,7 +57,7 @@ struct UsageLog {
 
     static let sliceLength: UInt64 = 10_000_000_000
     static let keptFor: UInt64 = 86_400_000_000_000
-    /// About ten megabytes.
+    /// About a megabyte with short keys.
     private static let weightMax = 50_000
     private static let minute: UInt64 = 60_000_000_000
     private static let keysMax = (recent: 100, earlier: 25)
@@ -65,8 +65,10 @@ struct UsageLog {
     /// From when on it has all that was collected.
     private(set) var since: UInt64
     /// The oldest first, and only those in which something happened.
-    private var minutes: [Slice] = []
-    private var recent: [Slice] = []
+    private var minutes: [PackedSlice] = []
+    private var recent: [PackedSlice] = []
+    /// The newest slice, which still changes and is therefore not packed.
+    private var current: Slice?
     /// Rounds that are too close together for a rate are taken as one.
     private var running: [UsageSubject: Consumption] = [:]
     private var runningSpan: UInt64 = 0
@@ -91,11 +93,12 @@ struct UsageLog {
             (self.running, self.runningSpan) = ([:], 0)
         }
         guard !slice.entries.isEmpty || !slice.keys.isEmpty || !slice.lost.isEmpty else { return }
-        if self.recent.last.map({ $0.start < slice.start }) ?? true {
+        if self.current.map({ $0.start < slice.start }) ?? true {
+            if let current = self.current { self.recent.append(PackedSlice(current)) }
             self.age(now: round.at)
-            self.recent.append(Slice(start: slice.start))
+            self.current = Slice(start: slice.start)
         }
-        self.recent[self.recent.count - 1].merge(slice, keysMax: Self.keysMax.recent)
+        self.current?.merge(slice, keysMax: Self.keysMax.recent)
     }
 
     /// Of less than a second what it has so far.
@@ -112,8 +115,10 @@ struct UsageLog {
     private mutating func age(now: UInt64) {
         while let slice = self.recent.first, slice.start + 15 * Self.minute < now {
             let start = self.recent.removeFirst().start / Self.minute * Self.minute
-            if self.minutes.last?.start != start { self.minutes.append(Slice(start: start)) }
-            self.minutes[self.minutes.count - 1].merge(slice, keysMax: Self.keysMax.earlier)
+            let isBegun = self.minutes.last?.start == start
+            var minute = isBegun ? self.minutes.removeLast().unpacked : Slice(start: start)
+            minute.merge(slice.unpacked, keysMax: Self.keysMax.earlier)
+            self.minutes.append(PackedSlice(minute))
         }
         var weight = (self.minutes + self.recent).reduce(0) { $0 + $1.weight }
         while let oldest = self.minutes.first ?? self.recent.first,
@@ -131,7 +136,10 @@ struct UsageLog {
 
     /// The oldest first.
     func slices(from: UInt64, to: UInt64) -> [Slice] {
-        (self.minutes + self.recent).filter { $0.start >= from && $0.start < to }
+        func isWanted(_ start: UInt64) -> Bool { start >= from && start < to }
+        var slices = (self.minutes + self.recent).filter { isWanted($0.start) }.map(\.unpacked)
+        if let current = self.current, isWanted(current.start) { slices.append(current) }
+        return slices
     }
 
     /// All of the last so many nanoseconds and a little more, as one slice that says since when.

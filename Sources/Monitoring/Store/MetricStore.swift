@@ -21,14 +21,16 @@ struct MetricStore: Sendable {
         var bytes: Int { self.seconds.bytes + self.minutes.bytes + self.hours.bytes }
 
         /// Hours stand in for minutes that are gone, where periods are whole hours.
-        func slots(_ periods: Periods) -> [ArraySlice<Track.Slot>] {
-            let (from, to) = (periods.from, periods.to)
-            guard periods.length % 60 == 0, from % 60 == 0 else {
-                return [self.seconds.slots(from: from, to: to)]
+        func slots(_ periods: Periods, keepsSpread: Bool) -> [[Track.Slot]] {
+            func slots(of track: Track, to end: Int = periods.to) -> [Track.Slot] {
+                track.slots(from: periods.from, to: end, keepsSpread: keepsSpread)
             }
-            let recent = self.minutes.slots(from: from, to: to)
+            guard periods.length % 60 == 0, periods.from % 60 == 0 else {
+                return [slots(of: self.seconds)]
+            }
+            let recent = slots(of: self.minutes)
             guard periods.length % 3_600 == 0 else { return [recent] }
-            return [self.hours.slots(from: from, to: min(to, self.minutes.wholeFrom)), recent]
+            return [slots(of: self.hours, to: min(periods.to, self.minutes.wholeFrom)), recent]
         }
     }
 
@@ -108,8 +110,8 @@ struct MetricStore: Sendable {
         -> PeriodTallies
     {
         let series = self.entries[metric]?.series.filter { unit == nil || $0.unit == unit } ?? []
-        var runs = series.flatMap { $0.slots(periods) }
-        if series.count > 1 { runs = [runs.joined().sorted { $0.second < $1.second }[...]] }
+        var runs = series.flatMap { $0.slots(periods, keepsSpread: keepsSpread) }
+        if series.count > 1 { runs = [runs.joined().sorted { $0.second < $1.second }] }
         var out: [Track.Slot] = []
         var work = 0
         for run in runs {

@@ -1,3 +1,5 @@
+import Primitives
+
 /// Samples, summed up: all that any statistic needs of them.
 public struct Tally: Equatable, Sendable {
     private struct Bin: Equatable {
@@ -141,5 +143,36 @@ public struct Tally: Equatable, Sendable {
             self.append(Bin(value: rounded(bin, dropped), count: bin.count), to: &out)
         }
         return out
+    }
+}
+
+extension Tally {
+    /// Appends a compact, lossless encoding; the percentile bins go to a separate writer.
+    func encode(into writer: inout ByteWriter, bins: inout ByteWriter) {
+        writer.compactDouble(self.count)
+        writer.compactDouble(self.sum)
+        writer.compactDouble(self.minimum)
+        writer.compactDouble(self.maximum)
+        bins.varint(UInt64(self.bins.count))
+        for bin in self.bins {
+            bins.compactDouble(bin.value)
+            bins.compactDouble(bin.count)
+        }
+    }
+
+    /// Reads an encoded tally without its bins.
+    init(decoding reader: inout ByteReader) throws(DecodingError) {
+        (self.count, self.sum) = (try reader.compactDouble(), try reader.compactDouble())
+        (self.minimum, self.maximum) = (try reader.compactDouble(), try reader.compactDouble())
+    }
+
+    /// Reads the bins of a decoded tally.
+    mutating func decodeBins(from reader: inout ByteReader) throws(DecodingError) {
+        let count = try reader.count()
+        if count > 0 { self.bins.reserveCapacity(count) }
+        for _ in 0..<count {
+            let value = try reader.compactDouble()
+            self.bins.append(Bin(value: value, count: try reader.compactDouble()))
+        }
     }
 }

@@ -1,0 +1,56 @@
+import Primitives
+
+/// Consecutive slots of a track, stored as bytes.
+struct PackedSlots: Sendable {
+    /// The seconds of the first and the last slot.
+    let first: Int
+    let last: Int
+    let count: Int
+    /// The slots, followed by their percentile bins, which most queries do not need.
+    private let encoded: [UInt8]
+    private let binsOffset: Int
+
+    /// Packs at least one slot, in ascending order.
+    init(_ slots: ArraySlice<Track.Slot>) {
+        self.first = slots[slots.startIndex].second
+        self.last = slots[slots.endIndex - 1].second
+        self.count = slots.count
+        var (writer, bins) = (ByteWriter(), ByteWriter())
+        var previous = self.first
+        for slot in slots {
+            writer.varint(UInt64(slot.second - previous))
+            slot.tally.encode(into: &writer, bins: &bins)
+            previous = slot.second
+        }
+        self.binsOffset = writer.bytes.count
+        writer.raw(bins.bytes)
+        // The copy drops the writer's unused capacity.
+        self.encoded = writer.bytes.withUnsafeBytes { Array($0) }
+    }
+
+    /// The memory used, including the array's header.
+    var bytes: Int { MemoryLayout<Self>.stride + 32 + self.encoded.count }
+
+    /// Returns the slots; without `keepsSpread`, their tallies have no percentiles.
+    func unpacked(keepsSpread: Bool = true) -> [Track.Slot] {
+        guard let slots = try? self.decode(keepsSpread: keepsSpread) else {
+            preconditionFailure("packed metric slots cannot be decoded")
+        }
+        return slots
+    }
+
+    private func decode(keepsSpread: Bool) throws(DecodingError) -> [Track.Slot] {
+        var reader = ByteReader(self.encoded)
+        var bins = ByteReader(self.encoded, in: self.binsOffset..<self.encoded.count)
+        var slots: [Track.Slot] = []
+        slots.reserveCapacity(self.count)
+        var second = self.first
+        for _ in 0..<self.count {
+            second += Int(try reader.varint())
+            var tally = try Tally(decoding: &reader)
+            if keepsSpread { try tally.decodeBins(from: &bins) }
+            slots.append(Track.Slot(second: second, tally: tally))
+        }
+        return slots
+    }
+}
