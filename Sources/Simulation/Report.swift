@@ -125,6 +125,12 @@ public enum Simulator {
     /// Runs one scenario to its end, or to the first thing that is wrong.
     public static func run(_ scenario: Scenario, _ options: SimulationOptions) -> Report {
         let run = Run(scenario, options)
+        if let progress = options.progress {
+            run.world.onProgress = { [unowned run] in
+                let elapsed = run.phase == .setup ? 0 : run.world.now.since(run.clientsBegan)
+                if !progress(elapsed) { run.fail(.process, "the run was interrupted") }
+            }
+        }
         run.run()
         var report = Report(seed: scenario.seed)
         report.failures = run.failures

@@ -310,7 +310,7 @@ struct RunCommand {
         let kept = KeptScenario(scenario: series.run.scenario(seed: shown ?? seeds.lowerBound))
         try? kept.write(to: directory.scenario)
         guard let seed = broken?["seed"]?.string.flatMap({ UInt64($0) }),
-            !self.command.has("--no-shrink")
+            !self.command.has("--no-shrink"), broken?["isInterrupted"] != true
         else { return reports }
         self.progress.say("shrinking seed \(seed)")
         guard let scenario = series.shrunk(seed: seed) else { return reports }
@@ -327,6 +327,7 @@ struct RunCommand {
         seed: UInt64
     ) throws(ClusterError) -> Int32 {
         let simulated = try self.simulate(seed...seed, directory)[0]
+        guard simulated["isInterrupted"] != true else { return ExitCode.undecided }
         let real = try self.repeated(1, directory)[0]
         try ReportFiles.write(real, to: directory)
         let comparison = HostComparison(simulated: simulated, real: real)

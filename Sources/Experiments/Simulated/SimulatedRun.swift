@@ -19,6 +19,10 @@ struct SimulatedRun {
 
     /// How long clients go on once everything is healed.
     private static let aftermath: Nanoseconds = .seconds(3)
+    /// The same limit as for `atoll sim --for`.
+    private static let hoursMax: UInt64 = 720
+    /// A run keeps its whole history in memory, at about 3 KB per request.
+    private static let requestsMax: UInt64 = 20_000_000
 
     /// - Throws: what of the file cannot be simulated.
     init(_ plan: ExperimentPlan) throws(ClusterError) {
@@ -34,6 +38,7 @@ struct SimulatedRun {
                 hint: "Omit --simulate, or remove the step."
             )
         }
+        try Self.checkSize(duration: plan.end, rate: UInt64(load.total))
         self.plan = plan
         self.load = load
         var cluster = ClusterPlan(plan.topology)
@@ -51,6 +56,25 @@ struct SimulatedRun {
             throw ClusterError(error.message, hint: error.hint)
         }
         self.faults = faults
+    }
+
+    private static func checkSize(duration: Nanoseconds, rate: UInt64) throws(ClusterError) {
+        let length = Figures.longDuration(duration)
+        guard duration <= .seconds(self.hoursMax * 3_600) else {
+            throw ClusterError(
+                "the experiment lasts \(length), but a simulation can last at most "
+                    + "\(self.hoursMax)h",
+                hint: "Shorten its steps, or speed up long timeouts: --time x1000"
+            )
+        }
+        let requests = duration / .seconds(1) * rate
+        guard requests <= self.requestsMax else {
+            throw ClusterError(
+                "\(length) at \(rate)/s is \(Figures.grouped(requests)) requests, but a simulation "
+                    + "can hold at most \(Figures.grouped(self.requestsMax))",
+                hint: "Lower the load, shorten the steps, or speed up long timeouts: --time x1000"
+            )
+        }
     }
 
     func scenario(seed: UInt64) -> Scenario {

@@ -17,7 +17,10 @@ struct SimulatedSeries {
         return options
     }
 
-    /// The reports, in the order of the seeds.
+    /// Returns the reports in seed order.
+    ///
+    /// A stop signal during the first seed ends the process, because there is nothing to report.
+    /// Later it abandons the current seed and marks the finished reports as interrupted.
     func reports(
         seeds: ClosedRange<UInt64>,
         _ identity: (_ seed: UInt64) -> RunIdentity
@@ -25,16 +28,15 @@ struct SimulatedSeries {
         var reports: [JSONValue] = []
         var told = 0
         var toldAt = monotonicSeconds()
-        // Whoever has seen enough gets the report of what was run.
-        let stop = StopSignals()
-        defer { stop.release() }
+        var stop: StopSignals?
+        defer { stop?.release() }
         for seed in seeds {
-            if stop.haveCome, !reports.isEmpty { break }
             if monotonicSeconds() - toldAt > Self.pace {
                 toldAt = monotonicSeconds()
                 self.progress("seed \(seed) of \(seeds.upperBound)")
             }
-            let report = Simulator.run(self.run.scenario(seed: seed), Self.options)
+            let report = SimProgress.run(self.run.scenario(seed: seed), Self.options, stop: stop)
+            if stop?.haveCome == true { break }
             guard let (events, measures) = self.run.result(of: report) else {
                 throw ClusterError(
                     "seed \(seed): the simulated cluster failed an internal check: "
@@ -62,13 +64,21 @@ struct SimulatedSeries {
                     previous: nil
                 ).json()
             )
+            stop = stop ?? StopSignals()
         }
+        guard stop?.haveCome == true else { return reports }
+        self.progress("interrupted after \(reports.count) of \(seeds.count) seeds")
+        for index in reports.indices { reports[index]["isInterrupted"] = true }
         return reports
     }
 
     /// The smallest scenario found that breaks the same expectation.
+    ///
+    /// A stop signal ends the search with the smallest scenario found so far.
     func shrunk(seed: UInt64) -> Scenario? {
-        let trials = ExpectationTrials(run: self.run)
+        let stop = StopSignals()
+        defer { stop.release() }
+        let trials = ExpectationTrials(run: self.run, stop: stop)
         let shrinker = Shrinker(
             self.run.scenario(seed: seed),
             Self.options,
@@ -90,15 +100,17 @@ struct SimulatedSeries {
 /// Runs scenarios whose failure is a broken expectation.
 private struct ExpectationTrials: TrialRunner {
     let run: SimulatedRun
+    let stop: StopSignals
     let width = 1
-    let isStopped = false
+
+    var isStopped: Bool { self.stop.haveCome }
 
     mutating func first(
         of scenarios: [Scenario],
         _ options: SimulationOptions,
         where isWanted: (Trial) -> Bool
     ) -> (place: Int, trial: Trial)? {
-        for (place, scenario) in scenarios.enumerated() {
+        for (place, scenario) in scenarios.enumerated() where !self.isStopped {
             let trial = self.trial(scenario, options)
             if isWanted(trial) { return (place, trial) }
         }
@@ -106,7 +118,7 @@ private struct ExpectationTrials: TrialRunner {
     }
 
     private func trial(_ scenario: Scenario, _ options: SimulationOptions) -> Trial {
-        let report = Simulator.run(scenario, options)
+        let report = SimProgress.run(scenario, options, stop: self.stop)
         var trial = Trial(report)
         trial.failure = nil
         guard let (events, measures) = self.run.result(of: report) else { return trial }

@@ -112,7 +112,10 @@ public enum SimCommand {
         nonisolated(unsafe) var diagram = SpaceTime(names: scenario.plan.nodeNames)
         if options.isDrawn { simulation.trace = { diagram.take($0) } }
         let began = processorSeconds()
-        var report = Simulator.run(scenario, simulation)
+        // A progress line would garble the trace.
+        var report =
+            options.isTraced
+            ? Simulator.run(scenario, simulation) : SimProgress.run(scenario, simulation)
         let took = processorSeconds() - began
         fflush(nil)
         if options.isDrawn { console.print(diagram.rendered().joined(separator: "\n") + "\n\n") }

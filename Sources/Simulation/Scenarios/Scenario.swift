@@ -70,6 +70,10 @@ public struct SimulationOptions: Sendable {
     public var filming: Filming?
     /// Takes a line for every event.
     public var trace: (@Sendable (TraceLine) -> Void)?
+    /// Receives the virtual time since the clients started, every few thousand events.
+    ///
+    /// Returning false ends the run with a failure.
+    public var progress: (@Sendable (Nanoseconds) -> Bool)?
 
     public init() {}
 }

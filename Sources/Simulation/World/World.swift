@@ -71,6 +71,8 @@ final class World {
     private var errandCount = 0
     /// Set to leave the loop after the current entry.
     @exclusivity(unchecked) var isStopped = false
+    /// Called after every 4,096 events.
+    var onProgress: (() -> Void)?
 
     /// Virtual time begins here: zero means "never" in places.
     static let start = Instant(nanoseconds: 1_000_000_000)
@@ -173,6 +175,7 @@ final class World {
             self.now = Instant(nanoseconds: entry.at)
             self.counts.events += 1
             self.happen(entry)
+            if self.counts.events.isMultiple(of: 4_096) { self.onProgress?() }
         }
         if !self.isStopped { self.now = end }
     }
