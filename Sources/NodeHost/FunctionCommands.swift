@@ -5,7 +5,7 @@ public import Service
 
 /// The commands that triggers call: some run at once, the others wait for their turn.
 ///
-/// They belong to the node's own process group, which its supervisor ends with it.
+/// They belong to the node's own process group, which is killed when the node exits.
 public final class FunctionCommands {
     /// One call of a command.
     public struct Order {
@@ -56,6 +56,7 @@ public final class FunctionCommands {
     private static let outputBytesMax = 64 << 20
 
     private let loop: EventLoop
+    private let reaper: ProcessGroupReaper
     private let files: FunctionFiles
     private let environment: () -> [String]
     /// False while the call's partition may have another leader.
@@ -73,6 +74,7 @@ public final class FunctionCommands {
         answered: @escaping (UInt64, FunctionAnswer) -> Void
     ) {
         self.loop = loop
+        self.reaper = ProcessGroupReaper(loop)
         self.files = files
         self.environment = environment
         self.mayBegin = mayBegin
@@ -134,6 +136,7 @@ public final class FunctionCommands {
         command.errors = errors.descriptor
         command.ownSession = false
         command.endWithParent(signal: "KILL")
+        self.reaper.start()
         do throws(LoopError) {
             let child = try self.loop.spawn(command) { [unowned self] status, signal in
                 self.ended(order.call, status, signal)

@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 import pytest
-from conftest import BINARY, ROOT, port_offset, regions_text, unique
+from conftest import BINARY, ROOT, is_running, port_offset, regions_text, unique, wait_until
 
 WITH_ATOLL = ROOT / "scripts" / "with-atoll"
 REAL_KEY = {
@@ -116,6 +116,12 @@ def test_exec_passes_streams_and_status_and_removes_its_data(run):
     assert (typed, no_proxy) == ("typed", "localhost,127.0.0.1")
     assert not pathlib.Path(directory).exists()
     assert NO_REQUEST in done.stderr and "JavaScript v2" in done.stderr
+
+
+def test_children_of_the_command_end_when_exec_is_killed(run):
+    script = "sleep 60 >/dev/null 2>&1 & echo $!; kill -KILL $PPID; wait"
+    child = int(run(BINARY, "exec", "local", "--", "sh", "-c", script, status=-9).stdout)
+    wait_until(lambda: not is_running(child), 30, "the end of the child")
 
 
 def test_exec_forwards_an_interrupt_that_no_terminal_delivered(run):

@@ -108,7 +108,7 @@ steps: [{at: 0s, run: atoll fault partition us-east-1 eu-west-1 && touch cut}]
 
 def test_programs_end_with_a_run_that_is_killed(tmp_path):
     place = prepared(tmp_path, HEAD + """
-setup: sleep 600 & echo $! > server.pid
+setup: (trap '' TERM; exec sleep 600) & echo $! > server.pid
 program: cd . && python3 writer.py
 steps: [{at: 500s, run: date}]
 """)
@@ -120,7 +120,7 @@ steps: [{at: 500s, run: date}]
         finally:
             process.kill()
     try:
-        wait_until(lambda: not any(map(is_running, pids)), 10, "the end of both")
+        wait_until(lambda: not any(map(is_running, pids)), 30, "the end of both")
     finally:
         for left in filter(is_running, pids):
             os.kill(left, 9)

@@ -377,16 +377,17 @@ def test_what_a_command_has_started_ends_with_it(cluster, tmp_path):
 
 
 def test_commands_end_when_the_supervisor_is_killed(cluster_factory, tmp_path):
-    """Then nobody ends the node's process group."""
+    """The command's children end too, although the supervisor cannot kill the node's group."""
     cluster = cluster_factory(text=regions_text(US))
     source = Source(cluster)
     handler = tmp_path / "hangs.py"
     handler.write_text("import time\ntime.sleep(60)\n")
-    cluster.atoll("trigger", "add", source.table, "--exec", f"{sys.executable} {handler}")
+    (tmp_path / "function.sh").write_text(f"{sys.executable} {handler} & wait\n")
+    cluster.atoll("trigger", "add", source.table, "--exec", f"sh {tmp_path}/function.sh")
     source.put("a", 1)
     wait_until(lambda: processes(handler), 10, "the call")
     cluster.process.kill()
-    wait_until(lambda: not processes(handler), 10, "the end with the cluster")
+    wait_until(lambda: not processes(tmp_path), 10, "the end with the cluster")
 
 
 def test_the_last_line_is_the_answer_however_long_the_log(cluster, tmp_path):

@@ -137,10 +137,15 @@ import Topology
     }
 
     /// Starts a process that deletes the directory when this process closes its input by exiting.
+    ///
+    /// If the directory still exists then, this process was killed, and the command's descendants
+    /// get SIGTERM. They share the caller's process group, so only their environment identifies them.
     private func removeAfterExit(_ directory: String) {
         // Nodes that are still stopping can create files, so one attempt may not be enough.
         let script = """
             read line
+            [ -e "$0" ] || exit
+            kill -TERM $(grep -lsxzF "ATOLL_DIR=$0" /proc/[0-9]*/environ | cut -d/ -f3)
             for attempt in 1 2 3 4 5 6 7 8 9 10; do
               [ -e "$0" ] || break
               rm -rf "$0"

@@ -73,7 +73,13 @@ public import Topology
         }
         self.loop = loop
         // Its input ends with this process, however that comes about.
-        let script = "read nothing; kill -TERM -\(self.process.pid) 2>/dev/null"
+        let script = """
+            exec >/dev/null 2>&1
+            read nothing
+            kill -TERM -\(self.process.pid) || exit
+            for second in 1 2 3 4 5; do sleep 1; kill -0 -\(self.process.pid) || exit; done
+            kill -KILL -\(self.process.pid)
+            """
         self.keeper = try? loop.spawn(ChildProcess.Command("/bin/sh", ["-c", script])) { _, _ in }
         self.timer = loop.timer(afterNanoseconds: 0, everyNanoseconds: 100_000_000) { self.look() }
     }
