@@ -94,6 +94,7 @@ let package = Package(
         .target(name: "CEmbedded"),
         // RocksDB has a place for a cipher, but only in C++.
         .target(name: "CRocksCipher", cxxSettings: [.unsafeFlags(["-std=c++17"])]),
+        .target(name: "CRocksRecovery", cxxSettings: [.unsafeFlags(["-std=c++17"])]),
 
         // The core: no I/O, no clock, no threads, no Foundation.
         module("Primitives", ["CDeflate", "CEmbedded"]),
@@ -194,7 +195,10 @@ let package = Package(
         module("EventLoop", ["CUV"]),
         module(
             "RocksStore",
-            ["CRocksDB", "CRocksCipher", "Ciphers", "Primitives", "Tables", "Journaling"]
+            [
+                "CRocksDB", "CRocksCipher", "CRocksRecovery", "Ciphers", "Primitives", "Tables",
+                "Journaling",
+            ]
         ),
         module("Compression", ["CZlib", "CZstd", "HTTP"]),
         module("TLS", ["CTLS", "EventLoop"]),

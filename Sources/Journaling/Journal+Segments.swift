@@ -115,10 +115,12 @@ extension Journal {
     }
 
     /// Gives up what the last turns left without use.
-    func tidyUp() {
+    ///
+    /// With `compactsSparse`, a sparse segment is emptied even if total garbage is within limits.
+    func tidyUp(compactsSparse: Bool) {
         guard self.index.segments.mayHaveDead else { return }
         self.removeDead()
-        self.considerEmptying()
+        self.considerEmptying(compactsSparse: compactsSparse)
     }
 
     private func cutShort(_ place: Int) {
@@ -149,7 +151,7 @@ extension Journal {
     // MARK: Moving
 
     /// Chooses the segment with the least that lives, if there is too much garbage.
-    private func considerEmptying() {
+    private func considerEmptying(compactsSparse: Bool) {
         guard self.emptied == nil else { return }
         let segments = self.index.segments
         let living = segments.livingBytes
@@ -157,14 +159,16 @@ extension Journal {
             living * self.settings.garbagePercentMax / 100,
             self.settings.garbageBytesMin
         )
-        guard segments.bytes - living > allowed else { return }
+        let isOverLimit = segments.bytes - living > allowed
+        guard isOverLimit || compactsSparse else { return }
         let full = segments.all.dropLast().filter {
             $0.living > 0 && !$0.isKept && $0.lastTurn <= self.flushed
         }
         let emptiest = full.min { one, other in
             one.livingBytes * other.bytes < other.livingBytes * one.bytes
         }
-        guard let number = emptiest?.number else { return }
+        guard let emptiest, isOverLimit || emptiest.isSparse else { return }
+        let number = emptiest.number
         self.emptied = number
         self.unmoved = self.index.logs.all.compactMap { log in
             log.runs.run(in: number, from: 0).map { (log.id, $0.first) }

@@ -48,6 +48,7 @@ struct JournalIndex {
                 first: record.index,
                 count: 1,
                 term: record.term,
+                weight: record.byteCount,
                 places: [UInt32(offset)]
             )
             self.logs[place].runs.replace(by: run, &self.segments)
@@ -57,6 +58,7 @@ struct JournalIndex {
                 first: record.index,
                 count: record.payload.count / 4,
                 term: record.term,
+                weight: record.payload.count / 4,
                 places: [],
                 placesAt: offset + Record.headBytes
             )
@@ -87,6 +89,7 @@ struct JournalIndex {
         self.logs[place].runs.append(
             record.index,
             term: record.term,
+            weight: record.byteCount,
             in: segment,
             at: UInt32(offset),
             &self.segments
@@ -110,6 +113,8 @@ struct JournalIndex {
 }
 
 extension Record {
+    fileprivate var byteCount: Int { Self.headBytes + self.payload.count }
+
     fileprivate var position: LogPosition {
         LogPosition(index: LogIndex(self.index), term: Term(self.term))
     }

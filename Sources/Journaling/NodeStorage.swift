@@ -19,6 +19,10 @@ public final class NodeStorage {
     @exclusivity(unchecked) private var given: UInt64 = 0
     /// The items were asked to flush, and have not done so.
     @exclusivity(unchecked) private var isFlushing = false
+    /// Bytes written since the last ``reclaimSpace(itemBytes:)``.
+    @exclusivity(unchecked) private var recentBytes = 0
+    /// Sparse segments are compacted while `recentBytes` is below this limit.
+    @exclusivity(unchecked) private var compactionBudget = 0
 
     /// Reads back what there is, which must be the owner's, or begins anew where there is nothing.
     ///
@@ -71,6 +75,7 @@ public final class NodeStorage {
         self.given = self.journal.turn
         self.unflushed += bytes
         self.unchecked += bytes
+        self.recentBytes += bytes
         self.tidyUp()
     }
 
@@ -78,7 +83,7 @@ public final class NodeStorage {
     /// it is needed.
     private func tidyUp() {
         if self.unchecked >= self.journal.settings.flushCheckBytes { try? self.checkFlushed() }
-        self.journal.tidyUp()
+        self.journal.tidyUp(compactsSparse: self.recentBytes < self.compactionBudget)
         self.journal.moveSome()
     }
 
@@ -111,10 +116,32 @@ public final class NodeStorage {
     ///
     /// Called again and again, as long as nothing is: the journal then has only what logs need.
     public func rest() {
-        self.journal.files.rest()
+        self.journal.files.trimSpares(to: 1)
         try? self.checkFlushed()
         let isWorthIt = self.unflushed >= self.journal.settings.flushCheckBytes
         if isWorthIt || self.journal.waitsForItems { try? self.flush() }
+    }
+
+    /// Shrinks the journal toward the size of the data; the host calls this every ten seconds.
+    ///
+    /// Commits alone enforce limits that suit full load, which are tens of megabytes even for a few
+    /// items. This adds at most one flush per call, and compacts only under light load.
+    ///
+    /// - Parameter itemBytes: the size of the items on disk.
+    public func reclaimSpace(itemBytes: Int) {
+        let settings = self.journal.settings
+        let segment = settings.segmentBytes
+        let window = min(max(itemBytes, segment), settings.unflushedBytesMax)
+        // Keep the files that the current load will reuse: syncing a new file is slower.
+        self.journal.files.trimSpares(to: (window + self.recentBytes) / segment + 1)
+        self.compactionBudget = self.recentBytes < 2 * segment ? segment : 0
+        self.recentBytes = 0
+        try? self.checkFlushed()
+        if self.unflushed >= window { try? self.flush() }
+        self.journal.index.segments.mayHaveDead = true
+        // A moved entry must not follow a pending record that replaces it. The commit of that
+        // record tidies up instead.
+        if self.journal.pendingBytes == 0 { self.tidyUp() }
     }
 
     // MARK: Changes that no entry tells of

@@ -6,6 +6,10 @@ struct Run: Equatable {
     var first: UInt64
     var count: Int
     var term: UInt64
+    /// The approximate size of the entries in bytes.
+    ///
+    /// A segment's index has no sizes, so entries recovered from it weigh 1 each.
+    var weight: Int
     /// Where each entry lies, in rising order, while the segment is being written.
     var places: [UInt32]
     /// Where the place of the first entry stands in the segment's contents, once it is full.
@@ -23,14 +27,20 @@ struct Run: Equatable {
             self.places.removeFirst(count)
         }
         self.first += UInt64(count)
-        self.count -= count
+        self.shrink(to: self.count - count)
     }
 
     /// Leaves out the entries from an index on.
     mutating func drop(from index: UInt64) {
         guard index < self.end else { return }
-        self.count = index > self.first ? Int(index - self.first) : 0
+        self.shrink(to: index > self.first ? Int(index - self.first) : 0)
         if !self.places.isEmpty { self.places.removeSubrange(self.count...) }
+    }
+
+    private mutating func shrink(to count: Int) {
+        guard count < self.count else { return }
+        self.weight = self.weight * count / self.count
+        self.count = count
     }
 }
 
@@ -78,20 +88,29 @@ struct RunList {
     mutating func append(
         _ index: UInt64,
         term: UInt64,
+        weight: Int,
         in segment: UInt64,
         at place: UInt32,
         _ segments: inout SegmentTable
     ) {
-        segments.add(1, to: segment)
+        segments.add(1, weight: weight, to: segment)
         if let last = self.runs.indices.last, self.runs[last].segment == segment,
             self.runs[last].term == term, self.runs[last].end == index,
             !self.runs[last].places.isEmpty
         {
             self.runs[last].places.append(place)
             self.runs[last].count += 1
+            self.runs[last].weight += weight
         } else {
             self.runs.append(
-                Run(segment: segment, first: index, count: 1, term: term, places: [place])
+                Run(
+                    segment: segment,
+                    first: index,
+                    count: 1,
+                    term: term,
+                    weight: weight,
+                    places: [place]
+                )
             )
         }
     }
@@ -101,7 +120,7 @@ struct RunList {
     /// A log that was kept for days has a run in each of thousands of segments: only those that
     /// overlap are touched.
     mutating func replace(by run: Run, _ segments: inout SegmentTable) {
-        segments.add(run.count, to: run.segment)
+        segments.add(run.count, weight: run.weight, to: run.segment)
         let start = self.firstPlace(endingBehind: run.first)
         var end = start
         var parts = [run]
@@ -111,7 +130,7 @@ struct RunList {
             var after = old
             before.drop(from: run.first)
             after.drop(before: run.end)
-            segments.remove(old.count - before.count - after.count, from: old.segment)
+            segments.remove(old, keeping: before, after)
             if before.count > 0 { parts.insert(before, at: 0) }
             if after.count > 0 { parts.append(after) }
             end += 1
@@ -132,6 +151,7 @@ struct RunList {
         else { return }
         self.runs[place - 1].places += run.places
         self.runs[place - 1].count += run.count
+        self.runs[place - 1].weight += run.weight
         self.runs.remove(at: place)
     }
 
@@ -139,24 +159,24 @@ struct RunList {
     mutating func drop(before index: UInt64, _ segments: inout SegmentTable) {
         var gone = 0
         while gone < self.runs.count, self.runs[gone].end <= index {
-            segments.remove(self.runs[gone].count, from: self.runs[gone].segment)
+            segments.remove(self.runs[gone])
             gone += 1
         }
         if gone > 0 { self.runs.removeFirst(gone) }
         guard let first = self.runs.first, first.first < index else { return }
-        segments.remove(Int(index - first.first), from: first.segment)
         self.runs[0].drop(before: index)
+        segments.remove(first, keeping: self.runs[0])
     }
 
     /// Drops the entries from an index on.
     mutating func drop(from index: UInt64, _ segments: inout SegmentTable) {
         while let last = self.runs.last, last.first >= index {
-            segments.remove(last.count, from: last.segment)
+            segments.remove(last)
             self.runs.removeLast()
         }
         guard let last = self.runs.last, last.end > index else { return }
-        segments.remove(Int(last.end - index), from: last.segment)
         self.runs[self.runs.count - 1].drop(from: index)
+        segments.remove(last, keeping: self.runs[self.runs.count - 1])
     }
 
     /// A segment is full: where the entries of a run lie is in its contents from now on.

@@ -24,12 +24,12 @@ public protocol SegmentFiles: AnyObject {
     /// Gives a segment up; its file may become that of a later one.
     func remove(_ number: UInt64)
 
-    /// Nothing is written for now: what is kept for later segments may go.
-    func rest()
+    /// Deletes the files kept for later segments, except for `count` of them.
+    func trimSpares(to count: Int)
 }
 
 extension SegmentFiles {
-    public func rest() {}
+    public func trimSpares(to count: Int) {}
 
     public func write(_ bytes: [UInt8], to number: UInt64, at offset: Int) throws(StoreError) {
         try bytes.withUnsafeBufferPointer { (bytes) throws(StoreError) in

@@ -11,6 +11,9 @@ struct Segment: Equatable {
     /// Entries that were written to it, and those among them that their logs still have there.
     var entries = 0
     var living = 0
+    /// The sum of ``Run/weight`` over the written entries, and over the live ones.
+    var weight = 0
+    var livingWeight = 0
     /// Its contents are filed; nothing is written to it any more.
     var isFull = false
     /// Something in it cannot be read, so that it cannot be emptied.
@@ -23,9 +26,13 @@ struct Segment: Equatable {
         self.bytes = bytes
     }
 
+    /// Whether more than a third of the segment is obsolete.
+    var isSparse: Bool { 3 * self.livingWeight < 2 * self.weight }
+
     /// About the bytes that must be kept.
     var livingBytes: Int {
-        self.entries == 0 ? 0 : Int(Double(self.bytes) * Double(self.living) / Double(self.entries))
+        guard self.weight > 0 else { return 0 }
+        return Int(Double(self.bytes) * Double(self.livingWeight) / Double(self.weight))
     }
 }
 
@@ -60,20 +67,26 @@ struct SegmentTable {
         self.all[place].bytes += bytes
         self.all[place].lastTurn = lastTurn
         self.all[place].entries = max(entries, self.all[place].living)
+        // The index of a recovered segment omits the entries that were already obsolete.
+        self.all[place].weight = max(self.all[place].weight, entries)
         self.all[place].isFull = true
     }
 
     /// Entries were written to a segment.
-    mutating func add(_ count: Int, to number: UInt64) {
+    mutating func add(_ count: Int, weight: Int, to number: UInt64) {
         guard let place = self.place(number) else { return }
         self.all[place].entries += count
         self.all[place].living += count
+        self.all[place].weight += weight
+        self.all[place].livingWeight += weight
     }
 
-    /// Entries of a segment are needed no more.
-    mutating func remove(_ count: Int, from number: UInt64) {
-        guard count > 0, let place = self.place(number) else { return }
+    /// Marks the entries of a run as obsolete, except for the `kept` parts of it.
+    mutating func remove(_ run: Run, keeping kept: Run...) {
+        let count = kept.reduce(run.count) { $0 - $1.count }
+        guard count > 0, let place = self.place(run.segment) else { return }
         self.all[place].living -= count
+        self.all[place].livingWeight -= kept.reduce(run.weight) { $0 - $1.weight }
         self.mayHaveDead = true
         precondition(self.all[place].living >= 0, "an entry was dropped twice")
     }

@@ -75,8 +75,15 @@ struct NodeDisk {
 
     var bytesRead: UInt64 { self.items?.bytesRead ?? 0 }
 
-    /// Gives the space of deleted tables back to the file system.
-    func reclaimSpace(among nodes: Int) { self.items?.reclaimSpace(among: nodes) }
+    /// Retries a failed flush of the items; see ``RocksStore/resume()``.
+    func resume() { self.items?.resume() }
+
+    /// Returns the space of deleted tables and of obsolete journal segments to the file system.
+    func reclaimSpace(among nodes: Int) {
+        guard let items = self.items else { return }
+        items.reclaimSpace(among: nodes)
+        self.storage.reclaimSpace(itemBytes: items.diskBytes)
+    }
 
     /// Gives memory that was freed back to the system.
     func trim() { self.items?.trimMemory() }

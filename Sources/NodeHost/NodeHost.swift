@@ -411,6 +411,8 @@ public final class NodeHost {
 
     /// Puts on disk what bursts of writes left in memory, and gives memory back once after each.
     private func trimIfIdle() {
+        // A failed background flush may not stall any commit, but it keeps the journal growing.
+        self.disk.resume()
         self.disk.reclaimSpace(among: self.topology.presentNodes.count)
         if self.hasCommitted {
             self.hasCommitted = false
@@ -499,6 +501,7 @@ public final class NodeHost {
 
     private func retryStalled() {
         guard let since = self.stalledSince else { return }
+        self.disk.resume()
         do throws(StoreError) {
             try self.disk.commit(sync: self.isSynced)
         } catch {

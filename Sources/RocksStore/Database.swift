@@ -1,4 +1,5 @@
 import CRocksDB
+import CRocksRecovery
 import Glibc
 import Journaling
 import Tables
@@ -34,6 +35,7 @@ final class Database {
 
     deinit {
         self.checkpoint?.wait()
+        self.resume()
         // Cancelling flushes only the memtable that is written to: it would drop the flush of one
         // that a compaction has just set aside. What cannot be written is in the journal.
         try? self.flush(waits: true)
@@ -61,6 +63,9 @@ final class Database {
         rocksdb_flushoptions_set_wait(options, waits ? 1 : 0)
         try attempt { rocksdb_flush(self.pointer, options, $0) }
     }
+
+    /// Retries a failed flush or compaction; returns at once if there was none.
+    func resume() { atoll_resume(UnsafeMutableRawPointer(self.pointer)) }
 
     /// Begins to write all tables anew, without what was deleted; false while that is under way.
     func compact() -> Bool {

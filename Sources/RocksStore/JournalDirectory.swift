@@ -9,8 +9,6 @@ public import Tables
 /// file while the disk is busy waits for the disk.
 public final class JournalDirectory: SegmentFiles {
     private static let sparesMax = 16
-    /// Spare files that stay while nothing is written.
-    private static let sparesAtRest = 1
     /// Open files: the newest, and those that a slow reader is in.
     private static let openMax = 8
     private static let pageBytes = 4_096
@@ -49,6 +47,9 @@ public final class JournalDirectory: SegmentFiles {
             Glibc.close(file.descriptor)
         }
         self.open = []
+        // The next process would delete them instead of reusing them.
+        for spare in self.spares { unlink(spare) }
+        self.spares = []
     }
 
     private func name(_ number: UInt64) -> String {
@@ -95,7 +96,10 @@ public final class JournalDirectory: SegmentFiles {
         self.forget(number)
         let name = self.name(number)
         if let spare = self.spares.popLast(), rename(spare, name) != 0 {
-            throw StoreError(errno: errno, "rename to \(name)")
+            let code = errno
+            // The retry reuses the file. Forgetting it would leave it on disk until a restart.
+            if code != ENOENT { self.spares.append(spare) }
+            throw StoreError(errno: code, "rename to \(name)")
         }
         let descriptor = Glibc.open(name, O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
         if descriptor < 0 { throw StoreError(errno: errno, "make \(name)") }
@@ -197,8 +201,8 @@ public final class JournalDirectory: SegmentFiles {
         self.disposal.unlink(name)
     }
 
-    public func rest() {
-        while self.spares.count > Self.sparesAtRest {
+    public func trimSpares(to count: Int) {
+        while self.spares.count > count {
             self.disposal.unlink(self.spares.removeLast())
         }
     }

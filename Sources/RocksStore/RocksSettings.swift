@@ -1,4 +1,5 @@
 import CRocksDB
+import CRocksRecovery
 public import Ciphers
 import Primitives
 import Tables
@@ -54,6 +55,7 @@ final class RocksOptions {
             cache,
             create: create
         )
+        atoll_allow_resume(UnsafeMutableRawPointer(all))
         self.all = all
         self.cipher = settings.keys.map { DatabaseCipher($0, for: all) }
     }
@@ -74,6 +76,8 @@ final class RocksOptions {
             // Deletes of obsolete files belong to the background, not to the loop.
             "avoid_unnecessary_blocking_io=true",
             "max_manifest_file_size=4194304",
+            // The default reserves 4 MB on every node, even for an empty store.
+            "manifest_preallocation_size=65536",
             // A compaction that writes ahead of the disk makes the loop's reads wait behind it.
             "bytes_per_sync=1048576",
             "strict_bytes_per_sync=true",

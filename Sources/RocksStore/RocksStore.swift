@@ -125,7 +125,7 @@ public final class RocksStore: ItemStore {
     /// Makes the pending batch visible; it is on disk once ``flushedTurn()`` says so.
     ///
     /// It fails while RocksDB cannot flush, for want of space say, and keeps what it was given.
-    /// RocksDB tries again by itself, and so may the caller.
+    /// The caller may call ``resume()`` and try again.
     public func commit(turn: UInt64) throws(StoreError) {
         if self.deletedBytes > 0 { self.bytesSinceDeletion += self.pending.byteCount }
         if self.pending.hasRanges {
@@ -202,6 +202,12 @@ public final class RocksStore: ItemStore {
         if self.turn > 0 { try self.writeBehind() }
         try self.opened().flush(waits: waits)
     }
+
+    /// Makes the store accept writes again after a background I/O error, if the cause is gone.
+    ///
+    /// It blocks while it flushes the memtables, and returns at once if there was no error. RocksDB
+    /// recovers from a full disk without this call.
+    public func resume() { self.database?.resume() }
 
     /// What RocksDB holds in memory, in bytes.
     public var memoryUsage: StoreMemory {

@@ -26,6 +26,8 @@ private struct JournalRun {
     var storage: NodeStorage
     var random: SplitMix64
     var model = Model()
+    /// Whether the host's timer reclaims space, both during and between turns.
+    let reclaims: Bool
 
     static var settings: JournalSettings {
         var settings = JournalSettings()
@@ -40,6 +42,7 @@ private struct JournalRun {
 
     init(seed: UInt64) throws {
         self.random = SplitMix64(seed: seed)
+        self.reclaims = seed.isMultiple(of: 2)
         self.storage = try NodeStorage(self.files, self.items, owner: "me", Self.settings)
     }
 
@@ -127,11 +130,13 @@ private struct JournalRun {
         let before = self.model
         for _ in 0...self.random.below(3) { self.change() }
         let item = UInt8(self.random.below(50))
+        if self.reclaims, item < 10 { self.storage.reclaimSpace(itemBytes: 0) }
         self.model.items[item] = UInt8(truncatingIfNeeded: self.random.next())
         self.storage.put(.item, [item], [self.model.items[item]!])
         if self.random.chance(1, outOf: 12) { self.files.bytesLeft = Int(self.random.below(3_000)) }
         do throws(StoreError) {
             try self.storage.commit(sync: true)
+            if self.reclaims, item >= 40 { self.storage.reclaimSpace(itemBytes: 0) }
             if self.random.chance(1, outOf: 15) { self.items.flush() }
             if self.files.bytesLeft == nil { return }
         } catch {

@@ -85,7 +85,7 @@ import Testing
         "Compression": ["CZlib", "CZstd", "HTTP"],
         "RocksStore": [
             "CRocksDB", "Primitives", "Tables", "Journaling", "Glibc", "Synchronization",
-            "CRocksCipher", "Ciphers",
+            "CRocksCipher", "CRocksRecovery", "Ciphers",
         ],
         "YAML": ["CYAML"],
         "Topology": ["HTTP", "Primitives", "Placement", "Routing", "Glibc", "YAML"],

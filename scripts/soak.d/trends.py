@@ -27,8 +27,7 @@ MB = 1_000_000
 OTHERS = (Bound("descriptors", 1, hourly=10, noise=12), Bound("threads", 1, hourly=2, noise=2))
 # What is stored grows until streams and the tokens of transactions begin to be forgotten.
 STORED = Bound("stored", MB, hourly=20, noise=20, since=720)
-# A journal grows until it has as much garbage as its logs need: under this load for 25 minutes.
-# Files that it gives up it keeps as spares, 16 of 4 MB, so that each new peak stays.
+# Disk use includes the journal's garbage and spare files, which come and go in segments of 4 MB.
 DISK = Bound("disk", MB, hourly=30, noise=64, since=1500)
 # A node's allocator keeps what its database's caches have given back.
 NODE = (Bound("kept", MB, hourly=10, noise=20), STORED, DISK, *OTHERS)

@@ -20,7 +20,7 @@ public final class EncryptedSegments: SegmentFiles {
 
     public func list() throws(StoreError) -> [UInt64] { try self.files.list() }
     public func sync(_ number: UInt64) throws(StoreError) { try self.files.sync(number) }
-    public func rest() { self.files.rest() }
+    public func trimSpares(to count: Int) { self.files.trimSpares(to: count) }
 
     public func create(_ number: UInt64, bytes: Int) throws(StoreError) {
         self.keys.refresh()
