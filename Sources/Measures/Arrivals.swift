@@ -72,9 +72,18 @@ struct Arrivals: Sendable {
 
     subscript(route: Route) -> [Journey] { self.journeys[route] ?? [] }
 
-    /// Acknowledged writes that some region of their table did not have at the end.
-    var openCount: Int {
-        Set(self.routes.flatMap { self[$0].filter { !$0.isThere }.map(\.row) }).count
+    /// Counts the acknowledged writes that were still being replicated at the end.
+    ///
+    /// A wiped region can no longer send its writes, and holds nothing to conflict with others.
+    func openCount(after wipes: [RegionWipe]) -> Int {
+        var rows: Set<UInt32> = []
+        for route in self.routes where !wipes.contains(where: { $0.region == route.to }) {
+            let wipedAt = wipes.filter { $0.region == route.from }.map(\.time).max()
+            for journey in self[route] where !journey.isThere {
+                if wipedAt.map({ journey.left > $0 }) ?? true { rows.insert(journey.row) }
+            }
+        }
+        return rows.count
     }
 }
 

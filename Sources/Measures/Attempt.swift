@@ -52,6 +52,8 @@ public struct Attempt: Equatable, Sendable {
 public enum RequestKind: UInt8, CaseIterable, Sendable {
     case getItem, putItem, updateItem, deleteItem, page, transaction
 
+    var isRead: Bool { self == .getItem || self == .page }
+
     /// As people write it.
     public var name: String {
         switch self {

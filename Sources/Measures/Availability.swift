@@ -18,57 +18,119 @@ public struct Span: Equatable, Sendable {
     }
 }
 
-/// When a region's clients were not served.
+/// Classifies each 100 ms interval of a run as healthy, degraded or down.
 ///
-/// Time is cut into bins of 100 ms. A request counts in the bin of its start; one that fails, or
-/// takes longer than a client's patience, in every bin until its end, so that a region that is
-/// merely silent is unavailable from the first unanswered request. A bin is down when fewer than
-/// 99 % of its requests were good.
+/// A good request counts in the interval of its start. A failed request counts in every interval
+/// until its end or its retry, so a silent region is down from the first unanswered request.
+/// Reads, writes and both together are judged separately, and the worst result counts, so that
+/// successful reads cannot hide an outage of writes.
 struct Availability {
     private static let bin: HistoryTime = 100_000_000
-    /// Down bins closer than this are one window, though something succeeded between them.
-    private static let gap: HistoryTime = 1_000_000_000
+    /// Failures that are fewer intervals apart than this belong to one impaired period.
+    private static let gapBins = 10
 
-    /// Whether so many good requests of all are enough.
+    private struct Tally {
+        var all = 0
+        var failed = 0
+
+        var isFailing: Bool { !Availability.isEnough(self.all - self.failed, of: self.all) }
+        var isDown: Bool { self.failed * 2 > self.all }
+    }
+
+    let span: Span
+    /// The times at which a fault began while no other fault was active.
+    private let onsets: [HistoryTime]
+
+    init(_ span: Span, _ outages: [Outage]) {
+        self.span = span
+        self.onsets = outages.map(\.from).filter { time in
+            !outages.contains { $0.from < time && time <= $0.until ?? .max }
+        }
+    }
+
+    /// Returns whether at least 99% of requests were good.
     static func isEnough(_ good: Int, of all: Int) -> Bool { good * 100 >= all * 99 }
 
-    /// Windows in which the region of these attempts was down; nothing after the span is known.
-    static func windows(_ attempts: some Sequence<Attempt>, in span: Span) -> [Span] {
-        let count = Int(span.length / self.bin) + 1
-        var all = [Int](repeating: 0, count: count + 1)
-        var bad = [Int](repeating: 0, count: count + 1)
-        for attempt in attempts where attempt.end >= span.from && attempt.start <= span.until {
-            let first = span.bin(of: attempt.start, width: self.bin)
-            // What is counted is the difference to the bin before.
-            let last = attempt.isGood ? first : span.bin(of: attempt.end, width: self.bin)
-            all[first] += 1
-            all[last + 1] -= 1
-            guard !attempt.isGood else { continue }
-            bad[first] += 1
-            bad[last + 1] -= 1
+    /// Returns the start of the next request if it continues this request's failure.
+    ///
+    /// A pause between two consecutive failures is retry backoff, and so part of the outage. Every
+    /// other pause is idle time, including one that leads from an earlier fault into a new one.
+    func failedRetry(of index: Int, in attempts: [Attempt]) -> HistoryTime? {
+        guard index + 1 < attempts.count else { return nil }
+        let (attempt, next) = (attempts[index], attempts[index + 1])
+        guard !attempt.isGood, !next.isGood, attempt.end < next.start,
+            !self.onsets.contains(where: { attempt.end < $0 && $0 <= next.start })
+        else { return nil }
+        return next.start
+    }
+
+    /// Marks the intervals in which most requests failed, and the failing intervals next to them.
+    func down(_ attempts: [Attempt]) -> [Bool] {
+        let tallies = self.tallies(attempts)
+        let isDown = self.bins.map { bin in tallies.contains { $0[bin].isDown } }
+        return self.bins.map { bin in
+            // An outage begins and ends inside an interval that also has successes.
+            isDown[max(0, bin - 1)...min(bin + 1, isDown.count - 1)].contains(true)
+                && tallies.contains { $0[bin].isFailing }
         }
+    }
+
+    /// Marks the intervals that are down or degraded.
+    func impaired(_ attempts: [Attempt]) -> [Bool] {
+        let tallies = self.tallies(attempts)
+        var marks = self.bins.map { _ in false }
+        var previous: Int?
+        for bin in self.bins where tallies.contains(where: { $0[bin].isFailing }) {
+            let first = previous.flatMap { bin - $0 <= Self.gapBins ? $0 : nil } ?? bin
+            for place in first...bin { marks[place] = true }
+            previous = bin
+        }
+        return marks
+    }
+
+    /// Joins consecutive marked intervals.
+    func windows(_ marks: [Bool]) -> [Span] {
         var windows: [Span] = []
-        var hasSucceeded = true
-        var (here, failed) = (0, 0)
-        for index in 0..<count {
-            here += all[index]
-            failed += bad[index]
-            guard here > 0 else { continue }
-            guard !self.isEnough(here - failed, of: here) else {
-                hasSucceeded = true
-                continue
-            }
-            let from = span.from + HistoryTime(index) * self.bin
-            let until = min(from + self.bin, span.until)
-            // Between two failures with nothing good between them nobody was served either.
-            if let last = windows.last, !hasSucceeded || from - last.until < self.gap {
+        for bin in marks.indices where marks[bin] {
+            let from = self.span.from + HistoryTime(bin) * Self.bin
+            let until = min(from + Self.bin, self.span.until)
+            if bin > 0, marks[bin - 1] {
                 windows[windows.count - 1].until = until
             } else {
                 windows.append(Span(from, until))
             }
-            hasSucceeded = false
         }
         return windows
+    }
+
+    private var bins: Range<Int> { 0..<Int(self.span.length / Self.bin) + 1 }
+
+    /// Counts all requests, the reads and the writes by interval.
+    private func tallies(_ attempts: [Attempt]) -> [[Tally]] {
+        [attempts, attempts.filter(\.kind.isRead), attempts.filter { !$0.kind.isRead }]
+            .map(self.tally)
+    }
+
+    private func tally(_ attempts: [Attempt]) -> [Tally] {
+        // Each entry first holds the difference from the previous interval.
+        var tallies = [Tally](repeating: Tally(), count: self.bins.count + 1)
+        let bin = { self.span.bin(of: $0, width: Self.bin) }
+        for (index, attempt) in attempts.enumerated()
+        where attempt.end >= self.span.from && attempt.start <= self.span.until {
+            let first = bin(attempt.start)
+            let retry = self.failedRetry(of: index, in: attempts).map(bin) ?? 0
+            let end = attempt.isGood ? first + 1 : max(bin(attempt.end) + 1, retry)
+            tallies[first].all += 1
+            tallies[end].all -= 1
+            guard !attempt.isGood else { continue }
+            tallies[first].failed += 1
+            tallies[end].failed -= 1
+        }
+        for bin in self.bins.dropFirst() {
+            tallies[bin].all += tallies[bin - 1].all
+            tallies[bin].failed += tallies[bin - 1].failed
+        }
+        return tallies
     }
 
     /// When an alarm would have gone off: fewer than 99 % of what clients learned within the last

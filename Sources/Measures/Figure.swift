@@ -24,6 +24,8 @@ public enum Figure: String, CaseIterable, Sendable {
     case alarm
     /// The recovery point and the recovery time that the run achieved.
     case rpo, rto
+    /// Time with failing requests that is not downtime.
+    case degraded
 
     /// The name in printed reports and the manual.
     ///
@@ -53,7 +55,7 @@ public enum Figure: String, CaseIterable, Sendable {
         case .unavailable, .detection, .lag, .converged, .latency, .fracture, .alarm: [.time]
         case .spread, .restore, .globalAgain, .staleness, .staleAfterFailover: [.time]
         case .failover, .failoverDetection, .failoverDecision: [.time]
-        case .failoverRedirection, .failoverRecovery, .rto: [.time]
+        case .failoverRedirection, .failoverRecovery, .rto, .degraded: [.time]
         case .late, .rpo: [.time, .count]
         case .lost, .overwritten, .conflicts, .deliveredTwice, .spoilt, .differ: [.count]
         case .staleReads, .anomalies, .oldReads, .refusedWrites: [.count]
@@ -68,7 +70,7 @@ public enum Figure: String, CaseIterable, Sendable {
     public var isOfRegions: Bool {
         switch self {
         case .availability, .unavailable, .detection, .latency, .hits, .staleReads, .staleness: true
-        case .rto: true
+        case .rto, .degraded: true
         default: false
         }
     }
@@ -107,6 +109,8 @@ public enum Figure: String, CaseIterable, Sendable {
         case .failoverRedirection, .failoverRecovery: false
         case .availability, .late, .lag, .latency, .fracture, .alarm, .spread, .spoilt, .hits: false
         case .rpo: false
+        // A later failure can turn degraded time into downtime.
+        case .degraded: false
         }
     }
 
@@ -114,10 +118,14 @@ public enum Figure: String, CaseIterable, Sendable {
     public var definition: String {
         switch self {
         case .availability:
-            "share of requests served within 1 s, during faults and for 2 s afterwards"
+            "share of requests served within 1 s, during faults and for 2 s afterwards, "
+                + "corrected for coordinated omission"
         case .unavailable:
-            "total downtime of the worst region: time in which fewer than 99 % of "
-                + "requests succeeded, counted from the start of each failed request"
+            "total downtime of the worst region: time in which most reads or most writes "
+                + "failed, counted from the start of each failed request"
+        case .degraded:
+            "total degraded time of the worst region: time in which more than 1 % of requests "
+                + "failed, excluding downtime"
         case .detection:
             "time from the fault until the clients' success rate over one second fell below 99 %"
         case .late:
@@ -132,7 +140,9 @@ public enum Figure: String, CaseIterable, Sendable {
         case .converged:
             "time from the last heal until every region had all writes acknowledged before it"
         case .conflicts: "pairs of concurrent writes to the same item"
-        case .latency: "time from the start of a request until its response"
+        case .latency:
+            "time from the start of a request until its response, corrected for coordinated "
+                + "omission"
         case .fracture: "longest time that a transaction was only partly visible in another region"
         case .deliveredTwice:
             "changes delivered to trigger functions more than once, in one region or several"
@@ -169,8 +179,8 @@ public enum Figure: String, CaseIterable, Sendable {
             "recovery point: the acknowledged writes not yet replicated when their region failed, "
                 + "as the age of the oldest or as a count"
         case .rto:
-            "recovery time: the longest interruption of service, until 99 % of requests "
-                + "succeeded again in whichever regions the clients used"
+            "recovery time: the longest period of downtime, until requests succeeded again in "
+                + "whichever regions the clients used"
         case .alarm:
             "time that one of the experiment's alarms spent in ALARM during faults"
         }
@@ -188,8 +198,7 @@ public struct Subject: Equatable, Sendable {
     public var kind: RequestKind?
     /// In thousandths: 990 for p99, 1000 for the greatest.
     public var percentile: Int
-    /// For ``Figure/unavailable``: requests to all regions are those of one program, which is
-    /// served wherever that is.
+    /// Whether downtime or degraded time takes the requests to all regions together.
     public var isOverall: Bool
     /// For ``Figure/alarm``: its name.
     public var alarm: String?

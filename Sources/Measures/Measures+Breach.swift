@@ -17,7 +17,7 @@ extension Measures {
             return self.lossTime(number: room, times)
         case .overwritten:
             return self.lossTime(number: room, self.lost.map(\.winner?.time))
-        case .unavailable: return self.exhaustion(of: expectation.limit, subject)
+        case .unavailable, .degraded: return self.exhaustion(of: expectation.limit, subject)
         case .rto:
             return self.interruptions(subject).first { $0.length > room }
                 .map { $0.from + expectation.limit }
@@ -34,8 +34,8 @@ extension Measures {
 
     /// When windows add up to so much.
     private func exhaustion(of limit: HistoryTime, _ subject: Subject) -> HistoryTime? {
-        let all =
-            subject.isOverall ? [self.windowsOverall] : self.regions(subject).map(self.windows(in:))
+        let regions: [RegionRank?] = subject.isOverall ? [nil] : self.regions(subject)
+        let all = regions.map { self.windows(subject.figure, in: $0) }
         return all.compactMap { windows -> HistoryTime? in
             var rest = limit
             for window in windows {

@@ -1,4 +1,4 @@
-public import History
+import History
 
 /// Figures of what clients saw.
 extension Measures {
@@ -16,67 +16,34 @@ extension Measures {
     /// A fault that is over costs clients some time yet: a restart costs them nothing but that.
     static let aftermath: HistoryTime = 2_000_000_000
 
-    func availability(_ subject: Subject) -> Reading {
+    /// Returns the requests to the subject's regions, weighted for coordinated omission.
+    private func weighted(
+        _ subject: Subject,
+        during periods: [Span]
+    ) -> [(attempt: Attempt, weight: Double)] {
         let regions = self.regions(subject)
-        let made = self.attempts.filter {
-            regions.contains($0.region) && self.isInTrouble($0, andAfter: Self.aftermath)
-        }
-        guard !made.isEmpty else { return .unknown(self.unused(subject)) }
-        let good = made.count(where: \.isGood)
-        return .known(UInt64(good) * 1_000_000 / UInt64(made.count))
+        let attempts = self.attempts.filter { regions.contains($0.region) }
+        guard !self.isOpenLoop else { return attempts.map { ($0, 1) } }
+        let weights = RequestWeights(attempts, self.service).weights(during: periods)
+        return zip(attempts, weights).map { ($0, $1) }
     }
 
-    private func unused(_ subject: Subject) -> String {
+    func availability(_ subject: Subject) -> Reading {
+        let periods = self.outages.map {
+            Span($0.from, $0.until.map { $0 + Self.aftermath } ?? .max)
+        }
+        var (all, failed) = (0.0, 0.0)
+        for (attempt, weight) in self.weighted(subject, during: periods)
+        where self.isInTrouble(attempt, andAfter: Self.aftermath) {
+            all += weight
+            if !attempt.isGood { failed += weight }
+        }
+        guard all > 0 else { return .unknown(self.unused(subject)) }
+        return .known(1_000_000 - min(1_000_000, UInt64((failed * 1_000_000 / all).rounded(.up))))
+    }
+
+    func unused(_ subject: Subject) -> String {
         "no request was made \(subject.region.map { "in \($0) " } ?? "")during a fault"
-    }
-
-    /// Windows in which a region's clients were not served.
-    public func windows(in region: RegionRank) -> [Span] {
-        Availability.windows(self.attempts(in: region), in: self.span)
-    }
-
-    /// Windows in which a program was not served that may ask any region.
-    var windowsOverall: [Span] { Availability.windows(self.attempts, in: self.span) }
-
-    private var unavailableOverall: Reading {
-        let length = self.windowsOverall.reduce(0) { $0 + $1.length }
-        let lastFailure = self.attempts.last { !$0.isGood }?.start
-        let isOver = self.attempts.contains { $0.isGood && $0.start >= lastFailure ?? 0 }
-        // Who still waits has not been served, whoever else was.
-        guard isOver, !self.attempts.contains(where: { $0.end == .max }) else {
-            return .atLeast(length, "some requests were still failing when the run ended")
-        }
-        return .known(length)
-    }
-
-    func unavailable(_ subject: Subject) -> Reading {
-        guard !subject.isOverall else { return self.unavailableOverall }
-        var worst: HistoryTime?
-        var isOver = true
-        for region in self.regions(subject)
-        where self.attempts.contains(where: {
-            $0.region == region && self.isInTrouble($0, andAfter: 0)
-        }) {
-            let windows = self.windows(in: region)
-            let length = windows.reduce(0) { $0 + $1.length }
-            if length >= worst ?? 0 {
-                worst = length
-                isOver = windows.last.map { self.isOver($0, in: region) } ?? true
-            }
-        }
-        guard let worst else { return .unknown(self.unused(subject)) }
-        return isOver
-            ? .known(worst) : .atLeast(worst, "service had not recovered when the run ended")
-    }
-
-    /// Somebody was served afterwards: there, or elsewhere once all was healed.
-    ///
-    /// Clients that have gone, or that ask no more, do not end an outage.
-    private func isOver(_ window: Span, in region: RegionRank) -> Bool {
-        self.attempts.contains {
-            $0.isGood && $0.start >= window.until
-                && ($0.region == region || $0.start >= self.healedAt ?? .max)
-        }
     }
 
     func detection(_ subject: Subject) -> Reading {
@@ -92,24 +59,37 @@ extension Measures {
     }
 
     func latency(_ subject: Subject) -> Reading {
-        let regions = self.regions(subject)
-        let spans = self.attempts
-            .filter { regions.contains($0.region) && subject.kind ?? $0.kind == $0.kind }
-            // Who gave up does not know how long the answer would have taken.
-            .map { (length: min($0.end, self.span.until) - $0.start, isOver: $0.answer != .none) }
-        guard let (length, isOver) = Self.percentile(subject.percentile, of: spans) else {
-            return .unknown("no such request was made")
+        let waits: [(wait: Wait, weight: Double)] = self.weighted(subject, during: [self.span])
+            .filter { subject.kind ?? $0.attempt.kind == $0.attempt.kind }
+            .map { attempt, weight in
+                // A client that gave up knows only a lower bound.
+                let length = min(attempt.end, self.span.until) - attempt.start
+                return ((length, attempt.answer != .none), weight)
+            }
+            .sorted { Self.isShorter($0.wait, $1.wait) }
+        guard var found = waits.last?.wait else { return .unknown("no such request was made") }
+        // Counting from the slowest request keeps the maximum exact despite rounding.
+        let total = waits.reduce(0) { $0 + $1.weight }
+        var slower = 0.0
+        for (wait, weight) in waits.reversed() {
+            guard slower * 1_000 <= total * Double(1_000 - subject.percentile) else { break }
+            found = wait
+            slower += weight
         }
-        return isOver ? .known(length) : .atLeast(length, "requests got no response")
+        return found.isOver
+            ? .known(found.length) : .atLeast(found.length, "requests got no response")
     }
 
     typealias Wait = (length: HistoryTime, isOver: Bool)
 
-    /// Of equal ones that is the longer which is not over; nil of none.
+    /// Orders waits by length; of two equal waits, the unfinished one is longer.
+    private static func isShorter(_ one: Wait, _ other: Wait) -> Bool {
+        (one.length, one.isOver ? 0 : 1) < (other.length, other.isOver ? 0 : 1)
+    }
+
+    /// Returns a percentile, given in thousandths, or nil if there are no waits.
     static func percentile(_ percentile: Int, of waits: [Wait]) -> Wait? {
-        let sorted = waits.sorted {
-            ($0.length, $0.isOver ? 0 : 1) < ($1.length, $1.isOver ? 0 : 1)
-        }
+        let sorted = waits.sorted(by: self.isShorter)
         return self.place(percentile, of: sorted.count).map { sorted[$0] }
     }
 

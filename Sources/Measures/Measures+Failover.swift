@@ -89,7 +89,7 @@ extension Measures {
         guard redirected < trouble.until else {
             return .unknown("the fault ended before clients failed over")
         }
-        let windows = self.windowsOverall
+        let windows = self.impairments
         guard let last = windows.last(where: { $0.from < trouble.until && $0.until > trouble.from })
         else { return .unknown("clients saw no failures") }
         let end = max(redirected, min(last.until, trouble.until))

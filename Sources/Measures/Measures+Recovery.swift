@@ -25,7 +25,7 @@ extension Measures {
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
         let longest = self.interruptions(subject).map(\.length).max() ?? 0
         let total = Subject(.unavailable, region: subject.region, isOverall: subject.region == nil)
-        switch self.unavailable(total) {
+        switch self.totalTime(total) {
         case .known: return .known(longest)
         case .atLeast(_, let why): return .atLeast(longest, why)
         case .unknown(let why): return .unknown(why)
@@ -36,7 +36,7 @@ extension Measures {
     func interruptions(_ subject: Subject) -> [Span] {
         let windows =
             subject.region == nil
-            ? self.windowsOverall : self.regions(subject).flatMap(self.windows(in:))
+            ? self.windows(.unavailable, in: nil) : self.regions(subject).flatMap(self.windows(in:))
         return windows.filter { $0.until > self.trouble.from }
     }
 }

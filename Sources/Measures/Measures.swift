@@ -18,6 +18,11 @@ public struct Measures: Sendable {
     /// Nil while something is broken; the start of the span without faults.
     public let healedAt: HistoryTime?
     public let lost: [LostWrite]
+    /// The regions that lost all their disks, and when.
+    public let wipes: [RegionWipe]
+    let service: Availability
+    /// Whether requests started on a fixed schedule, so that none can have been omitted.
+    let isOpenLoop: Bool
     let file: CaseFile
     /// As it was before it was filed, for the checkers.
     let record: (evidence: Evidence, names: HistoryNames)
@@ -49,6 +54,7 @@ public struct Measures: Sendable {
         _ log: RunLog,
         _ names: HistoryNames,
         attempts: [Attempt]? = nil,
+        isOpenLoop: Bool = false,
         outages: [Outage]? = nil,
         undelivered: String? = nil,
         findings: Findings = Findings(),
@@ -70,12 +76,15 @@ public struct Measures: Sendable {
         self.span = Span(start, end)
         self.trouble = Span(outages.map(\.from).min() ?? start, min(healing ?? end, end))
         self.healedAt = healing == .max ? nil : healing ?? start
+        self.service = Availability(self.span, outages)
+        self.isOpenLoop = isOpenLoop || log.isSimulated
+        self.wipes = RegionWipe.all(in: log, names)
         self.file = file
         self.record = (log.evidence, names)
         self.refusals = log.refusals.count { $0 >= since }
         // What a fault held up counts, however long ago that began.
         self.arrivals = Arrivals(file, since: min(start, self.trouble.from))
-        let losses = file.losses()
+        let losses = file.losses(after: self.wipes)
         self.lost = losses.writes.filter { $0.acknowledgedAt >= since }
         let left = findings.move.map { LeftBehind($0, log.evidence, names) }
         let counted = Set(losses.writes.map(\.write))
@@ -145,7 +154,7 @@ public struct Measures: Sendable {
     private func measured(_ subject: Subject) -> Reading {
         switch subject.figure {
         case .availability: return self.availability(subject)
-        case .unavailable: return self.unavailable(subject)
+        case .unavailable, .degraded: return self.totalTime(subject)
         case .detection: return self.detection(subject)
         case .latency: return self.latency(subject)
         case .late: return self.late(subject)
@@ -212,7 +221,7 @@ public struct Measures: Sendable {
     private func count(_ value: Int) -> Reading {
         if let lack = self.lackOfWrites { return .unknown(lack) }
         // What is still on its way may yet win, or lose.
-        let open = self.arrivals.openCount
+        let open = self.arrivals.openCount(after: self.wipes)
         guard open == 0 else {
             return .atLeast(UInt64(value), "\(open) writes had not reached every region")
         }

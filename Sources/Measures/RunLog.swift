@@ -42,7 +42,13 @@ public struct RunLog: Sendable {
     private var latest: [UInt32: Int] = [:]
     private var judge = AnswerJudge()
 
-    public init(host: HistoryHost) { self.evidence = Evidence(host: host) }
+    /// Whether the requests come from the simulator, whose load is an open loop.
+    let isSimulated: Bool
+
+    public init(host: HistoryHost) {
+        self.evidence = Evidence(host: host)
+        self.isSimulated = host == .simulation
+    }
 
     /// Nodes number from here on what no client asks for, such as deletions by time to live.
     private static let firstOfNodes: UInt64 = 1 << 63

@@ -77,7 +77,7 @@ class History:
         for path in sorted(pathlib.Path(folder).glob("*.jsonl")):
             # What follows the last line's end is still being written.
             header, *lines = map(json.loads, path.read_text().split("\n")[:-1])
-            self.regions = header["regions"]
+            self.regions, self.host = header["regions"], header["host"]
             events += lines
         for event in events:
             event["at"] = event.get("virtual", event.get("monotonic"))
@@ -242,27 +242,93 @@ class Run:
         return [r for r in self.of(region) if not self.faults
                 or any(r.start <= f.end + grace and r.end >= f.start for f in self.faults)]
 
-    def availability(self, region=None):
-        made = self.troubled(region, 2 * SECOND)
-        return Figure(sum(r.is_good for r in made) / len(made)) if made else None
+    def retry(self, request, following):
+        """The start of the following request if the pause before it is backoff, else 0."""
+        if not following or request.is_good or following.is_good or request.end >= following.start:
+            return 0
+        onsets = [f.start for f in self.faults
+                  if not any(g.start < f.start <= g.end for g in self.faults)]
+        return 0 if any(request.end < at <= following.start for at in onsets) else following.start
 
-    def windows(self, region):
-        requests, found, is_mended = self.of(region), [], True
-        for start in range(self.start, self.end + 1, BIN):
-            here = [r for r in requests if max(r.start, self.start) < start + BIN
-                    and (max(r.start, self.start) if r.is_good else r.end) >= start]
-            if not here:
-                continue
-            if sum(r.is_good for r in here) * 100 >= len(here) * 99:
-                is_mended = True
-                continue
-            if not found or is_mended and start - found[-1][1] >= SECOND:
-                found.append([start, None])
-            found[-1][1], is_mended = min(start + BIN, self.end), False
+    def weighted(self, region, periods):
+        """Pairs of a request and its weight; a simulation's load is an open loop."""
+        requests = self.of(region)
+        weights = [1] * len(requests)
+        if self.history.host == "simulation":
+            return list(zip(requests, weights))
+        lengths = [min(r.end, self.end) - r.start for r in requests]
+        stalls, delays = [], []
+        for place, (request, following) in enumerate(zip(requests, requests[1:] + [None])):
+            alike = [length for r, length in zip(requests, lengths)
+                     if (r.region, r.kind) == (request.region, request.kind)]
+            is_stalled = not request.is_good \
+                or lengths[place] > max(SECOND // 100, 2 * percentile(alike, 500))
+            delays.append(is_stalled * max(lengths[place],
+                                           self.retry(request, following) - request.start))
+            if stalls and request.start <= max(requests[p].start + delays[p] for p in stalls[-1]):
+                stalls[-1].append(place)
+            elif is_stalled:
+                stalls.append([place])
+
+        def gaps(periods):
+            ends = [max((end for start, end in periods if start <= r.start <= end), default=None)
+                    for r in requests[:-1]]
+            return [min(requests[p + 1].start, end) - requests[p].start for p, end in enumerate(ends)
+                    if end is not None and not any(p in stall for stall in stalls)]
+
+        usual = gaps(periods) if sum(gaps(periods)) >= SECOND else gaps([(self.start, self.end)])
+        for stall in stalls if sum(usual) else []:
+            length = max(requests[p].start + delays[p] for p in stall) - requests[stall[0]].start
+            expected, sent = length * len(usual) / sum(usual), len(stall)
+            for p in stall if abs(expected - sent) > 3 * math.sqrt(sent - 1) else []:
+                if expected > sent:
+                    weights[p] += (expected - sent) * delays[p] / sum(delays[q] for q in stall)
+                elif length >= SECOND and not any(requests[q].is_good for q in stall):
+                    weights[p] = max(1, expected) / sent
+        return list(zip(requests, weights))
+
+    def availability(self, region=None):
+        made = {id(request) for request in self.troubled(region, 2 * SECOND)}
+        periods = [(fault.start, fault.end + 2 * SECOND) for fault in self.faults]
+        pairs = [(r, weight) for r, weight in self.weighted(region, periods) if id(r) in made]
+        if not pairs:
+            return None
+        return Figure(sum(w for r, w in pairs if r.is_good) / sum(w for _, w in pairs))
+
+    def intervals(self, region, percent):
+        """The starts of the intervals in which under `percent` of the reads, writes or both succeeded."""
+        found = set()
+        for classes in ({True}, {False}, {True, False}):
+            requests = [r for r in self.of(region) if (r.kind in ("GetItem", "Query")) in classes]
+            retries = [self.retry(*pair) for pair in zip(requests, requests[1:] + [None])]
+            for start in range(self.start, self.end + 1, BIN):
+                here = [r for r, retry in zip(requests, retries)
+                        if max(r.start, self.start) < start + BIN
+                        and ((max(r.start, self.start) if r.is_good else r.end) >= start
+                             or retry >= start + BIN)]
+                if sum(r.is_good for r in here) * 100 < len(here) * percent:
+                    found.add(start)
         return found
 
-    def unavailable(self):
-        return worst(Figure(sum(end - start for start, end in self.windows(region)))
+    def down(self, region):
+        most = self.intervals(region, 50)
+        return {at for at in self.intervals(region, 99) if most & {at - BIN, at, at + BIN}}
+
+    def windows(self, region, is_down=True):
+        """The periods of downtime, or those of degraded service."""
+        failing = sorted(self.intervals(region, 99))
+        impaired = set(failing).union(*(range(one, other, BIN) for one, other
+                                        in zip(failing, failing[1:]) if other - one <= SECOND))
+        down = set().union(*map(self.down, [region] if region else self.history.regions))
+        found = []
+        for start in sorted(impaired & down if is_down else impaired - down):
+            if not found or found[-1][1] != start:
+                found.append([start, None])
+            found[-1][1] = min(start + BIN, self.end)
+        return found
+
+    def total_time(self, is_down):
+        return worst(Figure(sum(end - start for start, end in self.windows(region, is_down)))
                      for region in self.history.regions if self.troubled(region))
 
     def rto(self):
@@ -288,9 +354,12 @@ class Run:
         return Figure(min(alarms) - max(f.start for f in self.faults if f.start <= min(alarms)))
 
     def latency(self, region, kind):
-        spans = [(min(r.end, self.end) - r.start, r.is_answered)
-                 for r in self.of(region) if r.kind == kind]
-        return bounded(spans, 990)
+        spans = [(min(r.end, self.end) - r.start, r.is_answered, weight)
+                 for r, weight in self.weighted(region, [(self.start, self.end)]) if r.kind == kind]
+        total = sum(weight for *_, weight in spans)
+        length = next(length for length, *_ in sorted(spans)
+                      if sum(w for other, _, w in spans if other > length) * 100 <= total)
+        return Figure(length, all(is_over for other, is_over, _ in spans if other == length))
 
     def lag(self, thousandths=990):
         ways = [[(min(at, self.end) - write.at, at != NEVER) for write, at in way
@@ -349,7 +418,8 @@ class Run:
         """By name and scope, as a report has them."""
         lost = Figure(len(self.lost()))
         found = {
-            ("availability", None): self.availability(), ("unavailable", None): self.unavailable(),
+            ("availability", None): self.availability(), ("degraded", None): self.total_time(False),
+            ("unavailable", None): self.total_time(True),
             ("detection", None): self.detection(), ("late", "by time"): self.late(True),
             ("late", "writes"): self.late(False), ("lost", None): lost,
             ("overwritten", None): lost, ("lag", "p99"): self.lag(),

@@ -32,6 +32,18 @@ public struct Losses: Sendable {
     public var strays: [HistoryTime] = []
 }
 
+/// The permanent loss of everything that a region held.
+public struct RegionWipe: Equatable, Sendable {
+    public var region: RegionRank
+    /// Versions that the region applied until this time are gone from it.
+    public var time: HistoryTime
+
+    public init(region: RegionRank, time: HistoryTime) {
+        self.region = region
+        self.time = time
+    }
+}
+
 /// The versions of one key, and which was built upon which.
 ///
 /// A version's base is what its region held when it was written. A region that is given a newer
@@ -48,14 +60,24 @@ struct Lineage {
 
     private var versions: [Version] = []
     private var byStamp: [HistoryStamp: Int] = [:]
+    /// The newest version that some region still holds; nil if none does.
+    private var survivor: Int?
 
     /// Follows the decisions about one key, in the order in which they were seen.
-    init(_ records: some Sequence<Applied>, regions: Int) {
+    init(_ records: some Sequence<Applied>, regions: Int, wipes: [RegionWipe]) {
+        var wipes = wipes
         var held = [Int?](repeating: nil, count: regions)
         // Other replicas of a region, and those that restart, repeat what it has decided.
         var decided = [Set<Int>](repeating: [], count: regions)
         for record in records {
             let here = Int(record.region)
+            let isPast = { (wipe: RegionWipe) in
+                wipe.region == record.region && wipe.time < record.time ?? 0
+            }
+            if wipes.contains(where: isPast) {
+                wipes.removeAll(where: isPast)
+                (held[here], decided[here]) = (nil, [])
+            }
             let version = self.version(record, upon: held[here])
             guard decided[here].insert(version).inserted else { continue }
             guard let current = held[here] else {
@@ -69,6 +91,10 @@ struct Lineage {
                 self.displace(version, by: current, record.time)
             }
         }
+        for wipe in wipes { held[Int(wipe.region)] = nil }
+        self.survivor = held.compactMap { $0 }.max { [versions] in
+            versions[$0].stamp < versions[$1].stamp
+        }
     }
 
     /// The versions of a key in a strong table, each of which was built upon the one before it.
@@ -81,6 +107,7 @@ struct Lineage {
                 Version(stamp: record.stamp, write: record.write, base: base, depth: depth)
             )
         }
+        self.survivor = self.versions.indices.last
     }
 
     /// What a line says, made when it is the first of its version.
@@ -121,7 +148,7 @@ struct Lineage {
 
     /// The versions that the one with this stamp was not built upon, in the order of their making.
     ///
-    /// Without a stamp it is the greatest of all.
+    /// Without a stamp it is the newest version that some region still holds.
     /// Of those, versions are left out that a later write of their own line replaced whole: they
     /// were gone by then. `replaces` tells whether a version does so to what it was built upon.
     func outside(
@@ -134,10 +161,7 @@ struct Lineage {
             guard let base = self.versions[index].base else { continue }
             isGone[base] = isGone[base] || isGone[index] || replaces(self.versions[index].stamp)
         }
-        let greatest = self.versions.indices.max {
-            self.versions[$0].stamp < self.versions[$1].stamp
-        }
-        var next = stamp.flatMap { self.byStamp[$0] } ?? greatest
+        var next = stamp.flatMap { self.byStamp[$0] } ?? self.survivor
         while let current = next {
             isGone[current] = true
             next = self.versions[current].base
@@ -152,7 +176,7 @@ extension CaseFile {
     /// Every acknowledged write whose effect is gone.
     ///
     /// Needs what replicas did; where a history does not say, nothing is found.
-    public func losses() -> Losses {
+    public func losses(after wipes: [RegionWipe] = []) -> Losses {
         var found = Losses()
         for key in 0..<self.keyCount {
             let rows = self.applied[key]
@@ -160,7 +184,8 @@ extension CaseFile {
             let records = rows.lazy.map(self.decision)
             let lineage =
                 self.isStrong(key)
-                ? Lineage(inOneLine: records) : Lineage(records, regions: self.names.regions.count)
+                ? Lineage(inOneLine: records)
+                : Lineage(records, regions: self.names.regions.count, wipes: wipes)
             let writes = AcknowledgedWrites(key, self).known
             let makers = Dictionary(uniqueKeysWithValues: writes.map { ($0.stamp, $0.row) })
             let held = self.finals[key].compactMap { self.evidence.finals[Int($0)].stamp }.max()

@@ -57,7 +57,8 @@ struct ExpectationReader {
                 subject.percentile = percentile
                 continue
             }
-            if figure == .unavailable, word == "overall", subject.region == nil {
+            if [.unavailable, .degraded].contains(figure), word == "overall", subject.region == nil
+            {
                 subject.isOverall = true
                 continue
             }
@@ -97,6 +98,7 @@ struct ExpectationReader {
         switch figure {
         case .latency: "latency p99 of GetItem in REGION < 50ms"
         case .unavailable: "unavailable in REGION, or unavailable overall"
+        case .degraded: "degraded in REGION, or degraded overall"
         case .alarm: "alarm NAME > 10s"
         case .lag: "lag p99 from REGION to REGION < 1s"
         default: figure.displayName + (figure.isOfRegions ? " in REGION" : " alone")

@@ -16,11 +16,14 @@ struct FigureList {
         var scope: String?
     }
 
+    /// These rows come last so that programs find the other rows at their released positions.
+    private static let last: [Figure] = [.rpo, .rto, .degraded]
+
     var rows: [JSONValue] { self.entries.map(self.row) }
 
     private var entries: [Entry] {
         var entries: [Entry] = []
-        for figure in Figure.allCases where ![.latency, .alarm, .rpo, .rto].contains(figure) {
+        for figure in Figure.allCases where !([.latency, .alarm] + Self.last).contains(figure) {
             if figure.isOfConsistency, !self.hasConsistency { continue }
             // Most experiments have no such steps, and no cache.
             let isRare = figure.isOfTables || figure.isOfCaches
@@ -45,8 +48,7 @@ struct FigureList {
             subject.alarm = name
             entries.append(Entry(subject: subject, scope: name))
         }
-        // These rows come last so that programs find the other rows at their released positions.
-        return entries + Self.entries(of: .rpo) + Self.entries(of: .rto)
+        return entries + Self.last.flatMap(Self.entries(of:))
     }
 
     private static func entries(of figure: Figure) -> [Entry] {

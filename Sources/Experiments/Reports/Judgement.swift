@@ -165,7 +165,8 @@ struct Judgement: Sendable {
                 "the program ended before \"\(text)\" was due; run it for longer, or "
                 + "use an experiment with earlier steps"
         }
-        if let difference = events.difference { return difference }
+        // A region that lost all its data cannot be expected to match the others.
+        if let difference = events.difference, measures.wipes.isEmpty { return difference }
         if let failed = events.steps.first(where: { $0.problem != nil }) {
             return "\"\(failed.step.text)\" failed: \(failed.problem ?? "")"
         }

@@ -56,7 +56,7 @@ struct ReportView {
     }
 
     private static let main =
-        ["rpo", "rto", "unavailable", "lost", "lag", "converged", "conflicts"]
+        ["rpo", "rto", "unavailable", "degraded", "lost", "lag", "converged", "conflicts"]
         + Figure.allCases.filter { $0.isOfTables || $0.isOfCaches || $0.isOfConsistency }.map(
             \.rawValue
         )

@@ -166,6 +166,7 @@ struct RealRun {
             log,
             names,
             attempts: attempts,
+            isOpenLoop: events.attempts != nil,
             undelivered: events.undelivered,
             findings: events.findings,
             caches: events.caches,

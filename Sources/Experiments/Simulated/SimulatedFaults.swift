@@ -49,6 +49,10 @@ struct SimulatedFaults {
         }
         switch kind {
         case "kill", "restart":
+            // The simulator wipes a disk only when that loses nothing.
+            guard !arguments.flag("force") else {
+                throw FaultError.notSimulated("permanent data loss (--force) is not simulated")
+            }
             let isWiped = arguments.flag("wipe")
             return try arguments.nodes("target").map {
                 isWiped ? .wipe(node: $0) : .crash(node: $0)
