@@ -8,18 +8,23 @@ import Views
 enum FilmedConflicts {
     private static let eventsMax = 1_000
 
+    /// Returns events whose counts add up to the number of losing writes, in the order of time.
+    ///
+    /// As in a real cluster, a write counts once however many writes it lost to. Beyond
+    /// `eventsMax`, each event also stands for the conflicts since the previous event.
     static func events(_ history: History) -> [FilmEvent] {
         guard let evidence = try? Evidence(history) else { return [] }
         let file = CaseFile(evidence, history.names)
+        var losers: [KeyName: Set<HistoryStamp>] = [:]
         let conflicts = file.conflicts().sorted { ($0.metAt, $0.key) < ($1.metAt, $1.key) }
-        var events = conflicts.prefix(self.eventsMax).enumerated().map { place, conflict in
-            self.event(conflict, id: "c\(place + 1)", file.names)
+            .filter { losers[$0.key, default: []].insert($0.loser).inserted }
+        let step = max(1, (conflicts.count + self.eventsMax - 1) / self.eventsMax)
+        return stride(from: 0, to: conflicts.count, by: step).map { first in
+            let end = min(first + step, conflicts.count)
+            var event = self.event(conflicts[end - 1], id: "c\(end)", file.names)
+            event.count = UInt64(end - first)
+            return event
         }
-        if conflicts.count > self.eventsMax, let last = events.last {
-            let rest = conflicts.count - self.eventsMax
-            events.append(FilmEvent(at: last.at, .note, "\(rest) more conflicts follow"))
-        }
-        return events
     }
 
     private static func event(

@@ -1,4 +1,3 @@
-import History
 import Primitives
 import Simulation
 import Views
@@ -6,7 +5,7 @@ import Views
 /// What happened in a simulated run, line by line, for people.
 struct FilmedEvents {
     let report: Report
-    let history: History
+    let conflicts: [FilmEvent]
     let footage: Footage
     let names: [String]
     /// Leaders that a node becomes within this time share a line.
@@ -16,7 +15,7 @@ struct FilmedEvents {
 
     /// In their order, so that none has to be put between others.
     func all(_ faults: [FaultBand], _ verdict: VerdictPath?) -> [FilmEvent] {
-        var events = FilmedConflicts.events(self.history) + self.events(of: faults)
+        var events = self.conflicts + self.events(of: faults)
         events += self.incidents
         events += self.leaders.prefix(Self.leadersMax)
         events.append(

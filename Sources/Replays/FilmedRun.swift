@@ -55,6 +55,7 @@ struct FilmedRun {
         if let report = self.report {
             let faultAt = film.faults.first.map { JSONValue.integer($0.from) }
             film.experiment = FilmedExperiment.json(report, faultAt: faultAt)
+            film.details.append(.init("origin", FilmTime.json(outcome.clientsBegan.nanoseconds)))
         }
         let failure = outcome.failures.first.map { failure in
             "FAIL: \(failure.source.rawValue): "

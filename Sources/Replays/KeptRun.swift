@@ -40,6 +40,7 @@ struct KeptRun {
         }
         film["kind"] = "run"
         film["title"] = self.report["title"] ?? .string(self.directory.folder)
+        ReportClock(self.report, film)?.align(&film)
         let faultAt = film["faults"]?.array?.first?["from"]
         film["experiment"] = FilmedExperiment.json(self.report, faultAt: faultAt)
         return film.serialized()

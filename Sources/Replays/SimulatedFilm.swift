@@ -43,7 +43,16 @@ public struct SimulatedFilm {
             limits: .none
         )
         var traffic = FilmedTraffic(self.history)
-        for sight in self.footage.moments { film.append(Self.moment(sight, &traffic)) }
+        let conflicts = FilmedConflicts.events(self.history)
+        var (uncounted, total) = (conflicts[...], UInt64(0))
+        for sight in self.footage.moments {
+            var moment = Self.moment(sight, &traffic)
+            while let event = uncounted.first, event.at <= moment.at {
+                total += uncounted.removeFirst().count
+            }
+            moment.conflicts = total
+            film.append(moment)
+        }
         let bands = FilmedFaults(self.footage, steps: self.steps).bands
         for band in bands { film.put(band) }
         let failure = self.report.failures.first
@@ -52,7 +61,7 @@ public struct SimulatedFilm {
         }
         let events = FilmedEvents(
             report: self.report,
-            history: self.history,
+            conflicts: conflicts,
             footage: self.footage,
             names: names
         )
@@ -95,7 +104,6 @@ public struct SimulatedFilm {
             way.oldest = Self.figure(seen.oldest.map { $0 / 1_000 }, isPartial: seen.isPartial)
             return way
         }
-        moment.conflicts = sight.conflicts
         return moment
     }
 

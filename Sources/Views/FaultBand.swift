@@ -91,6 +91,11 @@ extension [FilmEvent] {
     /// them.
     mutating func add(_ event: FilmEvent, most: Int) {
         self.insert(event, at: self.lastIndex { $0.at <= event.at }.map { $0 + 1 } ?? 0)
-        if self.count > most { self.remove(at: self.firstIndex { $0.kind == .conflict } ?? 0) }
+        guard self.count > most else { return }
+        let dropped = self.remove(at: self.firstIndex { $0.kind == .conflict } ?? 0)
+        // The next conflict inherits the count, so that the events still add up to the total.
+        if let next = self.firstIndex(where: { $0.kind == .conflict }) {
+            self[next].count += dropped.count
+        }
     }
 }

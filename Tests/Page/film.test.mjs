@@ -55,6 +55,19 @@ test("a film that is watched for a day stays small", () => {
   assert.equal(live.start, live.moments[0].at);
 });
 
+test("conflict events add up to the total, even after old ones are dropped", () => {
+  const live = film();
+  for (let at = 1; at <= 600; at += 1) live.take("event", { at, kind: "conflict", count: 2 });
+  assert.equal(live.events.length, 500);
+  assert.equal(live.unlistedConflicts({ at: 600, conflicts: 1200 }), 0);
+  assert.equal(live.unlistedConflicts({ at: 600, conflicts: 1207 }), 7);
+});
+
+test("a replay displays times from its report's time zero", () => {
+  const replay = film({ kind: "run", origin: 2.8 * second });
+  assert.deepEqual([4.9, 1.8].map((at) => replay.timeText(at * second)), ["2.1\u00a0s", "−1.0\u00a0s"]);
+});
+
 test("a reconnection begins again, and is a new version", () => {
   const live = film();
   const { version } = live;

@@ -96,6 +96,7 @@ import Views
         for time in 2...100 { film.add(FilmEvent(at: UInt64(time), .conflict, "\(time)")) }
         film.add(FilmEvent(at: 101, .heal, "healed"))
         #expect(film.events.map(\.at) == [1] + (93...101))
+        #expect(film.events.filter { $0.kind == .conflict }.map(\.count).reduce(0, +) == 99)
     }
 
     @Test("a fault that was told the same again is no news")

@@ -71,6 +71,7 @@ struct ReportBuilder {
             "consistency": hasKind ? ConsistencyAccount(self).json : .null,
             "timeline": self.timeline, "windows": self.windows, "writes": self.writes,
             "runs": .null, "previousRun": self.previousRun,
+            "originNs": .integer(self.origin), "faults": self.faults,
         ]
     }
 
@@ -107,6 +108,19 @@ struct ReportBuilder {
             "problem": result.problem.map { .string($0) } ?? .null, "proof": result.proof,
             "outcome": result.outcome.map { .string($0) } ?? .null,
         ]
+    }
+
+    /// Every fault in the history, including those that the program or a user injected.
+    private var faults: JSONValue {
+        .array(
+            self.measures.outages.map { outage in
+                [
+                    "id": outage.name.isEmpty ? .null : .string(outage.name),
+                    "title": .string(outage.text), "from": self.time(outage.from),
+                    "until": self.time(outage.until),
+                ]
+            }
+        )
     }
 
     private var convergedAt: JSONValue {

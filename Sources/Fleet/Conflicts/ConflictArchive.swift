@@ -11,6 +11,8 @@ public import HTTP
     private let turn = Turnstile()
     /// Of memory, after the last reading.
     private(set) var bytes = 0
+    /// The number of the newest conflict, after the last reading.
+    private(set) var highestNumber = 0
 
     public init(_ nodes: LedgerNodes, _ clocks: ClockArchive, path: String) {
         self.nodes = nodes
@@ -83,6 +85,7 @@ public import HTTP
         if isNew { try? Files.write(Array(index.text.utf8), to: self.path) }
         self.index = index
         self.bytes = index.bytes
+        self.highestNumber = index.highestNumber
         return Reading(
             index: index,
             ledgers: census.ledgers,

@@ -93,6 +93,9 @@ public struct ConflictIndex: Sendable {
             + self.numbers.capacity * MemoryLayout<(UInt64, Int)>.stride
     }
 
+    /// The highest number among the conflicts that the ledgers hold; 0 if they hold none.
+    var highestNumber: Int { self.numbers.values.max() ?? 0 }
+
     /// How far a ledger has been read.
     public func read(_ ledger: Ledger) -> UInt64 { self.read[ledger] ?? 0 }
 

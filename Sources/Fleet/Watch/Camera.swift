@@ -25,6 +25,8 @@ import Views
     private let route: @FleetLoop () async -> RouteFigures?
     private var clock: FilmClock
     private var keptAt: UInt64 = 0
+    /// The time of the last sample that viewers received, on the timeline.
+    private var shownAt: UInt64 = 0
     /// Something was broken or mended: people want to see it at once.
     private var isHurried = false
     private var stage = ExperimentStage()
@@ -47,6 +49,8 @@ import Views
         standing: @escaping (Film, Cast) -> MomentMaker.Standing
     ) {
         self.film = film
+        // A replay aligns the timeline with a report by this reading of the monotonic clock.
+        self.film.details = [.init("startedAtNs", .integer(startedAt))]
         self.cast = cast
         self.maker = MomentMaker(film, ids: cast.nodes)
         self.changes = changes
@@ -74,6 +78,7 @@ import Views
         let former = self.film
         (self.film, self.cast) = (film, cast)
         self.film.experiment = former.experiment
+        self.film.details = former.details
         // Conflicts name regions by their places.
         for event in former.events where sample == nil || event.kind != .conflict {
             self.film.add(event)
@@ -130,14 +135,14 @@ import Views
             self.standing(self.film, self.cast),
             now: now
         )
-        moment.conflicts = self.conflicts.total
+        moment.conflicts = self.listConflicts(until: moment.at)
         let triggers = self.triggers.look(self.changes.census, now: now)
         moment.triggers = triggers.figures
         moment.caches = self.caches.figures(self.film.regions.map(\.name))
         moment.route = route?.figures(self.film.regions.map(\.name))
         self.show(moment, now: now)
-        for event in triggers.events { self.add(event, ago: 0) }
-        self.conflicts.look(self.changes.census.conflictsCounted) { self.add($0, ago: $1) }
+        for event in triggers.events { self.add(event, at: moment.at) }
+        self.conflicts.look(self.changes.census.conflictsCounted)
         if self.stage.isForsaken(now: now) { self.put(experiment: self.stage.forsaken) }
         await self.lookAtSample()
         return answering
@@ -173,6 +178,7 @@ import Views
     }
 
     private func show(_ moment: Moment, now: UInt64) {
+        self.shownAt = moment.at
         // The clock of the loop may be late by some milliseconds.
         let isKept = now >= self.keptAt + ListeningPace.interval * 950_000
         if isKept {
@@ -193,13 +199,22 @@ import Views
         self.add(FilmEvent(at: self.time(self.loop.now), kind, text))
     }
 
-    /// Adds what was heard of late; not what happened before the film began.
-    private func add(_ event: FilmEvent, ago: UInt64) {
-        let now = self.time(self.loop.now)
-        guard ago < now else { return }
+    private func add(_ event: FilmEvent, at time: UInt64) {
         var event = event
-        event.at = now - ago
+        event.at = time
         self.add(event)
+    }
+
+    /// Adds the new conflict events, and returns the total for the sample at `time`.
+    ///
+    /// No event is placed before the previous sample, so every sample's total matches the events up
+    /// to it. Conflicts from before the cluster started are counted but not listed.
+    private func listConflicts(until time: UInt64) -> UInt64? {
+        let (events, total) = self.conflicts.take()
+        for (event, ago) in events where ago < time {
+            self.add(event, at: min(time, max(time - ago, self.shownAt + 1)))
+        }
+        return total
     }
 
     func put(_ fault: FaultBand) {

@@ -13,10 +13,10 @@ import Views
     private var counted: UInt64?
     /// The number of the newest that was told.
     private var told = 0
+    /// New events that no sample has counted yet, each with its wall-clock time in nanoseconds.
+    private var pending: [(event: FilmEvent, decidedAt: UInt64)] = []
     private var isReading = false
     private var restsUntil: UInt64 = 0
-    /// Writes that ever lost, by the numbers that they were given; nil before the first reading.
-    var total: UInt64? { self.counted.map { _ in UInt64(self.told) } }
 
     /// Of a storm only so many are told each time; all are counted.
     private static let toldMax = 5
@@ -29,41 +29,45 @@ import Views
         self.loop = loop
     }
 
-    /// Reads on where nodes have counted more; `tell` gets each new one and how long ago it was, in
-    /// microseconds.
-    func look(_ counted: UInt64, tell: @escaping (_ event: FilmEvent, _ ago: UInt64) -> Void) {
+    /// Returns the new events together with the total that includes them.
+    ///
+    /// Each event comes with its age in microseconds. The total is nil before the first reading.
+    func take() -> (events: [(event: FilmEvent, ago: UInt64)], total: UInt64?) {
+        let now = TimeText.now
+        let events = self.pending.map { ($0.event, (now - min(now, $0.decidedAt)) / 1_000) }
+        self.pending = []
+        return (events, self.counted.map { _ in UInt64(self.told) })
+    }
+
+    /// Starts reading the ledgers if the nodes' count of their entries has changed.
+    func look(_ counted: UInt64) {
         let begun = self.loop.now
         guard counted != self.counted, !self.isReading, begun >= self.restsUntil else { return }
         self.isReading = true
         FleetLoop.start {
-            let latest = await self.archive.latest(max: Self.toldMax)
-            self.counted = counted
-            let now = TimeText.now
-            let (news, untold) = self.news(latest)
-            for (place, story) in news.enumerated() {
-                let decidedAt = story["decidedAtNs"]?.uint64 ?? 0
-                var event = self.event(story)
-                // The oldest that is told stands for those before it.
-                if place == 0 { event.count += untold }
-                tell(event, (now - min(now, decidedAt)) / 1_000)
-            }
+            let stories = await self.archive.latest(max: Self.toldMax).list("conflicts")
+            let highest = self.archive.highestNumber
+            self.note(stories, upTo: highest)
+            // If the ledgers became unreadable meanwhile, the next look tries again.
+            if self.told >= highest || counted == 0 { self.counted = counted }
             self.restsUntil = self.loop.now + Self.share * (self.loop.now - begun)
             self.isReading = false
         }
     }
 
-    /// The new ones that are told, and how many are not.
-    private func news(_ latest: JSONValue) -> (told: [JSONValue], untold: UInt64) {
-        let new = latest.list("conflicts").compactMap { story -> (number: Int, JSONValue)? in
-            guard let id = story["id"]?.string, let number = Int(id.dropFirst()),
-                number > self.told
-            else { return nil }
-            return (number, story)
-        }.sorted { $0.number < $1.number }
-        let last = new.last?.number ?? self.told
-        let untold = last - self.told - new.count
-        self.told = last
-        return (new.map(\.1), UInt64(max(0, untold)))
+    /// Queues events whose counts add up to the conflicts numbered since the last reading.
+    private func note(_ stories: [JSONValue], upTo highest: Int) {
+        guard highest > self.told, let newest = stories.first else { return }
+        let number = { (story: JSONValue) in Int(story["id"]?.string?.dropFirst() ?? "") ?? 0 }
+        var new = stories.filter { number($0) > self.told }.sorted { number($0) < number($1) }
+        // Conflicts from a ledger that was read late can all be older than the latest ones.
+        if new.isEmpty { new = [newest] }
+        for (place, story) in new.enumerated() {
+            var event = self.event(story)
+            if place == 0 { event.count += UInt64(max(0, highest - self.told - new.count)) }
+            self.pending.append((event, story["decidedAtNs"]?.uint64 ?? 0))
+        }
+        self.told = highest
     }
 
     private func event(_ story: JSONValue) -> FilmEvent {

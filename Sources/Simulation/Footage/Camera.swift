@@ -26,9 +26,6 @@ final class Camera {
 
     /// - Returns: when the next moment is to be taken.
     func take(_ sight: Sight) -> Instant {
-        var sight = sight
-        // A ledger that nobody leads at the moment is not empty.
-        sight.conflicts = max(sight.conflicts, self.footage.moments.last?.conflicts ?? 0)
         self.footage.moments.append(sight)
         if self.footage.moments.count > Filming.momentsMax {
             let all = self.footage.moments

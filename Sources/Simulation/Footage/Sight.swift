@@ -31,5 +31,4 @@ public struct Sight: Sendable {
     /// By region: how a fault has its endpoint fail.
     public var outages: [String?] = []
     public var ways: [Way] = []
-    public var conflicts: UInt64 = 0
 }

@@ -14,7 +14,6 @@ extension World {
                 UInt64(views.count { $0.isLeader && $0.id != .catalog })
             }
         )
-        sight.conflicts = self.conflictCount
         for from in self.plan.regions.indices {
             let pauses = paused(from)
             for to in self.plan.regions.indices where to != from {

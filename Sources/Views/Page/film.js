@@ -8,6 +8,8 @@ const usualMax = 1e6;
 /** How long a moment that somebody looks at is kept. */
 const heldFor = 3600e6;
 
+const isConflict = ({ kind }) => kind === "conflict";
+
 export const isKnown = (value) => value !== null && value !== undefined;
 
 /** The place of the last item that is not after a time, or -1. Items ascend by time. */
@@ -43,7 +45,7 @@ export class Film {
 
   #begin(json) {
     const lists = ["regions", "nodes", "ways", "moments", "faults", "events"];
-    Object.assign(this, { experiment: null, verdict: null, sample: this.sample ?? null }, json);
+    Object.assign(this, { origin: 0, experiment: null, verdict: null, sample: this.sample ?? null }, json);
     for (const name of lists) this[name] = [...json[name] ?? []];
     this.end = Math.max(json.end ?? 0, this.moments.at(-1)?.at ?? 0, this.events.at(-1)?.at ?? 0);
     /** Grows with every change: who drew this version need not draw it again. */
@@ -73,8 +75,21 @@ export class Film {
     const oldest = Math.min(this.end - kept.time, Math.max(this.held ?? Infinity, this.end - heldFor));
     this.moments.splice(0, placeAt(this.moments, oldest));
     // Conflicts come in storms, which must not carry away what explains them.
-    if (this.events.length > kept.events) this.events.splice(Math.max(0, this.events.findIndex(({ kind }) => kind === "conflict")), 1);
+    if (this.events.length > kept.events) this.#dropEvent();
     this.faults = this.faults.filter(({ to }) => !isKnown(to) || to >= oldest);
+  }
+
+  /** Drops the oldest conflict, whose count passes to the next one, or else the oldest event. */
+  #dropEvent() {
+    const [dropped] = this.events.splice(Math.max(0, this.events.findIndex(isConflict)), 1);
+    const next = this.events.find(isConflict);
+    if (next) next.count = (next.count ?? 1) + (dropped.count ?? 1);
+  }
+
+  /** Counts the conflicts in a sample's total that are older than all listed events. */
+  unlistedConflicts({ at, conflicts }) {
+    const listed = this.eventsUntil(at).filter(isConflict).reduce((sum, { count }) => sum + (count ?? 1), 0);
+    return Math.max(0, (conflicts ?? 0) - listed);
   }
 
   /** Where this film begins: a cluster that runs for long no longer has its first moments. */
@@ -139,14 +154,14 @@ export class Film {
     return from && to ? [to[0] - from[0], to[1] + from[1]] : null;
   }
 
-  /** A time as people name it: by the clock on the wall for a cluster, with its day if that is over; else since the beginning. */
+  /** A time as people name it: by the clock on the wall for a cluster, with its day if that is over; else since `origin`, as in a report. */
   timeText(time, places = 1) {
     if (this.kind === "cluster" && isKnown(this.beganAtMs)) {
       const [date, last] = [time, this.end].map((time) => new Date(this.beganAtMs + time / 1000));
       const day = date.toDateString() === last.toDateString() ? "" : `${date.toLocaleDateString("en-GB", { day: "numeric", month: "short" })} `;
       return day + date.toLocaleTimeString("en-GB");
     }
-    return `${(time / 1e6).toFixed(places).replace("-", "−")}\u00a0s`;
+    return `${((time - this.origin) / 1e6).toFixed(places).replace("-", "−")}\u00a0s`;
   }
 }
 

@@ -25,7 +25,7 @@ export function delayScale(values) {
 /** Round times between two, at most so many: round on the clock on the wall where there is one. */
 export function timeTicks(film, { from, to }, most) {
   const step = [...shortSteps, ...longSteps].find((step) => (to - from) / step <= most) ?? longSteps.at(-1);
-  const clock = film.kind === "cluster" ? (film.beganAtMs ?? 0) * 1000 % step : 0;
+  const clock = film.kind === "cluster" ? (film.beganAtMs ?? 0) * 1000 % step : -(film.origin ?? 0) % step;
   const places = Math.max(0, 6 - Math.floor(Math.log10(step)));
   const ticks = [];
   for (let time = Math.ceil((from + clock) / step) * step - clock; time <= to; time += step) {

@@ -15,11 +15,13 @@ export function makeStrip(root, actions) {
 
   function draw(film, at, isLive) {
     const moment = film.momentAt(at);
-    latest = film.eventsUntil(at).findLast(({ conflict }) => conflict);
+    latest = film.eventsUntil(moment?.at ?? at).findLast(({ conflict }) => conflict);
     const none = moment?.conflicts ? "all of them earlier" : moment?.conflicts === 0 ? "no write was lost" : "unknown";
     // Of tables that are gone the regions remember nothing.
     const isTold = latest && moment?.conflicts !== 0;
-    conflicts.show(moment?.conflicts, isTold ? `last ${film.timeText(latest.at)}` : none);
+    const unlisted = moment ? film.unlistedConflicts(moment) : 0;
+    const earlier = unlisted ? `; ${countText(unlisted)} before the listed events` : "";
+    conflicts.show(moment?.conflicts, isTold ? `last ${film.timeText(latest.at)}${earlier}` : none);
     conflicts.note.disabled = !isTold;
     const oldest = oldestOf(moment);
     const age = oldest ? `oldest ${lagText(oldest)}` : isUnlinked(film, moment) ? "no global tables" : "all regions agree";
