@@ -152,9 +152,11 @@ final class Region {
         self.deliverHeld()
     }
 
-    /// Passes the held requests on once the silence has ended and a node responds.
+    /// Passes the held requests on once the silence has ended and a node is healthy.
+    ///
+    /// A node that has just resumed may be a deposed leader, which would fail them.
     func deliverHeld() {
-        guard !self.faults.isSilent, self.best != nil else { return }
+        guard !self.faults.isSilent, self.best == .healthy || self.best == .partial else { return }
         let held = self.held
         self.held = []
         for client in held { client.resume(for: self) }

@@ -6,14 +6,23 @@ import Service
 extension Clients {
     /// A write that executes although its client gets no response.
     struct LateWrite {
+        enum State {
+            /// It waits for the end of a slow endpoint's delay.
+            case delayed
+            /// It waits for the end of a silence.
+            case held
+            /// The silence has ended, and it waits for a healthy node.
+            case released
+        }
+
         var region: Int
         var operation: Service.Operation
-        /// It waits for the end of a silence; otherwise it waits for the end of its delay.
-        var isHeld: Bool
+        var state: State
     }
 
     /// The limit of the real gateway.
     private static let lateWritesMax = 4_096
+    private static let healthPollInterval: Nanoseconds = .milliseconds(50)
 
     /// Handles a request that has reached its region's gateway, or the end of its delay there.
     func dispatch(_ number: UInt64) {
@@ -45,8 +54,8 @@ extension Clients {
         where write.region == region {
             if trouble == .refuse {
                 self.lateWrites[number] = nil
-            } else if write.isHeld {
-                self.lateWrites[number]?.isHeld = false
+            } else if write.state == .held {
+                self.lateWrites[number]?.state = .released
                 // The gateway closes the connections that it has kept waiting.
                 self.finish(number, .unknown("Abandoned"))
                 self.schedule(.request, number, after: 0)
@@ -56,7 +65,7 @@ extension Clients {
 
     /// Keeps a write until the silence of its region's endpoint ends.
     func hold(_ operation: Service.Operation, as number: UInt64, in region: Int) {
-        self.keep(LateWrite(region: region, operation: operation, isHeld: true), as: number)
+        self.keep(LateWrite(region: region, operation: operation, state: .held), as: number)
     }
 
     /// Keeps a write whose client times out while a slow endpoint delays it.
@@ -64,7 +73,7 @@ extension Clients {
         guard self.delayed.contains(number), let pending = self.pending[number] else { return }
         let region = pending.drawn.region
         self.keep(
-            LateWrite(region: region, operation: pending.operation, isHeld: false),
+            LateWrite(region: region, operation: pending.operation, state: .delayed),
             as: number
         )
     }
@@ -82,9 +91,18 @@ extension Clients {
     private func deliverLateWrite(_ number: UInt64) {
         guard let write = self.lateWrites.removeValue(forKey: number) else { return }
         switch self.endpoints[write.region] {
-        case .silent, .refuse, .errors: break
-        case .holding: self.hold(write.operation, as: number, in: write.region)
-        case .slow, nil: _ = self.send(write.operation, as: number, to: write.region)
+        case .refuse, .errors: break
+        case .silent where write.state == .delayed: break
+        case .silent, .holding: self.hold(write.operation, as: number, in: write.region)
+        case .slow, nil:
+            let machines = self.world.machines(in: write.region)
+            let isHealthy = machines.contains { $0.isAlive && $0.hearing != .byFew }
+            if write.state == .released, !isHealthy {
+                self.lateWrites[number] = write
+                self.schedule(.request, number, after: Self.healthPollInterval)
+            } else {
+                _ = self.send(write.operation, as: number, to: write.region)
+            }
         }
     }
 
