@@ -14,11 +14,14 @@ PLAIN = """
 import boto3, time
 from botocore.config import Config
 client = boto3.client("dynamodb", config=Config(retries={"total_max_attempts": 1}))
+log = open("calls.log", "w", buffering=1)
 while True:
+    start, is_ok = time.monotonic(), 1
     try:
         client.get_item(TableName="shop", Key={"pk": {"S": "customers"}})
     except Exception:
-        pass
+        is_ok = 0
+    log.write(f"{start} {time.monotonic()} {is_ok}\\n")
     time.sleep(0.02)
 """
 
@@ -42,6 +45,12 @@ def test_health_checks_move_a_program(place):
     """)
     assert status == 0 and parts(report)
     assert sum(lane["region"] == "eu-west-1" for lane in report["timeline"]["traffic"]) == 1
+    # The failover ends between the program's last error and its next timely success.
+    calls = [[float(word) for word in line.split()] for line in (place / "calls.log").open()]
+    over = report["originNs"] / 1e9 + report["faults"][0]["from"] + figure(report, "failover")
+    last = max(index for index, (start, end, is_ok) in enumerate(calls[:-1])
+               if not is_ok or end - start > 1)
+    assert max(start for start, _, is_ok in calls if not is_ok) <= over <= calls[last + 1][1] + 0.1
 
 
 def test_a_switch_moves_a_load_on_both_hosts(place):
