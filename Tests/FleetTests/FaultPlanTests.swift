@@ -143,6 +143,17 @@ import Topology
         #expect(plan.holds(fault: 1) && !plan.holds(fault: 2))
     }
 
+    @Test("a silent endpoint delivers writes only if every silencing fault says so")
+    func inFlight() {
+        var plan = self.plan
+        plan.add(fault: 1, endpoint: 0, EndpointEffect(latency: 1))
+        plan.add(fault: 2, endpoint: 0, EndpointEffect(isSilent: true))
+        plan.add(fault: 3, endpoint: 0, EndpointEffect(isSilent: true, inFlight: .deliver))
+        #expect(plan.endpoint(of: 0).inFlight == .drop)
+        plan.remove(fault: 2)
+        #expect(plan.endpoint(of: 0).inFlight == .deliver)
+    }
+
     @Test("each fault with an effect is listed once")
     func faults() {
         var plan = self.plan

@@ -10,7 +10,7 @@ struct ReportView {
 
     var text: String {
         SideBySide.table(of: self.json, self.style) + self.headline + self.expectations
-            + self.failover + self.figures
+            + self.failover + self.figures + self.faultTimes
     }
 
     private var headline: String {
@@ -75,6 +75,22 @@ struct ReportView {
             return "\(Figure(rawValue: name)?.displayName ?? name) \(figure["text"]?.string ?? "")"
         }
         return self.style.dim("  also measured: " + texts.joined(separator: ", ")) + "\n"
+    }
+
+    /// The actual times of the faults on a real cluster, and their largest delay.
+    private var faultTimes: String {
+        let steps = self.json.list("steps").filter { $0["startDelay"]?.numberText != nil }
+        guard !steps.isEmpty else { return "" }
+        let spans = steps.map { step in
+            ["from", "until"].map { step[$0]?.numberText.map(Self.rounded) ?? "?" }
+                .joined(separator: "–") + " s"
+        }
+        let delays = steps.flatMap { [$0["startDelay"], $0["endDelay"]] }.compactMap {
+            $0?.numberText.flatMap(Double.init)
+        }
+        let worst = Figures.duration(UInt64((delays.max() ?? 0) * 1e9))
+        let text = "  faults active: \(NameList.text(spans, max: 8)); at most \(worst) late"
+        return self.style.dim(text) + "\n"
     }
 
     /// To a tenth, cut off.

@@ -12,6 +12,8 @@ public enum ProcessEffect: Hashable, Sendable {
 public struct EndpointEffect: Hashable, Sendable {
     public var refuses: Bool
     public var isSilent: Bool
+    /// What happens to writes while ``isSilent``.
+    public var inFlight: InFlightPolicy
     /// A status or an error's name.
     public var error: String?
     /// Errors that only some requests get, the latest first.
@@ -23,11 +25,13 @@ public struct EndpointEffect: Hashable, Sendable {
     public init(
         refuses: Bool = false,
         isSilent: Bool = false,
+        inFlight: InFlightPolicy = .drop,
         error: String? = nil,
         latency: Nanoseconds = 0
     ) {
         self.refuses = refuses
         self.isSilent = isSilent
+        self.inFlight = inFlight
         self.error = error
         self.latency = latency
     }
@@ -180,12 +184,17 @@ public struct FaultPlan: Sendable {
         return lists.contains([]) ? nil : Set(lists.joined()).sorted()
     }
 
-    /// Refusal and silence hold while one fault asks for them, delays add, the latest error
-    /// answers.
+    /// Combines the faults of an endpoint.
+    ///
+    /// One refusal or silence is enough, `drop` overrides `deliver`, delays add, and the latest
+    /// error applies.
     public func endpoint(of region: Int) -> EndpointEffect {
         var sum = EndpointEffect.none
         for endpoint in self.endpoints where endpoint.region == region {
             sum.refuses = sum.refuses || endpoint.effect.refuses
+            if endpoint.effect.isSilent, !sum.isSilent || sum.inFlight == .deliver {
+                sum.inFlight = endpoint.effect.inFlight
+            }
             sum.isSilent = sum.isSilent || endpoint.effect.isSilent
             sum.error = endpoint.effect.error ?? sum.error
             sum.partial = endpoint.effect.partial + sum.partial

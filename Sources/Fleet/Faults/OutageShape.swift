@@ -31,15 +31,6 @@ public enum InFlightPolicy: String, CaseIterable, Sendable {
     case drop
     /// The write executes after the heal.
     case deliver
-
-    /// Combines the requests for all faults of one endpoint; `drop` overrides `deliver`.
-    init(combining requests: [JSONValue]) {
-        let silent = requests.filter {
-            OutageShape(rawValue: $0["shape"]?.string ?? "")?.isSilent ?? ($0["blackhole"] == true)
-        }
-        let delivers = silent.allSatisfy { $0["inFlight"]?.string == Self.deliver.rawValue }
-        self = delivers && !silent.isEmpty ? .deliver : .drop
-    }
 }
 
 /// A shape with what it needs: an error's name, or a delay.
@@ -127,7 +118,7 @@ public struct Outage: Equatable, Sendable {
     public var endpoint: EndpointEffect {
         switch self.shape {
         case .dead, .refuse: EndpointEffect(refuses: true)
-        case .cut, .silent: EndpointEffect(isSilent: true)
+        case .cut, .silent: EndpointEffect(isSilent: true, inFlight: self.inFlight)
         case .errors: EndpointEffect(error: self.error)
         case .slow: EndpointEffect(latency: self.latency)
         }

@@ -75,12 +75,10 @@ extension Supervisor {
     /// The body of the gateway's `POST /_atoll/endpoint`: all that is in force for a region.
     func endpointSettings(of region: Int) -> JSONValue {
         let effect = self.plan.endpoint(of: region)
-        let faults = self.plan.faults(ofEndpoint: region)
-        let requests = self.inForce.filter { faults.contains($0.id) }.map(\.request)
         return [
             "region": .string(self.topology.regions[region].name),
             "refuse": .bool(effect.refuses), "silent": .bool(effect.isSilent),
-            "deliversInFlight": .bool(InFlightPolicy(combining: requests) == .deliver),
+            "deliversInFlight": .bool(effect.inFlight == .deliver),
             "error": effect.error.map { .string($0) } ?? .null,
             "rules": .array(effect.partial.map(\.json)),
             "latencyUs": .integer(effect.latency / 1_000),
