@@ -77,7 +77,7 @@ struct RequestWeights {
                     weights[index] += (expected - sent) * Double(self.delays[index]) / total
                 }
             } else if stall.span.length >= Self.sampleMin,
-                !self.attempts[stall.requests].contains(where: \.isGood)
+                self.attempts[stall.requests].count(where: \.isGood) * 2 < stall.requests.count
             {
                 // A program that retries without a pause sends more than usual during an outage.
                 for index in stall.requests { weights[index] = max(1, expected) / sent }

@@ -283,7 +283,7 @@ class Run:
             for p in stall if abs(expected - sent) > 3 * math.sqrt(sent - 1) else []:
                 if expected > sent:
                     weights[p] += (expected - sent) * delays[p] / sum(delays[q] for q in stall)
-                elif length >= SECOND and not any(requests[q].is_good for q in stall):
+                elif length >= SECOND and sum(requests[q].is_good for q in stall) * 2 < sent:
                     weights[p] = max(1, expected) / sent
         return list(zip(requests, weights))
 
