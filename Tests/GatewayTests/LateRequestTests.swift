@@ -11,8 +11,10 @@ struct LateRequestTests {
     }
 
     private func waitUntil(_ name: String, is expected: Int, _ world: World) throws {
-        for _ in 0..<10_000 where try self.count(name, world) != expected { world.wait { true } }
-        try #require(try self.count(name, world) == expected)
+        for _ in 0..<10_000 {
+            if try self.count(name, world) == expected { return }
+        }
+        Issue.record("\(name) did not reach \(expected)")
     }
 
     /// Sends five requests of about 1,200 bytes, and disconnects once the gateway has them.
