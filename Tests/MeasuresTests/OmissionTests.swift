@@ -16,7 +16,7 @@ import Testing
         record.fault("endpoint us-east-1", from: 2_000, until: 12_000)
         var time: UInt64 = 0
         while time < 20_000 {
-            let response = Self.fault.contains(time) ? during(time) : (2, nil)
+            let response: Response = Self.fault.contains(time) ? during(time) : (2, nil)
             record.ask(at: time, after: response.length, error: response.error)
             time = next(time, response)
         }
