@@ -30,8 +30,8 @@ extension Backups {
     /// The record of an archive that was switched off and awaits deletion.
     static let discarded: JSONValue = ["isDiscarded": true]
 
-    /// Adds the folders that the index lacks, and reports those that it cannot identify.
-    public mutating func reconcile(with entries: [VaultEntry]) {
+    /// Adds the folders that the index lacks, and returns warnings for the user.
+    public mutating func reconcile(with entries: [VaultEntry]) -> [String] {
         var recovered = 0
         var unknown: [String] = []
         // Of two archives of one table, the newer one continues.
@@ -48,18 +48,20 @@ extension Backups {
             }
         }
         self.backups.sort { $0.id < $1.id }
+        var warnings: [String] = []
         if recovered > 0 {
             let text = "the backup index was incomplete; entries rebuilt from the vault: "
-            self.chores.append(.note("warning: \(text)\(recovered)"))
+            warnings.append("warning: \(text)\(recovered)")
         }
         for folder in unknown.prefix(BackupLimits.unknownFoldersShownMax) {
             let text =
                 "warning: \(folder) is not in the backup index, and is kept but not used or "
                 + "extended; restore services/backups.json, or delete the folder and check PITR"
-            self.chores.append(.note(text))
+            warnings.append(text)
         }
         let more = unknown.count - BackupLimits.unknownFoldersShownMax
-        if more > 0 { self.chores.append(.note("warning: more such folders: \(more)")) }
+        if more > 0 { warnings.append("warning: more such folders: \(more)") }
+        return warnings
     }
 
     private func folder(of entry: VaultEntry) -> String {

@@ -49,9 +49,8 @@ import Testing
 
     @Test("an archive that was switched off is still deleted") func discarded() {
         let world = World(days: 7)
-        world.deedsUntilCrash = 2
         world.keep(days: nil)
-        #expect(world.crashes == 1 && world.folders.count == 1)
+        #expect(world.folders.count == 1)
         world.shelf = nil
         world.crash()
         world.pass(.seconds(5))

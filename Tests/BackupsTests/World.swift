@@ -119,7 +119,7 @@ final class World {
                 record: self.records[folder]
             )
         }
-        self.backups.reconcile(with: entries)
+        self.notes += self.backups.reconcile(with: entries)
     }
 
     private func dies() -> Bool {

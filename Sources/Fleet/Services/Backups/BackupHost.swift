@@ -46,7 +46,7 @@ import Topology
             self.settings,
             saved: context.shelf.load(Self.shelfName, advice: advice)
         )
-        state.reconcile(with: self.records.scan())
+        for warning in state.reconcile(with: self.records.scan()) { context.note(warning) }
         self.state = state
     }
 
