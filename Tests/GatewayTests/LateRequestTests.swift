@@ -11,9 +11,7 @@ struct LateRequestTests {
     }
 
     private func waitUntil(_ name: String, is expected: Int, _ world: World) throws {
-        for _ in 0..<10_000 {
-            if try self.count(name, world) == expected { return }
-        }
+        for _ in 0..<10_000 where try self.count(name, world) == expected { return }
         Issue.record("\(name) did not reach \(expected)")
     }
 
