@@ -72,7 +72,7 @@ import Testing
 
     @Test func lateSamplesOfAnyValueAreKeptExactly() {
         var bench = Bench()
-        let kinds = [0, 7, 0.123456, 1.0 / 3, -2.5, 0x1p70, 1e12, 5e-324]
+        let kinds = [0, 7, 0.123456, 1.0 / 3, -2.5, 0x1p70, 1e12, Double.leastNonzeroMagnitude]
         var sums = [Double](repeating: 0, count: 500)
         // Every second gets two samples, in an order that jumps back and forth.
         for step in 0..<1_000 {
