@@ -20,9 +20,12 @@ struct ScheduleCheck {
         return until - min(until, due + result.step.duration)
     }
 
-    /// Describes the first fault that was late by more than half its duration, within limits.
+    /// Describes the first fault that is unrecorded, or late by more than half its duration.
     func miss(among results: [StepResult]) -> String? {
-        for result in results {
+        for result in results where result.startDelay != nil {
+            guard self.outages.contains(where: { $0.name == result.fault }) else {
+                return "the history lacks \"\(result.step.text)\"; see the cluster's log"
+            }
             let duration = result.step.duration
             let half = duration == 0 ? Self.toleranceMax : duration / 2
             let tolerance = min(max(half, Self.toleranceMin), Self.toleranceMax)

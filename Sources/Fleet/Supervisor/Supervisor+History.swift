@@ -18,7 +18,11 @@ extension Supervisor {
         let remark: JSONValue = [
             "type": .string(type), "text": .string(text), "at": .integer(time ?? self.loop.now),
         ]
-        if case .failure(let error) = await self.tellGateway("/_atoll/remark", remark) {
+        // A request that timed out may still be recorded, so it waits long and is not repeated.
+        _ = await self.gateway.serves(withinMilliseconds: self.isStopping ? 0 : 2_000)
+        let timeout: UInt64 = self.isStopping ? 1_000 : 15_000
+        let result = await self.tellGateway("/_atoll/remark", remark, timeoutMilliseconds: timeout)
+        if case .failure(let error) = result {
             self.note(
                 self.style.yellow("warning: ")
                     + "could not record \"\(text)\" in the history: \(error)"
@@ -62,10 +66,12 @@ extension Supervisor {
         }
     }
 
-    private func tellGateway(_ page: String, _ body: JSONValue) async -> HTTPResult {
+    private func tellGateway(_ page: String, _ body: JSONValue, timeoutMilliseconds: UInt64 = 1_000)
+        async -> HTTPResult
+    {
         let port = self.ports.gateway
         return await self.http.send(
-            .init("POST", page, port: port, body: body, timeoutMilliseconds: 1_000)
+            .init("POST", page, port: port, body: body, timeoutMilliseconds: timeoutMilliseconds)
         )
     }
 

@@ -35,6 +35,8 @@ public enum FaultEnd: String, Sendable {
     var reach: (nodes: [Int], regions: [Int]) = ([], [])
     /// Opens when the start is complete, including any disk wipe.
     let applied = Latch()
+    /// Opens when the history has the start, or will never have it.
+    let startRecorded = Latch()
     /// Opens when the fault leaves the plan.
     let lifted = Latch()
     /// Opens when the end is confirmed and killed nodes serve again.

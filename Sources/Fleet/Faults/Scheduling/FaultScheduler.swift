@@ -80,6 +80,7 @@ import Topology
             active.proof = error.measurements
             throw await self.rollBack(active, after: error)
         }
+        await first.startRecorded.wait()
         // The response reports how long a fault that is already over was active.
         if active.ending != nil { await Latch(either: active.unlisted, active.healAttempt).wait() }
         self.host.show(first, of: active)
@@ -223,22 +224,26 @@ import Topology
     ) async {
         let problems = await self.host.deliver(scope)
         occurrence.appliedAt = self.loop.now
+        var failure: FaultError?
         do throws(FaultError) {
             try await self.host.finishKills(scope)
             guard problems.isEmpty else { throw FaultError(problems.joined(separator: "; ")) }
         } catch {
-            occurrence.failure = error
+            failure = error
         }
+        occurrence.failure = failure
         // Only the first occurrence is rolled back. A later one may have had part of its effect.
-        occurrence.isRecorded = occurrence.failure == nil || occurrence.number > 1
-        if occurrence.isRecorded { await self.host.record(.started(occurrence), of: active) }
-        if let failure = occurrence.failure, occurrence.number > 1 {
+        occurrence.isRecorded = failure == nil || occurrence.number > 1
+        occurrence.applied.open()
+        self.prober.endWork(of: active.id)
+        defer { occurrence.startRecorded.open() }
+        guard occurrence.isRecorded else { return }
+        if !active.fault.lasts { self.expire(active) }
+        await self.host.record(.started(occurrence), of: active)
+        if let failure, occurrence.number > 1 {
             let text = "\(occurrence.name) did not take full effect: \(failure.message)"
             await self.host.record(.failed(text), of: active)
         }
-        occurrence.applied.open()
-        self.prober.endWork(of: active.id)
-        if !active.fault.lasts, occurrence.isRecorded { self.expire(active) }
     }
 
     /// Ends the latest occurrence on schedule, and plans the next one.
@@ -365,6 +370,7 @@ import Topology
             await self.deliverEnd(FaultScope(endpoints: scope.endpoints), of: active, occurrence)
         }
         occurrence.endedAt = occurrence.endedAt ?? self.loop.now
+        await occurrence.startRecorded.wait()
         if occurrence.isRecorded { await self.host.record(.ended(occurrence), of: active) }
         occurrence.recovered.open()
         self.host.show(occurrence, of: active)
