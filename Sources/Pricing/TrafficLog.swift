@@ -20,11 +20,18 @@ public struct TrafficLog: Sendable {
 
     /// Over so long a peak is averaged, as auto scaling sees it; bursts below are free.
     private static let peakSeconds = 60.0
+    /// Slots of this length still resolve a peak well.
+    private static let shortSlotSeconds = 8.0
 
     public init(samplesMax: Int = 100_000) { self.samplesMax = samplesMax }
 
-    /// The number of samples kept: about a megabyte for a few resources, and more for many.
-    private var capacity: Int { min(self.samplesMax, 20_000 + 100 * self.samples.count) }
+    /// The number of samples at which slots become longer.
+    ///
+    /// Short slots matter only for short observations, so they get a small part of the limit.
+    private var capacity: Int {
+        guard self.width < Self.shortSlotSeconds else { return self.samplesMax }
+        return min(self.samplesMax, 3_000 + 100 * self.samples.count)
+    }
 
     public var names: [Resource.Name] { self.samples.keys.sorted() }
 

@@ -89,7 +89,8 @@ import Testing
         for second in 0..<3_600 {
             bench.watch.record(Tally(1, count: 50), of: self.metric, at: Bench.time(second))
         }
-        #expect((900 * 5..<900 * 16).contains(bench.watch.metricBytes))
+        // An unpacked slot takes 48 bytes.
+        #expect((900 * 5..<900 * 20).contains(bench.watch.metricBytes))
     }
 
     @Test func aFloodOfMetricsPushesOutThoseWrittenLongestAgo() {

@@ -47,6 +47,12 @@ import Testing
         #expect(BillTests.isNear(seen.uses[0].peak.writes, 10))
     }
 
+    @Test func aDayIsKeptInSlotsOfEightSeconds() {
+        let seen = self.log(until: 86_400) { _ in 10 }
+            .observation(of: [Self.table], within: 0..<86_400)
+        #expect(seen.peakSeconds == 56)
+    }
+
     @Test func tooManyTablesAreSaidToBe() {
         var log = TrafficLog(samplesMax: 8)
         for name in ["a", "b", "c"] {
