@@ -233,11 +233,12 @@ public import Topology
         return await self.requestCount() == count
     }
 
-    /// Whether a node is at work on a request; false when the gateway does not tell.
+    /// Whether a request is at a node or delayed by a fault; false if the gateway does not respond.
     func isAsked() async -> Bool {
         guard let status = await Self.gatewayStatus(self.state, self.http) else { return false }
-        return status.list("regions").flatMap { $0.list("nodes") }.contains {
-            ($0["asked"]?.int ?? 0) > 0
+        return status.list("regions").contains { region in
+            (region["lateRequests"]?.int ?? 0) > 0
+                || region.list("nodes").contains { ($0["asked"]?.int ?? 0) > 0 }
         }
     }
 
