@@ -42,12 +42,6 @@ import Testing
         #expect(arrived * 10 > footage.messages.count * 8)
     }
 
-    @Test("the last moment counts the run's conflicts", arguments: seeds)
-    func countsConflicts(seed: UInt64) throws {
-        let report = Self.filmed(seed)
-        let footage = try #require(report.footage)
-    }
-
     @Test("what replicas hold last is what the history ends with", arguments: seeds)
     func holdsWhatIsThere(seed: UInt64) throws {
         let report = Self.filmed(seed)
