@@ -54,8 +54,9 @@ struct BackupRecord: Equatable, Sendable {
         source["TableCreationDateTime"] = self.table["CreationDateTime"]
         source["ProvisionedThroughput"] = TableDefinition.units(of: self.table)
         source["BillingMode"] = .string(definition.billingMode)
-        source["TableSizeBytes"] = self.copy?["bytes"]
-        source["ItemCount"] = self.copy?["items"]
+        // Until the copy exists, these are the table's approximate figures.
+        source["TableSizeBytes"] = self.copy?["bytes"] ?? self.table["TableSizeBytes"]
+        source["ItemCount"] = self.copy?["items"] ?? self.table["ItemCount"]
         var features: JSONValue = [:]
         if !self.isOfSystem {
             features = self.table.only("SSEDescription")
