@@ -532,6 +532,7 @@ def test_backups_restores_and_exports_wait_for_a_quorum_and_lack_no_acknowledged
     arn = far.create_backup(TableName=table, BackupName="cut")["BackupDetails"]["BackupArn"]
     report = backups.report(cluster, table)
     assert [backup["status"] for backup in report["backups"]] == ["CREATING"]
+    assert "ItemCount" in far.describe_backup(BackupArn=arn)["BackupDescription"]["SourceTableDetails"]
     assert report["windows"][0]["latestNs"] <= cut.timestamp() * 1e9
     assert not list(bucket.rglob("*.json.gz")) and cluster.status(past, FAR) == "CREATING"
 
