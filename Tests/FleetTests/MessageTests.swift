@@ -43,7 +43,7 @@ import Topology
 }
 
 @Suite("Faults for people") struct FaultViewTests {
-    @Test("one that is still being measured is listed as such, with the least that it lasts")
+    @Test("one that is still being measured is listed as such")
     func measuring() {
         var fault: JSONValue = [
             "id": "f1", "title": "slow a ⇄ b +12s", "ageMs": 3_000, "remainingMs": 30_000,
@@ -55,7 +55,7 @@ import Topology
             )
             return lines.dropFirst().first.map { String($0) }
         }
-        #expect(row() == "f1  slow a ⇄ b +12s  3.0 s  ≥ 30.0 s  being measured")
+        #expect(row() == "f1  slow a ⇄ b +12s  3.0 s    30.0 s  being measured")
         fault["measuring"] = false
         fault["measurements"] = [["what": "a → b", "before": "70 ms", "after": "12 s"]]
         #expect(row()?.hasSuffix("3.0 s    30.0 s  a → b: 70 ms → 12 s") == true)

@@ -139,7 +139,7 @@ import Topology
     /// Starts a process that deletes the directory when this process closes its input by exiting.
     ///
     /// If the directory still exists then, this process was killed, and the command's descendants
-    /// get SIGTERM. They share the caller's process group, so only their environment identifies them.
+    /// get SIGTERM. They share the caller's process group, so their environment identifies them.
     private func removeAfterExit(_ directory: String) {
         // Nodes that are still stopping can create files, so one attempt may not be enough.
         let script = """

@@ -44,7 +44,7 @@ public struct FaultSchedule: Equatable, Sendable {
     private func checkRepetition(of fault: any Fault) throws(FaultError) {
         guard !fault.wipes else {
             throw FaultError(
-                "--every conflicts with --wipe, because a disk must be rebuilt before the next wipe",
+                "--every conflicts with --wipe, because a wiped disk must be rebuilt first",
                 hint: "Omit one of them."
             )
         }
