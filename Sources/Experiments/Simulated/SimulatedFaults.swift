@@ -40,6 +40,14 @@ struct SimulatedFaults {
         }
     }
 
+    /// Whether every partition keeps a majority of its replicas, wherever they are placed.
+    private func leavesMajorities(without nodes: [Int]) -> Bool {
+        Dictionary(grouping: nodes) { self.regionOfNode[$0] }.allSatisfy { region, lost in
+            let size = self.regionOfNode.count { $0 == region }
+            return 2 * lost.count < min(size, self.topology.replicationFactor)
+        }
+    }
+
     private func faults(
         _ kind: String,
         _ arguments: FaultArguments
@@ -50,13 +58,12 @@ struct SimulatedFaults {
         switch kind {
         case "kill", "restart":
             // The simulator wipes a disk only when that loses nothing.
-            guard !arguments.flag("force") else {
+            let targets = try arguments.nodes("target")
+            guard !arguments.flag("force") || self.leavesMajorities(without: targets) else {
                 throw FaultError.notSimulated("permanent data loss (--force) is not simulated")
             }
             let isWiped = arguments.flag("wipe")
-            return try arguments.nodes("target").map {
-                isWiped ? .wipe(node: $0) : .crash(node: $0)
-            }
+            return targets.map { isWiped ? .wipe(node: $0) : .crash(node: $0) }
         case "freeze": return try arguments.nodes("target").map { .freeze(node: $0) }
         case "partition":
             let (a, b) = try arguments.sides()
