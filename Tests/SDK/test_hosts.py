@@ -333,7 +333,7 @@ def test_nodes_run_on_without_faults_after_a_detach_and_a_fresh_start_empties_th
     far.start_agent(A)
     far.start("--fresh")
     assert [far.client(region).list_tables()["TableNames"] for region in (EAST, WEST)] == [[], []]
-    assert {report["incarnation"] for report in far.reports().values()} == {1}
+    assert {wait_for(far, node, "ready")["report"]["incarnation"] for node in pids} == {1}
 
 
 def test_a_disk_of_the_time_before_is_not_let_in(far):

@@ -80,7 +80,12 @@ def test_an_interrupted_series_reports_its_finished_seeds_without_shrinking(star
 
 
 @pytest.mark.parametrize(
-    "rate, duration, limit", [(1, "1000d", "at most 720h"), (5000, "2h", "at most 20,000,000")]
+    "rate, duration, limit",
+    [
+        (1, "1000d", "at most one year"),
+        (1, "100d", "at most 720h"),
+        (5000, "2h", "at most 20,000,000"),
+    ],
 )
 def test_an_experiment_that_is_too_long_is_rejected(tmp_path, rate, duration, limit):
     text = EXPERIMENT.format(rate=rate, duration=duration, expectation="lost = 0")
