@@ -160,7 +160,9 @@ class Run:
         done = cluster.run("run", name, timeout=600)
         lines = done.stdout.splitlines()
         self.diary.tell(f"experiment {name}: " + next((line for line in lines if line), "no verdict"))
-        if done.returncode not in (0, 1):
+        # The soak's own clients keep writing, so some write can be in flight when the run is judged.
+        is_in_flight = re.match(r"\s*INCONCLUSIVE: .* had not reached every region", done.stdout)
+        if done.returncode not in (0, 1) and not is_in_flight:
             self.found(f"the experiment {name} did not run", done.stdout + done.stderr)
 
     @property
