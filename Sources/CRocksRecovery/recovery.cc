@@ -4,6 +4,9 @@
 #include <rocksdb/listener.h>
 #include <rocksdb/options.h>
 
+#include <atomic>
+#include <cstring>
+
 using namespace rocksdb;
 
 namespace {
@@ -13,9 +16,17 @@ namespace {
 // and the retry writes new files. Corruption stays fatal.
 class ResumableErrors : public EventListener {
  public:
+  static constexpr const char *kName = "AtollResumableErrors";
+
+  // Set while an error is pending that RocksDB does not recover from by itself.
+  std::atomic<bool> needsResume{false};
+
+  const char *Name() const override { return kName; }
+
   void OnBackgroundError(BackgroundErrorReason, Status *error) override {
     if (error->IsIOError() && error->severity() == Status::Severity::kFatalError) {
       *error = Status(*error, Status::Severity::kHardError);
+      needsResume = true;
     }
   }
 };
@@ -28,6 +39,14 @@ void atoll_allow_resume(void *options) {
 }
 
 void atoll_resume(void *database) {
-  // A rocksdb_t is a struct around a pointer to a DB. The next write reports a failure.
-  (*static_cast<DB **>(database))->Resume().PermitUncheckedError();
+  // A rocksdb_t is a struct around a pointer to a DB.
+  DB *db = *static_cast<DB **>(database);
+  const DBOptions options = db->GetDBOptions();
+  for (const auto &listener : options.listeners) {
+    if (std::strcmp(listener->Name(), ResumableErrors::kName) != 0) continue;
+    auto &needsResume = static_cast<ResumableErrors &>(*listener).needsResume;
+    // Resume waits for all background work. On a nearly full disk it would never return, because
+    // RocksDB keeps retrying a compaction that does not fit. A hard error stops those retries.
+    if (needsResume.exchange(false) && !db->Resume().ok()) needsResume = true;
+  }
 }
