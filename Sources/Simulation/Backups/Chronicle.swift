@@ -107,7 +107,7 @@ struct Chronicle {
         guard record.decision == .applied, isKnown != true else { return }
         let write = Write(key: record.key, stamp: record.stamp)
         var version = Version(record: record, earliest: 0, latest: time + Self.slack)
-        // A deletion has no name: it is any of those that are under way.
+        // A deletion carries no write ID, so it matches any deletion in flight.
         let asked = (names.flatMap { self.open[$0.key] } ?? []).filter {
             $0.region == record.stamp.region.rank
                 && (record.isDelete ? $0.operation == .delete : $0.write == names?.write)
