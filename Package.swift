@@ -19,10 +19,13 @@ let settings =
 let compact = strict + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 let offTheDataPath: Set = [
-    "Protocols", "Monitoring", "FaultInjection", "Scaling", "Backups", "Pricing", "Topology",
-    "Views", "DaxControl", "KeyService", "Audit", "Locksmith", "Manifests", "CommandKit", "Fleet",
-    "Buckets", "Snapshots", "Terminal", "Shell", "Porter", "Laboratory", "Experiments", "Replays",
-    "YAML",
+    "AWSProtocols", "CloudWatchService", "FISService", "AutoScalingService", "BackupService",
+    "Pricing", "Topology",
+    "Dashboard", "DaxControl", "KMSService", "Audit", "SecurityCommands", "DeployManifests",
+    "CommandKit", "Supervisor",
+    "ObjectStore", "SnapshotCommands", "TopUI", "SQLShell", "DataCommands", "SimCommands",
+    "Experiments", "Replays",
+    "YAML", "ControlAPI", "HTTPClient",
 ]
 
 /// For what does little work each time: without Swift's own optimiser it is built in a third of
@@ -36,9 +39,10 @@ let plain =
     ]
 
 let cold: Set = [
-    "FaultInjection", "Backups", "Pricing", "DaxControl", "Snapshots", "Terminal", "Shell",
-    "Locksmith", "KeyService", "Agent", "Manifests", "Commands", "TableFiles", "Demonstrations",
-    "Costs", "Migration",
+    "FISService", "BackupService", "Pricing", "DaxControl", "SnapshotCommands", "TopUI", "SQLShell",
+    "SecurityCommands", "KMSService", "Agent", "DeployManifests", "ClusterCommands",
+    "TableTemplates", "Demos",
+    "Migration",
 ]
 
 /// What tests spend their time in is in other targets: to optimise them too takes longer than it
@@ -60,8 +64,19 @@ func module(_ name: String, _ dependencies: [Target.Dependency] = [], files: Str
     )
 }
 
+func executable(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
+    .executableTarget(
+        name: name,
+        dependencies: dependencies,
+        exclude: ["README.md"],
+        swiftSettings: settings
+    )
+}
+
 /// The tests of one target; `fixtures` are folders that tests read by path.
-func tests(_ name: String, _ dependencies: [Target.Dependency], fixtures: [String] = []) -> Target {
+func tests(_ name: String, _ dependencies: [Target.Dependency] = [], fixtures: [String] = [])
+    -> Target
+{
     .testTarget(
         name: name,
         dependencies: dependencies,
@@ -70,11 +85,20 @@ func tests(_ name: String, _ dependencies: [Target.Dependency], fixtures: [Strin
     )
 }
 
-let package = Package(
-    name: "atoll",
-    products: [.executable(name: "atoll", targets: ["atoll"])],
-    targets: [
-        // C libraries, from Debian's packages, and a header of our own.
+/// Puts targets into a folder of `Sources`, and their tests into the same folder of `Tests`.
+///
+/// A target imports only from its own folder and the folders that precede it in this file.
+func folder(_ name: String, _ targets: [Target]) -> [Target] {
+    for target in targets {
+        target.path = "\(target.isTest ? "Tests" : "Sources")/\(name)/\(target.name)"
+    }
+    return targets
+}
+
+/// Debian's C libraries, and our own C and C++ code.
+let shims = folder(
+    "CShims",
+    [
         .systemLibrary(name: "CUV", pkgConfig: "libuv", providers: [.apt(["libuv1-dev"])]),
         .systemLibrary(name: "CRocksDB", providers: [.apt(["librocksdb-dev"])]),
         .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
@@ -95,424 +119,506 @@ let package = Package(
         // RocksDB has a place for a cipher, but only in C++.
         .target(name: "CRocksCipher", cxxSettings: [.unsafeFlags(["-std=c++17"])]),
         .target(name: "CRocksRecovery", cxxSettings: [.unsafeFlags(["-std=c++17"])]),
+    ]
+)
 
-        // The core: no I/O, no clock, no threads, no Foundation.
+/// Shared types and text formats.
+let base = folder(
+    "Base",
+    [
         module("Primitives", ["CDeflate", "CEmbedded"]),
+        module("HTTP", ["CText", "Primitives"]),
+        module("JSON", ["CText", "Primitives"]),
+        tests("JSONTests", ["JSON"]),
+        tests("PrimitivesTests", ["Primitives"]),
+    ]
+)
+
+/// DynamoDB as pure state machines.
+let database = folder(
+    "Database",
+    [
         module("DataModel", ["Primitives"]),
-        module("Expressions", ["Primitives", "DataModel"]),
-        module("PartiQL", ["Primitives", "DataModel", "Expressions"]),
-        module("Placement", ["Primitives"]),
-        module("Consensus", ["Primitives"]),
-        module("Quorum", ["Primitives", "Consensus"]),
-        module("Replication", ["Primitives"]),
+        module("Expressions", ["DataModel", "Primitives"]),
+        module("GlobalReplication", ["Primitives"]),
+        module("PartiQL", ["DataModel", "Expressions"]),
         module("Throttling", ["Primitives"]),
-        module("Tables", ["Primitives", "DataModel", "Expressions", "Replication"]),
-        module("Journaling", ["Primitives", "Consensus", "Tables"]),
-        module("Archive", ["Primitives", "DataModel", "Tables"]),
-        // HTTP/1.1 and JSON text.
-        module("HTTP", ["Primitives", "CText"]),
         module(
-            "Service",
+            "DynamoAPI",
             [
-                "HTTP", "Primitives", "DataModel", "Expressions", "PartiQL", "Replication",
-                "Throttling",
+                "DataModel", "Expressions", "GlobalReplication", "HTTP", "JSON", "PartiQL",
+                "Primitives", "Throttling",
             ]
         ),
+        module("Placement", ["Primitives"]),
         module(
             "Catalog",
-            ["Primitives", "DataModel", "Placement", "Replication", "Service"]
+            ["DataModel", "DynamoAPI", "GlobalReplication", "Placement", "Primitives"]
         ),
+        module("Raft", ["Primitives"]),
+        module("GlobalConsensus", ["Primitives", "Raft"]),
         module(
-            "Groups",
+            "ImportExportFormats",
+            ["DataModel", "DynamoAPI", "Expressions", "HTTP", "JSON", "Primitives"]
+        ),
+        module("PartitionStore", ["DataModel", "Expressions", "GlobalReplication", "Primitives"]),
+        module("Journaling", ["PartitionStore", "Primitives", "Raft"]),
+        module(
+            "RaftGroups",
             [
-                "Primitives", "DataModel", "Placement", "Consensus", "Replication", "Tables",
-                "Journaling", "Quorum",
+                "DataModel", "GlobalConsensus", "GlobalReplication", "Journaling",
+                "PartitionStore", "Placement", "Primitives", "Raft",
             ]
         ),
         module(
             "NodeCore",
             [
-                "Primitives", "DataModel", "Expressions", "Placement", "Consensus", "Replication",
-                "Tables", "Journaling", "Groups", "Service", "Catalog", "PartiQL", "Throttling",
-                "Quorum",
+                "Catalog", "DataModel", "DynamoAPI", "Expressions", "GlobalConsensus",
+                "GlobalReplication", "Journaling", "PartiQL", "PartitionStore", "Placement",
+                "Primitives", "Raft", "RaftGroups", "Throttling",
             ]
         ),
-
-        // The services beside DynamoDB, as values: nothing of the core.
-        module("Protocols", ["Primitives", "HTTP"]),
-        module("Monitoring", ["Primitives", "HTTP", "Protocols"]),
-        module("FaultInjection", ["Primitives", "HTTP", "Protocols"]),
-        module("DaxControl", ["Primitives", "HTTP", "Protocols"]),
-        module("KeyService", ["Primitives", "HTTP", "Protocols"]),
-        module("Scaling", ["Primitives", "HTTP", "Protocols", "Monitoring"]),
-
-        // A cache in front of a region, by the rules of DAX.
-        module(
-            "Caching",
-            ["Primitives", "DataModel", "Expressions", "Replication", "HTTP", "Service"]
+        module("PITRArchive", ["DataModel", "PartitionStore", "Primitives"]),
+        tests("DataModelTests", ["DataModel", "Primitives"]),
+        tests(
+            "DynamoAPITests",
+            [
+                "DataModel", "DynamoAPI", "Expressions", "GlobalReplication", "HTTP", "JSON",
+                "NodeCore", "Primitives",
+            ]
         ),
-
-        // The files of exports and imports.
-        module("Interchange", ["Primitives", "DataModel", "Expressions", "HTTP", "Service"]),
-
-        // What the clients of DAX send, and are answered.
-        module("DaxWire", ["Primitives", "DataModel", "Expressions", "Service", "Protocols"]),
-
-        // Which backups there are and which jobs run, as a value.
-        module("Backups", ["Primitives", "HTTP", "Protocols"]),
-
-        // Where a global name leads, by the rules of Route 53.
-        module("Routing", ["Primitives", "HTTP"]),
-
-        // Whose request it is, and whether they may.
-        module("Signatures", ["CCrypto", "Primitives", "HTTP"]),
-        module("Policies", ["Primitives", "HTTP"]),
-        module(
-            "Access",
-            ["Primitives", "DataModel", "Expressions", "PartiQL", "HTTP", "Service", "Policies"]
+        tests("ExpressionsTests", ["DataModel", "Expressions", "Primitives"]),
+        tests("GlobalConsensusTests", ["GlobalConsensus", "Primitives", "Raft"]),
+        tests("GlobalReplicationTests", ["GlobalReplication", "Primitives"]),
+        tests(
+            "ImportExportFormatsTests",
+            ["DataModel", "DynamoAPI", "ImportExportFormats", "JSON", "Primitives"]
         ),
-        module("Audit", ["Primitives", "HTTP"]),
+        tests(
+            "JournalingTests",
+            ["Journaling", "PartitionStore", "Primitives", "Raft", "TestSupport"]
+        ),
+        tests(
+            "NodeCoreTests",
+            [
+                "Catalog", "DataModel", "DynamoAPI", "Expressions", "GlobalReplication",
+                "Journaling", "NodeCore", "PITRArchive", "PartitionStore", "Placement",
+                "Primitives", "Raft", "RaftGroups", "Simulation", "TestSupport", "Throttling",
+            ]
+        ),
+        tests(
+            "PITRArchiveTests",
+            ["DataModel", "GlobalReplication", "PITRArchive", "PartitionStore", "Primitives"]
+        ),
+        tests("PartiQLTests", ["DataModel", "Expressions", "PartiQL", "Primitives"]),
+        tests(
+            "PartitionStoreTests",
+            [
+                "DataModel", "Expressions", "GlobalReplication", "PartitionStore", "Primitives",
+                "TestSupport",
+            ]
+        ),
+        tests("PlacementTests", ["Placement", "Primitives"]),
+        tests(
+            "RaftGroupsTests",
+            [
+                "DataModel", "GlobalReplication", "Journaling", "PartitionStore", "Primitives",
+                "Raft", "RaftGroups",
+            ]
+        ),
+        tests("RaftTests", ["Primitives", "Raft"], fixtures: ["Scripts"]),
+        tests("ThrottlingTests", ["Primitives", "Throttling"]),
+    ]
+)
 
-        // What traffic would cost on the service.
-        module("Pricing", ["HTTP", "Primitives"], files: "Data"),
+/// The other AWS services, as pure state machines.
+let aws = folder(
+    "AWS",
+    [
+        module("AWSProtocols", ["HTTP", "JSON", "Primitives"]),
+        module("Audit", ["JSON", "Primitives"]),
+        module("IAMPolicy", ["HTTP", "JSON", "Primitives"]),
+        module(
+            "Authorization",
+            [
+                "DataModel", "DynamoAPI", "Expressions", "IAMPolicy", "JSON", "PartiQL",
+                "Primitives",
+            ]
+        ),
+        module("CloudWatchService", ["AWSProtocols", "JSON", "Primitives"]),
+        module(
+            "AutoScalingService",
+            ["AWSProtocols", "CloudWatchService", "HTTP", "JSON", "Primitives"]
+        ),
+        module("BackupService", ["AWSProtocols", "JSON", "Primitives"]),
+        module("DNSFailover", ["JSON", "Primitives"]),
+        module("DaxControl", ["AWSProtocols", "JSON", "Primitives"]),
+        module(
+            "DaxCore",
+            ["DataModel", "DynamoAPI", "Expressions", "GlobalReplication", "JSON", "Primitives"]
+        ),
+        module("DaxWire", ["AWSProtocols", "DataModel", "DynamoAPI", "Expressions", "Primitives"]),
+        module("FISService", ["AWSProtocols", "JSON", "Primitives"]),
+        module("KMSService", ["AWSProtocols", "JSON", "Primitives"]),
+        module("Pricing", ["JSON", "Primitives"], files: "Data"),
+        module("SigV4", ["CCrypto", "HTTP", "Primitives"]),
+        tests("AWSProtocolsTests", ["AWSProtocols", "JSON"]),
+        tests(
+            "AuthorizationTests",
+            ["Audit", "Authorization", "DynamoAPI", "IAMPolicy", "JSON", "Primitives"]
+        ),
+        tests(
+            "AutoScalingServiceTests",
+            ["AWSProtocols", "AutoScalingService", "CloudWatchService", "JSON", "Primitives"]
+        ),
+        tests("BackupServiceTests", ["BackupService", "JSON", "Primitives"]),
+        tests(
+            "CloudWatchServiceTests",
+            ["AWSProtocols", "CloudWatchService", "JSON", "Primitives"]
+        ),
+        tests("DNSFailoverTests", ["DNSFailover", "Primitives"]),
+        tests("DaxControlTests", ["AWSProtocols", "DaxControl", "JSON", "Primitives"]),
+        tests("DaxCoreTests", ["DataModel", "DaxCore", "DynamoAPI", "Primitives"]),
+        tests("DaxWireTests", ["DataModel", "DaxWire", "DynamoAPI", "Primitives"]),
+        tests("FISServiceTests", ["AWSProtocols", "FISService", "JSON", "Primitives"]),
+        tests("IAMPolicyTests", ["IAMPolicy", "JSON", "Primitives"], fixtures: ["Cases"]),
+        tests("KMSServiceTests", ["AWSProtocols", "JSON", "KMSService", "Primitives"]),
+        tests("PricingTests", ["JSON", "Pricing"]),
+        tests("SigV4Tests", ["HTTP", "Primitives", "SigV4"], fixtures: ["Examples"]),
+    ]
+)
 
-        // Histories and their judges: nothing of the core.
+/// Histories, their checkers, and deterministic simulation.
+let verification = folder(
+    "Verification",
+    [
         module("History"),
         module("Checkers", ["History"]),
-        module("Measures", ["History", "Checkers"]),
-
-        // A cluster in one process, under virtual time: no I/O, no clock, no threads either.
+        module("ExperimentMetrics", ["Checkers", "History"]),
         module(
             "Simulation",
             [
-                "Primitives", "DataModel", "Consensus", "Replication", "Tables", "Journaling",
-                "Groups", "NodeCore", "HTTP", "History", "Checkers", "Service", "Catalog",
-                "Placement", "Archive", "Caching", "Routing",
+                "Catalog", "Checkers", "DNSFailover", "DataModel", "DaxCore", "DynamoAPI",
+                "GlobalReplication", "History", "JSON", "Journaling", "NodeCore", "PITRArchive",
+                "PartitionStore", "Placement", "Primitives", "Raft", "RaftGroups",
             ]
         ),
+        tests("CheckersTests", ["Checkers", "History", "Primitives"]),
+        tests("ExperimentMetricsTests", ["Checkers", "ExperimentMetrics", "History"]),
+        tests("HistoryTests", ["History", "Primitives"]),
+        tests("SimulationTests", ["History", "JSON", "Primitives", "Simulation"]),
+    ]
+)
 
-        // The I/O edge and the hosts.
+/// I/O, libraries and the control API.
+let platform = folder(
+    "Platform",
+    [
+        module("Ciphers", ["CCrypto", "Primitives"]),
         module("EventLoop", ["CUV"]),
+        module("HTTPClient", ["EventLoop", "HTTP", "JSON"]),
+        module("YAML", ["CYAML"]),
+        module(
+            "Topology",
+            ["DNSFailover", "JSON", "Placement", "Primitives", "YAML"],
+            files: "Data"
+        ),
+        module("ControlAPI", ["HTTP", "HTTPClient", "JSON", "Topology"]),
+        module(
+            "CommandKit",
+            ["ControlAPI", "EventLoop", "HTTP", "HTTPClient", "JSON", "Primitives", "Topology"]
+        ),
+        module("Compression", ["CZlib", "CZstd", "HTTP"]),
+        module("Dashboard", ["HTTP", "JSON", "Primitives"], files: "Page"),
         module(
             "RocksStore",
             [
-                "CRocksDB", "CRocksCipher", "CRocksRecovery", "Ciphers", "Primitives", "Tables",
-                "Journaling",
+                "CRocksCipher", "CRocksDB", "CRocksRecovery", "Ciphers", "Journaling",
+                "PartitionStore", "Primitives",
             ]
         ),
-        module("Compression", ["CZlib", "CZstd", "HTTP"]),
+        module(
+            "Migration",
+            [
+                "Catalog", "CommandKit", "DataModel", "DynamoAPI", "EventLoop",
+                "GlobalReplication", "Journaling", "PartitionStore", "Placement", "Primitives",
+                "Raft", "RocksStore", "Topology",
+            ]
+        ),
+        module(
+            "ObjectStore",
+            ["CCrypto", "CommandKit", "EventLoop", "HTTP", "JSON", "Primitives"]
+        ),
         module("TLS", ["CTLS", "EventLoop"]),
-        module("Ciphers", ["CCrypto", "Primitives"]),
-        module("YAML", ["CYAML"]),
-        module("Tracing", ["EventLoop", "HTTP", "Primitives"]),
-        module(
-            "Topology",
-            ["HTTP", "Primitives", "Placement", "Routing", "YAML"],
-            files: "Data"
-        ),
-        module(
-            "NodeHost",
+        module("Tracing", ["EventLoop", "HTTP", "JSON", "Primitives"]),
+        tests("CiphersTests", ["Ciphers", "TestSupport"]),
+        tests("CompressionTests", ["Compression", "HTTP", "Primitives"]),
+        tests("DashboardTests", ["Dashboard", "JSON"]),
+        tests("EventLoopTests", ["EventLoop", "TestSupport"]),
+        tests(
+            "RocksStoreTests",
             [
-                "Primitives", "DataModel", "Journaling", "Groups", "NodeCore", "Tables", "HTTP",
-                "EventLoop",
-                "RocksStore", "Topology", "Replication", "History", "Compression", "Service",
-                "Catalog", "Placement", "Throttling", "Tracing", "Consensus", "Quorum", "TLS",
-                "Ciphers",
-                "KeyService",
+                "Ciphers", "EventLoop", "Journaling", "PartitionStore", "Primitives", "Raft",
+                "RocksStore", "TestSupport",
+            ]
+        ),
+        tests("TLSTests", ["EventLoop", "TLS"]),
+        tests("TopologyTests", ["Placement", "Primitives", "Topology"]),
+        tests("TracingTests", ["Tracing"]),
+        tests("YAMLTests", ["YAML"]),
+    ]
+)
+
+/// The processes of a cluster.
+let processes = folder(
+    "Processes",
+    [
+        module(
+            "Supervisor",
+            [
+                "AWSProtocols", "AutoScalingService", "BackupService", "Ciphers",
+                "CloudWatchService", "CommandKit", "DNSFailover", "Dashboard", "DaxControl",
+                "EventLoop", "FISService", "HTTP", "HTTPClient", "JSON", "KMSService", "Placement",
+                "Pricing", "Primitives", "TLS", "Throttling", "Topology", "Tracing",
             ]
         ),
         module(
-            "CacheHost",
+            "Agent",
             [
-                "Primitives", "DataModel", "Replication", "HTTP", "Service", "Caching", "EventLoop",
-                "Compression", "DaxWire",
+                "CommandKit", "EventLoop", "HTTP", "HTTPClient", "JSON", "KMSService",
+                "Primitives", "Supervisor", "TLS", "Topology",
+            ]
+        ),
+        module(
+            "DaxHost",
+            [
+                "Compression", "DataModel", "DaxCore", "DaxWire", "DynamoAPI", "EventLoop",
+                "GlobalReplication", "HTTP", "JSON", "Primitives",
             ]
         ),
         module(
             "Gateway",
             [
-                "EventLoop", "HTTP", "Compression", "Tracing", "Primitives", "Routing", "TLS",
-                "Signatures",
+                "Compression", "DNSFailover", "EventLoop", "HTTP", "JSON", "Primitives", "SigV4",
+                "TLS", "Tracing",
+            ]
+        ),
+        module(
+            "GatewayAuth",
+            [
+                "AWSProtocols", "Audit", "Authorization", "CloudWatchService", "DynamoAPI",
+                "EventLoop", "FISService", "Gateway", "HTTP", "IAMPolicy", "JSON", "Primitives",
+                "SigV4", "Topology",
+            ]
+        ),
+        module(
+            "NodeHost",
+            [
+                "Catalog", "Ciphers", "Compression", "DataModel", "DynamoAPI", "EventLoop",
+                "GlobalConsensus", "GlobalReplication", "HTTP", "History", "JSON", "Journaling",
+                "KMSService", "NodeCore", "PartitionStore", "Placement", "Primitives", "Raft",
+                "RaftGroups", "RocksStore", "TLS", "Throttling", "Topology", "Tracing",
             ]
         ),
         module(
             "Recorder",
-            ["Gateway", "EventLoop", "HTTP", "DataModel", "Service", "PartiQL", "History"]
-        ),
-        module(
-            "Doorkeeper",
             [
-                "Gateway", "EventLoop", "HTTP", "Primitives", "Service", "Topology", "Signatures",
-                "Policies", "Access", "Audit", "Protocols", "Monitoring", "FaultInjection",
-            ]
-        ),
-        module("Views", ["HTTP", "Primitives"], files: "Page"),
-        module("CommandKit", ["EventLoop", "HTTP", "Primitives", "Topology"]),
-        module(
-            "Fleet",
-            [
-                "CommandKit", "Primitives", "EventLoop", "HTTP", "Placement", "Topology", "Views",
-                "Ciphers",
-                "Protocols", "Monitoring", "Throttling", "Tracing", "Pricing",
-                "Scaling", "FaultInjection", "Backups", "DaxControl", "KeyService", "Routing",
-                "TLS",
+                "DataModel", "DynamoAPI", "EventLoop", "Gateway", "HTTP", "History", "JSON",
+                "PartiQL",
             ]
         ),
         module(
-            "Commands",
+            "TableJobs",
             [
-                "CommandKit", "Fleet", "EventLoop", "HTTP", "Primitives", "Protocols", "Routing",
-                "Topology",
+                "Ciphers", "CommandKit", "Compression", "DataModel", "DynamoAPI", "EventLoop",
+                "HTTP", "HTTPClient", "ImportExportFormats", "JSON", "ObjectStore", "PITRArchive",
+                "PartitionStore", "Primitives", "RocksStore",
             ]
         ),
-
-        module(
-            "Agent",
-            [
-                "EventLoop", "CommandKit", "Fleet", "HTTP", "KeyService", "Primitives", "TLS",
-                "Topology",
-            ]
-        ),
-        module("Buckets", ["CCrypto", "Primitives", "EventLoop", "HTTP", "CommandKit"]),
-        module(
-            "Snapshots",
-            ["EventLoop", "HTTP", "CommandKit", "Compression", "Fleet", "Primitives", "Topology"]
-        ),
-        module(
-            "Jobs",
-            [
-                "Primitives", "DataModel", "Tables", "Archive", "RocksStore", "EventLoop", "HTTP",
-                "Service", "CommandKit", "Interchange", "Buckets", "Compression", "Ciphers",
-            ]
-        ),
-        module(
-            "Locksmith",
-            [
-                "Access", "Audit", "Ciphers", "EventLoop", "CommandKit", "HTTP", "Policies",
-                "Primitives", "Topology",
-            ]
-        ),
-        module("Manifests", ["CommandKit", "Primitives", "Topology", "YAML"]),
-        module("Terminal", ["EventLoop", "HTTP", "Views", "CommandKit"]),
-        module(
-            "Shell",
-            ["CEdit", "EventLoop", "HTTP", "CommandKit", "PartiQL", "Primitives", "Topology"]
-        ),
-
-        module(
-            "Porter",
-            [
-                "CSQLite", "Buckets", "Compression", "DataModel", "EventLoop", "CommandKit", "HTTP",
-                "Interchange", "Primitives", "Service", "Topology", "YAML",
-            ]
-        ),
-
-        // Commands that judge, simulate and compare.
-        module(
-            "Laboratory",
-            [
-                "Checkers", "CommandKit", "EventLoop", "HTTP", "History", "Measures", "Primitives",
-                "Simulation", "Topology", "Placement",
-            ]
-        ),
-        module(
-            "TableFiles",
-            ["CommandKit", "EventLoop", "HTTP", "Primitives", "Service", "Topology", "YAML"]
-        ),
-        module(
-            "Experiments",
-            [
-                "Checkers", "CommandKit", "Commands", "EventLoop", "FaultInjection", "Fleet",
-                "HTTP", "History", "Laboratory", "Measures", "Monitoring", "Primitives",
-                "Protocols", "Routing", "Scaling", "Service", "Simulation", "TableFiles",
-                "Throttling", "Topology", "Views", "YAML",
-            ],
-            files: "Reports/Data"
-        ),
-        module(
-            "Replays",
-            [
-                "Checkers", "CommandKit", "EventLoop", "Experiments", "Fleet", "HTTP", "History",
-                "Laboratory", "Measures", "Primitives", "Simulation", "Views",
-            ]
-        ),
-        module(
-            "Demonstrations",
-            [
-                "CommandKit", "EventLoop", "Experiments", "Fleet", "HTTP", "Primitives",
-                "TableFiles", "Topology",
-            ]
-        ),
-        module(
-            "Costs",
-            ["CommandKit", "Experiments", "HTTP", "Pricing", "Topology"]
-        ),
-        module(
-            "Migration",
-            [
-                "Catalog", "CommandKit", "Consensus", "DataModel", "EventLoop", "Journaling",
-                "Placement", "Primitives", "Replication", "RocksStore", "Service", "Tables",
-                "Topology",
-            ]
-        ),
-        .executableTarget(
-            name: "atoll",
-            dependencies: [
-                "Snapshots", "Manifests", "NodeHost", "Gateway", "Recorder", "CommandKit", "Fleet",
-                "Commands", "Laboratory", "Terminal", "Shell", "Porter", "Topology", "Primitives",
-                "HTTP", "Tracing", "Jobs", "CacheHost", "Doorkeeper", "Locksmith", "Agent",
-                "TableFiles", "Experiments", "Replays", "Demonstrations", "Costs", "Migration",
-            ],
-            exclude: ["README.md"],
-            swiftSettings: settings
-        ),
-
-        // What several of the test targets say.
-        .target(
-            name: "TestSupport",
-            dependencies: ["EventLoop", "HTTP", "Service"],
-            path: "Tests/TestSupport",
-            swiftSettings: settings
-        ),
-        // What the fuzzers do with an input.
-        .target(
-            name: "Fuzzing",
-            dependencies: [
-                "Primitives", "DataModel", "Expressions", "PartiQL", "HTTP", "Service", "NodeCore",
-                "Tables", "Journaling", "Protocols", "Monitoring", "Scaling", "FaultInjection",
-                "DaxControl", "DaxWire", "Caching", "Interchange", "Routing", "Signatures",
-                "Policies", "Access", "History", "Compression", "Topology", "Catalog", "Placement",
-                "Consensus", "KeyService", "Audit", "Tracing", "Fleet", "Buckets", "Snapshots",
-                "Porter", "Experiments", "TableFiles", "YAML",
-            ],
-            path: "Tests/Fuzzing",
-            exclude: ["Seeds", "Finds"],
-            swiftSettings: testSettings
-        ),
-        tests("FuzzingTests", ["Fuzzing", "Service"]),
-        tests("PrimitivesTests", ["Primitives"]),
-        tests("EventLoopTests", ["EventLoop", "TestSupport"]),
-        tests(
-            "RocksStoreTests",
-            [
-                "RocksStore", "Journaling", "Tables", "Primitives", "EventLoop", "TestSupport",
-                "Ciphers",
-            ]
-        ),
-        tests("AgentTests", ["Agent", "Fleet", "Primitives"]),
-        tests("CiphersTests", ["Ciphers", "TestSupport"]),
-        tests("TLSTests", ["TLS", "EventLoop"]),
-        tests(
-            "JournalingTests",
-            ["Journaling", "Consensus", "Tables", "Primitives", "TestSupport"]
-        ),
-        tests("DataModelTests", ["DataModel", "Primitives"]),
-        tests("ExpressionsTests", ["Expressions", "DataModel", "Primitives"]),
-        tests("PartiQLTests", ["PartiQL", "Expressions", "DataModel", "Primitives"]),
-        tests("ConsensusTests", ["Consensus", "Primitives"], fixtures: ["Scripts"]),
-        tests("QuorumTests", ["Quorum", "Consensus", "Primitives"]),
-        tests("ReplicationTests", ["Replication", "Primitives"]),
-        tests(
-            "TablesTests",
-            ["Tables", "Replication", "Expressions", "DataModel", "Primitives", "TestSupport"]
-        ),
-        tests(
-            "GroupsTests",
-            [
-                "Groups", "Journaling", "Tables", "DataModel", "Replication", "Consensus",
-                "Primitives",
-            ]
-        ),
-        tests(
-            "NodeCoreTests",
-            [
-                "Simulation", "NodeCore", "Groups", "Journaling", "Tables", "Replication",
-                "Consensus",
-                "Placement", "Expressions", "DataModel", "Primitives", "Service", "Catalog",
-                "TestSupport", "Throttling", "Archive",
-            ]
-        ),
-        tests("ArchiveTests", ["Archive", "Tables", "Replication", "DataModel", "Primitives"]),
-        tests("DaxWireTests", ["DaxWire", "DataModel", "Primitives", "Service"]),
-        tests("ThrottlingTests", ["Throttling", "Primitives"]),
-        tests("ProtocolsTests", ["Protocols", "HTTP"]),
-        tests("MonitoringTests", ["Monitoring", "Protocols", "HTTP", "Primitives"]),
-        tests("ScalingTests", ["Scaling", "Monitoring", "Protocols", "HTTP", "Primitives"]),
-        tests("KeyServiceTests", ["KeyService", "Protocols", "HTTP", "Primitives"]),
-        tests("DaxControlTests", ["DaxControl", "Protocols", "HTTP", "Primitives"]),
-        tests("SignaturesTests", ["Signatures", "HTTP", "Primitives"], fixtures: ["Examples"]),
-        tests("PoliciesTests", ["Policies", "HTTP", "Primitives"], fixtures: ["Cases"]),
-        tests("AccessTests", ["Access", "Audit", "Policies", "Service", "HTTP", "Primitives"]),
-        tests("RoutingTests", ["Routing", "Primitives"]),
-        tests("BackupsTests", ["Backups", "HTTP", "Primitives"]),
-        tests("PlacementTests", ["Placement", "Primitives"]),
-        tests("YAMLTests", ["YAML"]),
-        tests("TopologyTests", ["Topology", "Placement", "Primitives"]),
-        tests(
-            "ServiceTests",
-            ["HTTP", "NodeCore", "DataModel", "Primitives", "Replication", "Service"]
-        ),
-        tests("TidyTests", []),
-        tests(
-            "PorterTests",
-            ["Porter", "DataModel", "CommandKit", "Commands", "HTTP"],
-            fixtures: ["Dumps"]
-        ),
-        tests("FaultInjectionTests", ["FaultInjection", "Protocols", "HTTP", "Primitives"]),
-        tests("ViewsTests", ["Views", "HTTP"]),
-        tests("TerminalTests", ["Terminal", "Views", "HTTP"], fixtures: ["Screens"]),
-        tests("SimulationTests", ["Simulation", "History", "Primitives", "HTTP", "Service"]),
-        tests("CompressionTests", ["Compression", "HTTP", "Primitives"]),
-        tests("InterchangeTests", ["Interchange", "DataModel", "HTTP", "Primitives", "Service"]),
-        tests("CachingTests", ["Caching", "DataModel", "Primitives", "Service"]),
-        tests("PricingTests", ["Pricing", "HTTP"]),
-        tests("TracingTests", ["Tracing"]),
-        tests("HistoryTests", ["History", "Primitives"]),
-        tests("CheckersTests", ["Checkers", "History", "Primitives"]),
-        tests("MeasuresTests", ["Measures", "Checkers", "History"]),
-        tests(
-            "LaboratoryTests",
-            [
-                "Checkers", "CommandKit", "Commands", "Demonstrations", "Experiments", "HTTP",
-                "History", "Laboratory", "Measures", "Porter", "Primitives", "Replays",
-                "Simulation", "TableFiles", "Topology", "Views",
-            ]
-        ),
+        tests("AgentTests", ["Agent", "Primitives", "Supervisor"]),
         tests(
             "GatewayTests",
             [
-                "TestSupport", "Gateway", "Recorder", "EventLoop", "HTTP", "NodeCore", "DataModel",
-                "Compression", "History", "Service",
+                "Compression", "DataModel", "DynamoAPI", "EventLoop", "Gateway", "HTTP", "History",
+                "JSON", "NodeCore", "Recorder", "TestSupport",
             ]
         ),
         tests(
             "NodeHostTests",
             [
-                "TestSupport", "NodeHost", "NodeCore", "EventLoop", "HTTP", "Topology",
-                "Primitives", "Service", "Placement", "Throttling",
+                "DynamoAPI", "EventLoop", "HTTP", "JSON", "NodeCore", "NodeHost", "Placement",
+                "Primitives", "TestSupport", "Throttling", "Topology",
             ]
         ),
         tests(
-            "FleetTests",
+            "SupervisorTests",
             [
-                "TestSupport", "CommandKit", "Fleet", "Commands", "EventLoop", "Topology", "HTTP",
-                "Primitives",
+                "ClusterCommands", "CommandKit", "Dashboard", "EventLoop", "HTTP", "HTTPClient",
+                "JSON", "Primitives", "Supervisor", "TestSupport", "Topology",
             ]
         ),
     ]
+)
+
+/// The commands.
+let cli = folder(
+    "CLI",
+    [
+        module(
+            "ClusterCommands",
+            [
+                "AWSProtocols", "CommandKit", "DNSFailover", "EventLoop", "HTTP", "HTTPClient",
+                "JSON", "Primitives", "Supervisor", "Topology",
+            ]
+        ),
+        module(
+            "DataCommands",
+            [
+                "CSQLite", "CommandKit", "Compression", "DataModel", "DynamoAPI", "EventLoop",
+                "HTTP", "HTTPClient", "ImportExportFormats", "JSON", "ObjectStore", "Primitives",
+                "Topology", "YAML",
+            ]
+        ),
+        module(
+            "SimCommands",
+            [
+                "Checkers", "CommandKit", "EventLoop", "ExperimentMetrics", "History", "JSON",
+                "Placement", "Primitives", "Simulation", "Topology",
+            ]
+        ),
+        module(
+            "TableTemplates",
+            [
+                "CommandKit", "DynamoAPI", "EventLoop", "HTTP", "JSON", "Primitives", "Topology",
+                "YAML",
+            ]
+        ),
+        module(
+            "Experiments",
+            [
+                "AWSProtocols", "AutoScalingService", "Checkers", "CloudWatchService",
+                "ClusterCommands", "CommandKit", "DNSFailover", "Dashboard", "DynamoAPI",
+                "EventLoop", "ExperimentMetrics", "FISService", "HTTP", "HTTPClient", "History",
+                "JSON", "Pricing", "Primitives", "SimCommands", "Simulation", "Supervisor",
+                "TableTemplates", "Throttling", "Topology", "YAML",
+            ],
+            files: "Reports/Data"
+        ),
+        module(
+            "Demos",
+            [
+                "CommandKit", "EventLoop", "Experiments", "HTTPClient", "JSON", "Primitives",
+                "Supervisor", "TableTemplates", "Topology",
+            ]
+        ),
+        module("DeployManifests", ["CommandKit", "Primitives", "Topology", "YAML"]),
+        module(
+            "Replays",
+            [
+                "Checkers", "CommandKit", "Dashboard", "EventLoop", "ExperimentMetrics",
+                "Experiments", "HTTP", "History", "JSON", "Primitives", "SimCommands",
+                "Simulation", "Supervisor",
+            ]
+        ),
+        module(
+            "SQLShell",
+            [
+                "CEdit", "CommandKit", "EventLoop", "HTTP", "HTTPClient", "JSON", "PartiQL",
+                "Primitives", "Topology",
+            ]
+        ),
+        module(
+            "SecurityCommands",
+            [
+                "Audit", "Authorization", "Ciphers", "CommandKit", "EventLoop", "HTTP",
+                "HTTPClient", "IAMPolicy", "JSON", "Primitives", "Topology",
+            ]
+        ),
+        module(
+            "SnapshotCommands",
+            [
+                "CommandKit", "Compression", "EventLoop", "JSON", "Primitives", "Supervisor",
+                "Topology",
+            ]
+        ),
+        module("TopUI", ["CommandKit", "Dashboard", "EventLoop", "HTTP", "HTTPClient", "JSON"]),
+        executable(
+            "atoll",
+            [
+                "Agent", "ClusterCommands", "CommandKit", "DataCommands", "DaxHost", "Demos",
+                "DeployManifests", "DynamoAPI", "EventLoop", "Experiments", "Gateway",
+                "GatewayAuth", "JSON", "Migration", "NodeHost", "Primitives", "Recorder",
+                "Replays", "SQLShell", "SecurityCommands", "SimCommands", "Simulation",
+                "SnapshotCommands", "Supervisor", "TableJobs", "TableTemplates", "TopUI",
+                "Topology",
+            ]
+        ),
+        tests(
+            "DataCommandsTests",
+            ["ClusterCommands", "CommandKit", "DataCommands", "DataModel", "JSON"],
+            fixtures: ["Dumps"]
+        ),
+        tests(
+            "ExperimentsTests",
+            [
+                "Checkers", "ClusterCommands", "CommandKit", "Dashboard", "DataCommands", "Demos",
+                "ExperimentMetrics", "Experiments", "History", "JSON", "Primitives", "Replays",
+                "SimCommands", "Simulation", "TableTemplates", "Topology",
+            ]
+        ),
+        tests("TopUITests", ["Dashboard", "JSON", "TopUI"], fixtures: ["Screens"]),
+    ]
+)
+
+/// Test code that spans the folders.
+let sharedTests: [Target] = [
+    .target(
+        name: "TestSupport",
+        dependencies: ["EventLoop", "HTTP", "JSON"],
+        path: "Tests/TestSupport",
+        swiftSettings: settings
+    ),
+    .target(
+        name: "Fuzzing",
+        dependencies: [
+            "AWSProtocols", "Audit", "Authorization", "AutoScalingService", "Catalog",
+            "CloudWatchService", "Compression", "DNSFailover", "DataCommands", "DataModel",
+            "DaxControl", "DaxCore", "DaxWire", "DynamoAPI", "Experiments", "Expressions",
+            "FISService", "HTTP", "History", "IAMPolicy", "ImportExportFormats", "JSON",
+            "Journaling", "KMSService", "NodeCore", "ObjectStore", "PartiQL", "PartitionStore",
+            "Placement", "Primitives", "Raft", "SigV4", "SnapshotCommands", "Supervisor",
+            "TableTemplates", "Topology", "Tracing", "YAML",
+        ],
+        path: "Tests/Fuzzing",
+        exclude: ["Seeds", "Finds"],
+        swiftSettings: testSettings
+    ),
+    tests("FuzzingTests", ["DynamoAPI", "Fuzzing"]),
+    tests("TidyTests"),
+]
+
+let package = Package(
+    name: "atoll",
+    products: [.executable(name: "atoll", targets: ["atoll"])],
+    targets: Array(
+        [shims, base, database, aws, verification, platform, processes, cli, sharedTests].joined()
+    )
 )
 
 // For `scripts/fuzz`. The sanitizers' checks make optimising slow, so it is done for size, and by
 // LLVM alone where a parser is a small part of its target.
 if Context.environment["ATOLL_FUZZ"] != nil {
     let large = cold.union([
-        "NodeCore", "Groups", "Catalog", "Monitoring", "Scaling", "Topology", "Consensus", "Quorum",
-        "Placement", "Throttling", "Caching", "Tables", "Fuzzing",
+        "NodeCore", "RaftGroups", "Catalog", "CloudWatchService", "AutoScalingService", "Topology",
+        "Raft", "GlobalConsensus",
+        "Placement", "Throttling", "DaxCore", "PartitionStore", "Fuzzing",
     ])
     // Not at all where it is a tiny part, or where the target is only linked.
     let huge: Set = [
-        "Fleet", "Laboratory", "Simulation", "Checkers", "Measures", "Views", "Pricing", "Backups",
-        "Porter", "EventLoop", "CommandKit", "Commands", "Experiments", "TableFiles",
+        "Supervisor", "SimCommands", "Simulation", "Checkers", "ExperimentMetrics", "Dashboard",
+        "Pricing", "BackupService",
+        "DataCommands", "EventLoop", "CommandKit", "ClusterCommands", "Experiments",
+        "TableTemplates",
     ]
     for target in package.targets where target.swiftSettings != nil {
         let name = target.name
@@ -522,7 +628,7 @@ if Context.environment["ATOLL_FUZZ"] != nil {
     package.targets.append(
         .executableTarget(
             name: "Fuzzer",
-            dependencies: ["Fuzzing", "HTTP", "Primitives"],
+            dependencies: ["Fuzzing", "JSON", "Primitives"],
             path: "Tests/Fuzzer",
             swiftSettings: plain + [.enableExperimentalFeature("Extern")]
         )

@@ -1,5 +1,5 @@
 import Fuzzing
-import HTTP
+import JSON
 import Primitives
 
 /// Changes the JSON in a line of an input so that it stays JSON.

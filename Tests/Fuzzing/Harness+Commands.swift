@@ -1,19 +1,19 @@
-import Buckets
+import DataCommands
 import Experiments
-import Fleet
 import Foundation
-import HTTP
-import Porter
+import JSON
+import ObjectStore
 import Primitives
-import Snapshots
-import TableFiles
+import SnapshotCommands
+import Supervisor
+import TableTemplates
 import Topology
 
 /// What commands and the supervisor read: files that may be a stranger's, orders, and answers.
 extension Harness {
     static let commands: [Harness] = [
         // `tar` only prints the members of a snapshot; their names and sizes are from here.
-        Harness("snapshot", "Snapshots") { input in
+        Harness("snapshot", "CLI/SnapshotCommands") { input in
             let manifest = try Manifest(input, of: "some")
             try? manifest.checkFormat(of: "some")
             hold("no file is made outside the cluster") {
@@ -25,7 +25,7 @@ extension Harness {
             }
         },
         // `FORMAT content`; any other word leaves the format to be found out.
-        Harness("dump", "Porter") { input in
+        Harness("dump", "CLI/DataCommands") { input in
             let (name, content) = word(of: input)
             try Self.withFile(content) { path in
                 let file = try Input(path)
@@ -35,28 +35,31 @@ extension Harness {
                 try Self.convert(source, by: mapping)
             }
         },
-        Harness("mapping", "Porter") { input in
+        Harness("mapping", "CLI/DataCommands") { input in
             try Self.withFile(bytes(Self.shop)) { path in
                 let source = try FileFormat.postgres.source(Input(path))
                 try Self.convert(source, by: Mapping(yaml: input, path: "some.yaml", for: source))
             }
         },
-        Harness("table-file", "TableFiles") { input in
+        Harness("table-file", "CLI/TableTemplates") { input in
             try Self.withFile(input) {
                 _ = try TableFile.read($0, .init(regions: ["us-east-1", "eu-west-1"]))
             }
         },
-        Harness("experiment", "Experiments/Plans Fleet/Faults Measures") { input in
+        Harness(
+            "experiment",
+            "CLI/Experiments/Plans Platform/ControlAPI/Faults Verification/ExperimentMetrics"
+        ) { input in
             _ = try PlanReader.plan(input, path: "/nowhere/some.yaml")
         },
-        Harness("s3-answer", "Buckets") { input in
+        Harness("s3-answer", "Platform/ObjectStore") { input in
             let page = XMLText(input)
             let keys = page.all("Contents").compactMap { $0.text("Key") }
             let text = try need(keys.first ?? page.text("Message"))
             hold("no text is longer than its answer") { text.unicodeScalars.count <= input.count }
         },
         // Bodies of `POST /v1/faults`, a line each: they are in force together.
-        Harness("fault", "Fleet/Faults") { input in
+        Harness("fault", "Platform/ControlAPI/Faults") { input in
             let topology = try need(Self.cluster)
             var plan = FaultPlan(topology)
             for (id, line) in zip(1...8, input.split(separator: 0x0A)) {

@@ -1,14 +1,15 @@
-import Access
 import Audit
+import Authorization
 import HTTP
-import Policies
+import IAMPolicy
+import JSON
 import Primitives
-import Signatures
+import SigV4
 
 /// Whose request it is, and whether they may.
 extension Harness {
     static let doors: [Harness] = [
-        Harness("signature", "Signatures") { input in
+        Harness("signature", "AWS/SigV4") { input in
             var (parser, headers) = (RequestParser(), HeaderLines())
             var verifier = Verifier()
             parser.append(input)
@@ -39,7 +40,7 @@ extension Harness {
             }
         },
         // The policy, and beside its members those of the request's context under "Context".
-        Harness("policy", "Policies") { input in
+        Harness("policy", "AWS/IAMPolicy") { input in
             var document = try JSONValue(parsing: input)
             let context = FixedContext(
                 (document["Context"]?.members ?? []).map {
@@ -70,7 +71,7 @@ extension Harness {
             _ = Evaluation.explain(question, for: ann, may, resourcePolicy: table, context: context)
                 .map(\.reason)
         },
-        Harness("keys", "Access Policies") { input in
+        Harness("keys", "AWS/Authorization AWS/IAMPolicy") { input in
             let keyring = try Keyring(JSONValue(parsing: input))
             let hearing = try Things.hearing("Scan", bytes(#"{"TableName":"Things"}"#))
             for identity in keyring.keys.map(\.identity) + keyring.roles {
@@ -79,7 +80,7 @@ extension Harness {
             }
         },
         // A line is a record of a trail, or else a request, and its own error, that becomes one.
-        Harness("audit", "Audit") { input in
+        Harness("audit", "AWS/Audit") { input in
             var least = LeastPolicy()
             for line in input.split(separator: 0x0A) {
                 let record = try TrailRecord(line) ?? Self.recorded(line)

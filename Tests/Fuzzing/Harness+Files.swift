@@ -1,49 +1,49 @@
-import Consensus
 import DataModel
 import History
-import Interchange
+import ImportExportFormats
 import Journaling
+import PartitionStore
 import Primitives
-import Tables
+import Raft
 import Topology
 import YAML
 
 /// Files that people bring, and Atoll's own after somebody or something has changed them.
 extension Harness {
     static let files: [Harness] = [
-        Harness("import-json", "Interchange") { try Self.records($0, .json) },
-        Harness("import-ion", "Interchange") { try Self.records($0, .ion) },
-        Harness("import-csv", "Interchange") {
+        Harness("import-json", "Database/ImportExportFormats") { try Self.records($0, .json) },
+        Harness("import-ion", "Database/ImportExportFormats") { try Self.records($0, .ion) },
+        Harness("import-csv", "Database/ImportExportFormats") {
             let keys = [("n", ScalarKeyType.number), ("b", .binary)].map {
                 KeyAttribute(name: bytes($0), type: $1)
             }
             try Self.records($0, .csv(delimiter: 0x2C, header: nil, keys: keys))
         },
-        Harness("topology", "Topology YAML") { input in
+        Harness("topology", "Platform/Topology Platform/YAML") { input in
             _ = try? YAMLParser.document(in: input, .template)
             _ = try Topology(yaml: input, path: "some.yaml", defaultName: "some")
         },
-        Harness("history", "History") { input in
+        Harness("history", "Verification/History") { input in
             let written = try History(parsing: input).encoded()
             hold("it is read as it was written") {
                 try History(parsing: written).encoded() == written
             }
         },
         // A log entry, as the archive reads it: every kind may stand behind a date.
-        Harness("log-entry", "Primitives", golden: ["entries"]) { input in
+        Harness("log-entry", "Base/Primitives", golden: ["entries"]) { input in
             var body = ByteWriter()
             body.varint(1)
             body.block(Self.date + input)
             try Self.block(header: Self.header, body: body.bytes)
         },
         // The header's length, the header and the body: whoever changes them can sum them again.
-        Harness("archive-block", "Primitives") { input in
+        Harness("archive-block", "Base/Primitives") { input in
             _ = ArchiveBlock(input)
             let (length, rest) = (Int(try need(input.first)), input.dropFirst())
             try Self.block(header: Array(rest.prefix(length)), body: Array(rest.dropFirst(length)))
         },
         // Up to which turn the items are on disk, then what ``ForgedJournal`` makes segments of.
-        Harness("journal-forgery", "Primitives") { input in
+        Harness("journal-forgery", "Base/Primitives") { input in
             var reader = ByteReader(input)
             let items = MemoryStore()
             try items.commit(turn: UInt64(reader.u8()))
@@ -53,7 +53,7 @@ extension Harness {
             for _ in 0..<2 { try Self.use(NodeStorage(files, items, owner: "me", settings)) }
         },
         // Damage to segments that a journal has written.
-        Harness("journal", "Primitives") { input in
+        Harness("journal", "Base/Primitives") { input in
             let files = MemoryFiles()
             for (number, segment) in zip(UInt64(1)..., Self.damaged(by: input))
             where !segment.isEmpty {

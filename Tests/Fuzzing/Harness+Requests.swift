@@ -1,18 +1,18 @@
-import Access
+import Authorization
 import DataModel
+import DynamoAPI
 import Expressions
-import HTTP
+import JSON
 import PartiQL
 import Primitives
-import Service
 
 /// DynamoDB's requests, and the languages within them.
 extension Harness {
     static let requests: [Harness] = [
         // Both take every operation; their seeds keep each among its own.
-        Harness("item-request", "Service", Self.request),
-        Harness("table-request", "Service", Self.request),
-        Harness("item", "DataModel") { input in
+        Harness("item-request", "Database/DynamoAPI", Self.request),
+        Harness("table-request", "Database/DynamoAPI", Self.request),
+        Harness("item", "Database/DataModel") { input in
             guard let item = try? ItemJSON.read(input) else {
                 return Self.holdIsSound(try Item(validating: input))
             }
@@ -20,7 +20,7 @@ extension Harness {
             let written = ResponseEncoder.encode(item)
             hold("it is read as it was written") { try ItemJSON.read(written) == item }
         },
-        Harness("number", "DataModel") { input in
+        Harness("number", "Database/DataModel") { input in
             let (first, second) = word(of: input)
             let a = try (try? DecimalNumber(packed: input)) ?? DecimalNumber(text: first)
             hold("it is read as it was written") {
@@ -33,7 +33,7 @@ extension Harness {
                 try DecimalNumber.subtracting(sum, b) == a && (sum < a) == b.isNegative
             }
         },
-        Harness("expression", "Expressions") { input in
+        Harness("expression", "Database/Expressions") { input in
             var names = try need(Things.substitutions)
             if let key = try? KeyConditionExpression(parsing: input, &names),
                 let range = try? key.resolved(schema: Things.schema)
@@ -52,7 +52,7 @@ extension Harness {
                 Self.holdIsSound(update.updatedAttributes(of: item))
             }
         },
-        Harness("partiql", "PartiQL") { input in
+        Harness("partiql", "Database/PartiQL") { input in
             // What is no UTF-8 does not get past the reader of JSON.
             let text = bytes(string(input))
             let values: [AttributeValue] = [.string([0x61]), .number(.zero), .binary([1]), .null]
@@ -74,7 +74,7 @@ extension Harness {
             }
         },
         // A client can make a NextToken up, and an iterator with its checksum.
-        Harness("token", "Primitives") { input in
+        Harness("token", "Base/Primitives") { input in
             var writer = ByteWriter()
             writer.raw(input)
             writer.u32(CRC32.checksum(input))

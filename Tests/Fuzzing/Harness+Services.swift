@@ -1,16 +1,16 @@
+import AWSProtocols
+import AutoScalingService
+import CloudWatchService
 import DaxControl
-import FaultInjection
-import HTTP
-import KeyService
-import Monitoring
+import FISService
+import JSON
+import KMSService
 import Primitives
-import Protocols
-import Scaling
 
 /// The services beside DynamoDB: their protocols, and calls one after the other, a line each.
 extension Harness {
     static let services: [Harness] = [
-        Harness("cbor", "Protocols") { input in
+        Harness("cbor", "AWS/AWSProtocols") { input in
             let call = ServiceCall(region: "r", path: "/service/S/operation/O", body: input)
             try? Self.echo(call)
             var reader = CBORReader(input[...])
@@ -18,14 +18,14 @@ extension Harness {
             reader = CBORReader(written[...])
             hold("it is read as it was written") { try reader.next().encoded == written }
         },
-        Harness("query-form", "Protocols Monitoring") { input in
+        Harness("query-form", "AWS/AWSProtocols AWS/CloudWatchService") { input in
             let call = ServiceCall(region: "r", body: input)
             try Self.echo(call)
             let (talk, now) = (Conversation(call, CloudWatch.model), Things.now)
             var watch = CloudWatch(region: "us-east-1")
             _ = try watch.perform(talk.operation, need(talk.input), at: now)
         },
-        Harness("cloudwatch", "Monitoring") { input in
+        Harness("cloudwatch", "AWS/CloudWatchService") { input in
             var (watch, boards) = (CloudWatch(region: "us-east-1"), Dashboards())
             try Self.calls(input) { name, body, now in
                 let json = try JSONValue(parsing: body)
@@ -37,7 +37,7 @@ extension Harness {
                 next.restore(watch.definitions, at: Things.now).isEmpty
             }
         },
-        Harness("scaling", "Scaling") { input in
+        Harness("scaling", "AWS/AutoScalingService") { input in
             var watch = CloudWatch(region: "us-east-1")
             var scaling = AutoScaling(region: "us-east-1", seed: 1)
             let table = TableSight([.init(reads: 5, writes: 10)], isActive: true)
@@ -56,7 +56,7 @@ extension Harness {
             scaling.restore(scaling.saved, at: Things.now)
         },
         // A line is `METHOD /target {body}`; "$ID" is the last template's or experiment's.
-        Harness("fis", "FaultInjection") { input in
+        Harness("fis", "AWS/FISService") { input in
             var service = FaultInjector(region: "us-east-1", seed: 1, at: Things.now)
             var id = ""
             try Self.calls(input) { method, rest, now in
@@ -86,7 +86,7 @@ extension Harness {
             _ = FaultInjector(region: "us-east-1", seed: 1, saved: service.saved, at: Things.now)
         },
         // "$ID" is the last key's; time is so fast that deletions come true.
-        Harness("kms", "KeyService") { input in
+        Harness("kms", "AWS/KMSService") { input in
             var (keys, id) = (RegionKeys(region: "us-east-1"), "")
             let time = try need(TimeScale(factor: 1_000 * UInt64(1 + input.count % 16)))
             try Self.calls(input) { name, rest, now in
@@ -101,7 +101,7 @@ extension Harness {
                     == [keys]
             }
         },
-        Harness("dax-control", "DaxControl") { input in
+        Harness("dax-control", "AWS/DaxControl") { input in
             var (service, sight) = (DaxService(region: "us-east-1"), DaxSight(firstPort: 8_300))
             (sight.freeSlot, sight.zones, sight.serving["shop"]) = (13, ["a", "b"], [0, 1, 2])
             try Self.calls(input) { try service.answer($0, JSONValue(parsing: $1), sight, at: $2) }

@@ -1,19 +1,20 @@
-import Caching
 import Catalog
 import Compression
+import DNSFailover
+import DaxCore
 import DaxWire
+import DynamoAPI
 import HTTP
+import JSON
 import NodeCore
 import Placement
 import Primitives
-import Routing
-import Service
 import Tracing
 
 /// What comes out of sockets, before anybody knows what it asks.
 extension Harness {
     static let wire: [Harness] = [
-        Harness("http-request", "HTTP") { input in
+        Harness("http-request", "Base/HTTP") { input in
             try howeverCut(input) { (pieces, found: inout [[UInt8]]) in
                 var parser = RequestParser()
                 for piece in pieces {
@@ -38,7 +39,7 @@ extension Harness {
                 }
             }
         },
-        Harness("http-response", "HTTP") { input in
+        Harness("http-response", "Base/HTTP") { input in
             try howeverCut(input) { (pieces, found: inout [[UInt8]]) in
                 var parser = ResponseParser()
                 for piece in pieces {
@@ -52,7 +53,7 @@ extension Harness {
                 if let last = parser.last() { found.append(Array(parser.bytes[last.body])) }
             }
         },
-        Harness("trace-header", "Tracing") { input in
+        Harness("trace-header", "Platform/Tracing") { input in
             _ = OTLP.rejected(in: input)
             let parent = try need(TraceHeader(among: input[...])).parent
             let passed = bytes("traceparent: " + parent.traceparent)
@@ -60,7 +61,7 @@ extension Harness {
                 parent.span == 0 || TraceHeader(among: passed[...])?.parent == parent
             }
         },
-        Harness("json", "HTTP") { input in
+        Harness("json", "Base/JSON") { input in
             let value = try? JSONValue(parsing: input)
             input.withUnsafeBufferPointer {
                 var reader = JSONReader($0)
@@ -71,7 +72,7 @@ extension Harness {
                 hold("it is read as it was written") { try JSONValue(parsing: text) == value }
             }
         },
-        Harness("compression", "Compression") { input in
+        Harness("compression", "Platform/Compression") { input in
             let limit = 1 << 18
             let body =
                 (try? Inflater.gzip(input[...], limit: limit))
@@ -87,7 +88,7 @@ extension Harness {
             guard let body else { return try file.finish() }
             hold("a file is read like a body") { input.first != 0x1F || read == body }
         },
-        Harness("dns", "Routing") { input in
+        Harness("dns", "AWS/DNSFailover") { input in
             let regions = [RoutedRegion(name: "a", rank: 0, roundTrips: [:])]
             var router = Router(RoutingSettings(), regions: regions, seed: 1, now: .zero)
             _ = DNSQuery.recordCount(in: input)
@@ -97,7 +98,7 @@ extension Harness {
             }
             hold("no reply is replied to") { router.reply(to: reply, from: "a") == nil }
         },
-        Harness("dax", "DaxWire") { input in
+        Harness("dax", "AWS/DaxWire") { input in
             let messages = try howeverCut(input) { (pieces, found: inout [[UInt8]]) in
                 var (framer, rest) = (DaxFramer(), [UInt8]())
                 for piece in pieces {
@@ -123,7 +124,7 @@ extension Harness {
                 }
             }
         },
-        Harness("peer-frame", "Primitives") { input in
+        Harness("peer-frame", "Base/Primitives") { input in
             let hello = FrameFormat.hello(from: NodeID(0), clusterKey: 1)
             try howeverCut(input) { (pieces, found: inout [ReceivedFrame]) in
                 var reader = FrameReader(ownHello: hello)
@@ -133,7 +134,7 @@ extension Harness {
                 }
             }
         },
-        Harness("peer-message", "Primitives", golden: ["messages"]) { input in
+        Harness("peer-message", "Base/Primitives", golden: ["messages"]) { input in
             func again(_ bytes: [UInt8]) throws -> [UInt8] {
                 let message = try Message(decoding: bytes, in: bytes.indices)
                 _ = message.fault(from: NodeID(1), in: Self.layout, wall: Things.now)
@@ -144,7 +145,7 @@ extension Harness {
             let written = try again(input)
             hold("it is read as it was written") { try again(written) == written }
         },
-        Harness("cache-message", "Primitives") { input in
+        Harness("cache-message", "Base/Primitives") { input in
             let written = try CacheMessage(decoding: input, in: input.indices).encoded
             hold("it is read as it was written") {
                 try CacheMessage(decoding: written, in: written.indices).encoded == written
@@ -152,7 +153,7 @@ extension Harness {
         },
         Harness(
             "catalog",
-            "Primitives",
+            "Base/Primitives",
             golden: ["catalog", "shared-writes"]
                 + ["catalog", "backup", "strong", "denial"].map { $0 + "-commands" }
         ) { input in

@@ -1,5 +1,6 @@
 import Foundation
 import HTTP
+import JSON
 
 /// One way in from the outside: bytes go to a parser, and what comes out is held to its promises.
 package struct Harness: Sendable {
@@ -60,7 +61,7 @@ package struct Harness: Sendable {
     }
 
     private static func bytes(hex: some Sequence<UInt8>) -> [UInt8] {
-        let digits = hex.compactMap(HTTPSyntax.hexDigit)
+        let digits = hex.compactMap(HexDigit.value)
         return stride(from: 1, to: digits.count, by: 2).map {
             UInt8(digits[$0 - 1] << 4 | digits[$0])
         }

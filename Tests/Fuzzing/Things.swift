@@ -1,8 +1,8 @@
-import Access
+import Authorization
 import DataModel
+import DynamoAPI
 import Expressions
 import Primitives
-import Service
 
 /// The table that inputs are about, an item of it, and somebody who asks for it.
 enum Things {

@@ -1,5 +1,5 @@
+import DynamoAPI
 import Fuzzing
-import Service
 import Testing
 
 /// Keeps the harnesses of `scripts/fuzz` alive between its runs.

@@ -1,6 +1,6 @@
 """CloudWatch at the cluster's endpoint, asked by unmodified SDKs in its three protocols.
 
-What alarms decide over time is tested in virtual time: Tests/MonitoringTests.
+What alarms decide over time is tested in virtual time: Tests/AWS/CloudWatchServiceTests.
 """
 import datetime
 import http.client

@@ -1,4 +1,4 @@
-"""`atoll cost` on real traffic; its arithmetic is in Tests/PricingTests."""
+"""`atoll cost` on real traffic; its arithmetic is in Tests/AWS/PricingTests."""
 import contextlib
 import json
 import pathlib

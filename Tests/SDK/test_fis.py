@@ -1,7 +1,7 @@
 """Experiment templates of AWS FIS break a real cluster: through boto3, chaostoolkit and `atoll run`.
 
 The templates in `fis/` have the shapes of those that AWS publishes for DynamoDB. States, times and
-refusals are tried in virtual time, by `FaultInjectionTests`.
+refusals are tried in virtual time, by `FISServiceTests`.
 """
 import json
 import pathlib

@@ -43,13 +43,13 @@ ELSEWHERE = {
     "SDK/test_streams.py": {"streams": ["import boto3, sys"]},
     "SDK/test_terraform.py": {"terraform": ["terraform {"]},
     "SDK/test_triggers.py": {"streams": ["import boto3\n"]},
-    "TopologyTests/TopologyDocumentTests.swift": {"topology": ["mine.yaml:3"]},
+    "Platform/TopologyTests/TopologyDocumentTests.swift": {"topology": ["mine.yaml:3"]},
 }
 # These files say what tests expect, and the block is a part of it.
 QUOTED = {
-    "CheckersTests/AnomalyTests.swift": {"histories": ["t/k in us-east-1"]},
-    "CheckersTests/TransactionAnomalyTests.swift": {"histories": ["us-east-1: fractured"]},
-    "TerminalTests/Screens/cut.txt": {"dashboard": [" three-regions"]},
+    "Verification/CheckersTests/AnomalyTests.swift": {"histories": ["t/k in us-east-1"]},
+    "Verification/CheckersTests/TransactionAnomalyTests.swift": {"histories": ["us-east-1: fractured"]},
+    "CLI/TopUITests/Screens/cut.txt": {"dashboard": [" three-regions"]},
 }
 
 Block = collections.namedtuple("Block", "page kind text")

@@ -1,6 +1,6 @@
 """Application Auto Scaling, the rules for changes of capacity, and `atoll run step-in-load`.
 
-What alarms and schedules do over hours is tested in virtual time: Tests/ScalingTests.
+What alarms and schedules do over hours is tested in virtual time: Tests/AWS/AutoScalingServiceTests.
 """
 import datetime
 import json

@@ -1,6 +1,6 @@
 """Figures from a raw history (docs/reference/histories.md), by their definitions and the slow way.
 
-It shares nothing with Sources/Measures: no sweeps, no vector clocks, no buckets. Times are
+It shares nothing with Sources/Verification/ExperimentMetrics: no sweeps, no vector clocks, no buckets. Times are
 nanoseconds. A figure is a `Figure`, or None where nothing speaks of it.
 """
 import collections

@@ -1,4 +1,5 @@
 public import HTTP
+public import JSON
 
 extension HTTPRequestBuilder {
     /// A DynamoDB request without a signature.

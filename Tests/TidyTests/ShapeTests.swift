@@ -74,9 +74,11 @@ import Testing
         )
         for target in SourceTree.targets {
             let sentence = try text("Sources/\(target)/README.md").split(separator: "\n\n")[1]
-                .replacing("\n", with: " ").replacing("](../", with: "](")
-            #expect(list.contains("- [\(target)](\(target)/README.md): \(sentence)\n"))
-            #expect(picture.contains(" \(target)"))
+                .replacing("\n", with: " ")
+            #expect(list.contains("- [\(target.name)](\(target)/README.md): \(sentence)\n"))
+            let row = picture.components(separatedBy: "│ \(target.folder) ").dropFirst().first
+            let names = row?.prefix { $0 != "─" && $0 != "═" }.split(whereSeparator: \.isWhitespace)
+            #expect(names?.contains(target.name[...]) == true, "the diagram lacks \(target)")
         }
     }
 

@@ -5,18 +5,25 @@ enum SourceTree {
     static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         .deletingLastPathComponent().deletingLastPathComponent()
 
-    /// Swift targets below `Sources`; system libraries hold no Swift.
-    static let targets: [String] = {
-        let folder = root.appendingPathComponent("Sources")
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []
-        return names.filter { name in
-            let inside =
-                (try? FileManager.default.subpathsOfDirectory(
-                    atPath: folder.appendingPathComponent(name).path
-                )) ?? []
-            return inside.contains { $0.hasSuffix(".swift") }
-        }.sorted()
-    }()
+    /// A Swift target, and the folder of `Sources` that holds it.
+    struct Target: CustomStringConvertible {
+        var folder: String
+        var name: String
+
+        var description: String { "\(self.folder)/\(self.name)" }
+    }
+
+    static let targets: [Target] = entries(of: "Sources").filter { $0 != "CShims" }
+        .flatMap { folder in
+            entries(of: "Sources/\(folder)").map { Target(folder: folder, name: $0) }
+        }
+
+    /// The sorted names in a folder, without its README.
+    static func entries(of folder: String) -> [String] {
+        let path = self.root.appendingPathComponent(folder).path
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
+        return names.filter { $0 != "README.md" }.sorted()
+    }
 
     struct File {
         var path: String
@@ -47,7 +54,7 @@ enum SourceTree {
         }
     }
 
-    static func swiftFiles(of target: String) throws -> [File] {
+    static func swiftFiles(of target: Target) throws -> [File] {
         try self.files(below: "Sources/\(target)", ending: ".swift")
     }
 

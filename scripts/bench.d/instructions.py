@@ -22,7 +22,7 @@ REQUESTS = {
         "Statement": "SELECT * FROM counted WHERE pk = ?", "Parameters": [{"S": "a"}],
         "ConsistentRead": True},
 }
-MODULES = [path.name for path in (pathlib.Path(__file__).parents[2] / "Sources").iterdir()]
+MODULES = [path.name for path in (pathlib.Path(__file__).parents[2] / "Sources").glob("*/*")]
 # Names of functions of the standard library, and of what our modules add to its types.
 LIBRARY = re.compile(r"\$s(S[a-zA-Z]|s)")
 ADDED = re.compile(r"\$s(S[a-zA-Z]|s\d+\w*?[VOC])(%s)E" % "|".join(

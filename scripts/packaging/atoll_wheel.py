@@ -28,7 +28,7 @@ ZIP_EPOCH = 315_532_800
 
 
 def version() -> str:
-    source = (ROOT / "Sources/atoll/Atoll.swift").read_text(encoding="utf-8")
+    source = (ROOT / "Sources/CLI/atoll/Atoll.swift").read_text(encoding="utf-8")
     [number] = re.findall(r'static let version = "(.+)"', source)
     return str(number)
 

@@ -1,0 +1,24 @@
+public import JSON
+public import Primitives
+
+extension JSONValue {
+    /// Always with a fraction or an exponent, by which CBOR tells it from an integer; null for
+    /// what JSON cannot say.
+    public static func real(_ value: Double) -> JSONValue {
+        value.isFinite ? .number(value.description) : .null
+    }
+
+    /// Seconds since 1970, with milliseconds.
+    public static func seconds(_ time: WallTime) -> JSONValue { .number(Timestamp.seconds(time)) }
+
+    /// Tags as a list, in the order of their keys.
+    public static func tags(_ tags: [String: String]) -> JSONValue {
+        let sorted = tags.sorted { $0.key < $1.key }
+        return .array(sorted.map { ["Key": .string($0.key), "Value": .string($0.value)] })
+    }
+
+    /// Any number that is finite as a `Double`.
+    public var real: Double? {
+        self.numberText.flatMap { Double($0) }.flatMap { $0.isFinite ? $0 : nil }
+    }
+}

@@ -1,0 +1,33 @@
+import JSON
+
+/// The input of AWS's query protocol: `Dimensions.member.1.Name=TableName`.
+enum QueryForm {
+    private typealias Field = (path: ArraySlice<Substring>, value: String)
+    private static let depthMax = 16
+
+    /// The tree that the names describe, with texts for leaves; nil when it is too deep.
+    static func json(_ parameters: [ServiceCall.Parameter]) -> JSONValue? {
+        let fields = parameters.map { Field($0.name.split(separator: ".")[...], $0.value) }
+        guard fields.allSatisfy({ $0.path.count <= self.depthMax }) else { return nil }
+        return .object(self.members(fields))
+    }
+
+    private static func members(_ fields: [Field]) -> [JSONValue.Member] {
+        var groups: [Substring: [Field]] = [:]
+        for field in fields {
+            guard let name = field.path.first else { continue }
+            groups[name, default: []].append((field.path.dropFirst(), field.value))
+        }
+        return groups.sorted { $0.key < $1.key }
+            .map { JSONValue.Member(String($0.key), self.value($0.value)) }
+    }
+
+    private static func value(_ fields: [Field]) -> JSONValue {
+        let members = self.members(fields)
+        guard !members.isEmpty else { return .string(fields.last?.value ?? "") }
+        guard let numbered = members.first(where: { $0.name == "member" })?.value.members else {
+            return .object(members)
+        }
+        return .array(numbered.sorted { Int($0.name) ?? 0 < Int($1.name) ?? 0 }.map(\.value))
+    }
+}

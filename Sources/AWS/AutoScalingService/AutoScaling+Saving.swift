@@ -1,0 +1,78 @@
+import AWSProtocols
+public import JSON
+public import Primitives
+
+/// What outlives the process: all but cooldowns, in the shapes of the API and a few members more.
+extension AutoScaling {
+    public var saved: JSONValue {
+        [
+            "targets": .array(self.targets.map(self.saved)),
+            "activities": .array(self.activities.all.reversed().map(\.saved)),
+        ]
+    }
+
+    private func saved(_ target: ScalableTarget) -> JSONValue {
+        let actions = target.actions.map {
+            $0.json(of: target, in: self.region).adding(["Zone": .string($0.zone.text)])
+        }
+        var json = target.json(in: self.region).adding([
+            "Id": .string(target.id), "Tags": target.tags.json, "Actions": .array(actions),
+            "HasNewBounds": .bool(target.hasNewBounds),
+        ])
+        json["Policy"] = target.policy.map { $0.json.adding(["Alarms": $0.alarms.saved]) }
+        return json
+    }
+
+    /// Takes over what was saved, and leaves out what cannot be read; no action is made up for.
+    public mutating func restore(_ saved: JSONValue, at time: WallTime) {
+        for json in (saved["targets"]?.array ?? []).prefix(Self.targetsMax) {
+            guard let target = try? self.target(saved: json, at: time),
+                self.place(of: target.key) == nil
+            else { continue }
+            self.targets.append(target)
+        }
+        for json in saved["activities"]?.array ?? [] {
+            guard let activity = Activity(saved: json, serial: self.ids.serial()) else { continue }
+            self.activities.add(activity)
+        }
+    }
+
+    private mutating func target(saved json: JSONValue, at time: WallTime) throws(ServiceFailure)
+        -> ScalableTarget
+    {
+        let input = ScalingInput(json)
+        guard let bounds = try input.bounds().applied(to: 1...1) else { throw .invertedBounds }
+        var target = ScalableTarget(
+            key: try input.key(),
+            id: try input.required("Id"),
+            serial: self.ids.serial(),
+            createdAt: WallTime(saved: json["CreationTime"]?.real),
+            bounds: bounds
+        )
+        target.hasNewBounds = try input.bool("HasNewBounds") ?? false
+        try target.suspended.take(try input.structure("SuspendedState"))
+        try target.tags.take(input)
+        if let saved = try input.structure("Policy") {
+            var policy = TrackingPolicy(
+                try saved.required("PolicyName"),
+                of: target,
+                in: self.region,
+                try TrackingSettings(saved, of: target.key),
+                createdAt: WallTime(saved: saved.json["CreationTime"]?.real)
+            )
+            policy.alarms = TrackingAlarms(saved: saved.json["Alarms"] ?? [:])
+            target.policy = policy
+        }
+        for saved in (json["Actions"]?.array ?? []).prefix(Self.actionsMax) {
+            let action = try ScheduledAction(
+                ScalingInput(saved),
+                replacing: nil,
+                serial: self.ids.serial(),
+                createdAt: WallTime(saved: saved["CreationTime"]?.real),
+                now: time
+            ) { _ in saved["Zone"]?.string.flatMap { ZoneRule($0) } }
+            target.actions.append(action)
+        }
+        return target
+    }
+}

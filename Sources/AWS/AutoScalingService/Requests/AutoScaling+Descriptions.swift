@@ -1,0 +1,89 @@
+import AWSProtocols
+import CloudWatchService
+import JSON
+
+/// The requests that list, a page at a time.
+extension AutoScaling {
+    func describeTargets(_ input: ScalingInput) throws(ServiceFailure) -> JSONValue {
+        let filter = try Filter(input, resources: try input.texts("ResourceIds"), "resource IDs")
+        let targets = self.targets.filter { filter.passes($0.key) }
+        return try input.page(of: targets) { $0.serial }
+            .json("ScalableTargets") { $0.json(in: self.region) }
+    }
+
+    func describePolicies(
+        _ input: ScalingInput,
+        _ watch: CloudWatch
+    ) throws(ServiceFailure) -> JSONValue {
+        let (filter, names) = (try Filter(input), try input.texts("PolicyNames"))
+        let policies = self.targets.filter { filter.passes($0.key) }
+            .compactMap { target in target.policy.map { (serial: target.serial, policy: $0) } }
+            .filter { names.isEmpty || names.contains($0.policy.name) }
+        let page = try input.page(of: policies, sizeMax: 10) { $0.serial }
+        return page.json("ScalingPolicies") {
+            $0.policy.json.adding(["Alarms": $0.policy.alarms.json(watch)])
+        }
+    }
+
+    func describeActions(_ input: ScalingInput) throws(ServiceFailure) -> JSONValue {
+        let (filter, names) = (try Filter(input), try input.texts("ScheduledActionNames"))
+        let actions = self.targets.filter { filter.passes($0.key) }
+            .flatMap { target in target.actions.map { (target: target, action: $0) } }
+            .filter { names.isEmpty || names.contains($0.action.name) }
+            .sorted { $0.action.serial < $1.action.serial }
+        return try input.page(of: actions) { $0.action.serial }
+            .json("ScheduledActions") { $0.action.json(of: $0.target, in: self.region) }
+    }
+
+    func describeActivities(_ input: ScalingInput) throws(ServiceFailure) -> JSONValue {
+        let filter = try Filter(input)
+        let hasAll = try input.bool("IncludeNotScaledActivities") ?? false
+        let activities = self.activities.all.filter {
+            filter.passes($0.key) && (hasAll || $0.notScaled == nil)
+        }
+        return try input.page(of: activities) { -$0.serial }.json("ScalingActivities") { $0.json }
+    }
+}
+
+extension ScalingInput {
+    /// The entries are in the order of their ranks.
+    fileprivate func page<Entry>(of entries: [Entry], sizeMax: Int = 50, rank: (Entry) -> Int)
+        throws(ServiceFailure) -> ServicePage<Entry>
+    {
+        let token = try self.value("NextToken", { $0.string }).flatMap { $0.isEmpty ? nil : $0 }
+        let size = min(max(try self.integer("MaxResults") ?? sizeMax, 1), sizeMax)
+        guard let page = ServicePage(of: entries, after: token, size: size, key: rank) else {
+            throw ServiceFailure("InvalidNextTokenException", "The NextToken value is not valid")
+        }
+        return page
+    }
+}
+
+/// Which targets a request asks about; those of other services are none.
+private struct Filter {
+    private let isOfDynamoDB: Bool
+    private let resources: [String]
+    private let dimension: String?
+
+    init(_ input: ScalingInput) throws(ServiceFailure) {
+        try self.init(
+            input,
+            resources: try input.text("ResourceId").map { [$0] } ?? [],
+            "a resource ID"
+        )
+    }
+
+    init(_ input: ScalingInput, resources: [String], _ name: String) throws(ServiceFailure) {
+        self.isOfDynamoDB = try input.required("ServiceNamespace") == "dynamodb"
+        self.resources = resources
+        self.dimension = try input.text("ScalableDimension")
+        guard self.dimension == nil || !resources.isEmpty else {
+            throw .invalid("Scalable dimension cannot be provided without \(name).")
+        }
+    }
+
+    func passes(_ key: ScalingKey) -> Bool {
+        self.isOfDynamoDB && (self.resources.isEmpty || self.resources.contains(key.resource))
+            && (self.dimension == nil || self.dimension == key.dimension)
+    }
+}

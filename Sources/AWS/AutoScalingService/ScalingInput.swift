@@ -1,0 +1,109 @@
+import AWSProtocols
+import JSON
+
+/// The members of a request, held to the types and lengths of the service's model.
+struct ScalingInput: ServiceInput {
+    let json: JSONValue
+
+    init(_ json: JSONValue) { self.json = json }
+
+    func refusal(of name: String, _ flaw: InputFlaw) -> ServiceFailure {
+        switch flaw {
+        case .absent: .absent(name)
+        case .isNot:
+            ServiceFailure("SerializationException", "The value of \(name) has another type")
+        case .length(let text, let rule): .constraint(text, name, rule)
+        }
+    }
+
+    func bool(_ name: String) throws(ServiceFailure) -> Bool? { try self.value(name) { $0.bool } }
+
+    /// Whole seconds since 1970, before the year 10000.
+    func time(_ name: String) throws(ServiceFailure) -> Int? {
+        try self.value(name) { $0.real.flatMap { (0..<253e9).contains($0) ? Int($0) : nil } }
+    }
+
+    func structure(_ name: String) throws(ServiceFailure) -> ScalingInput? {
+        try self.value(name) { $0.members == nil ? nil : ScalingInput($0) }
+    }
+
+    func text(_ name: String, max: Int = 1_600) throws(ServiceFailure) -> String? {
+        try self.text(name, 1...max)
+    }
+
+    func required(_ name: String, max: Int = 1_600) throws(ServiceFailure) -> String {
+        try self.need(name, try self.text(name, max: max))
+    }
+
+    func texts(_ name: String, max: Int = 50) throws(ServiceFailure) -> [String] {
+        let texts: [String]? = try self.value(name) { list in
+            let texts = list.array?.compactMap(\.string)
+            return texts?.count == list.array?.count ? texts : nil
+        }
+        guard let texts, texts.count > max else { return texts ?? [] }
+        let shown = "[\(texts.joined(separator: ", "))]"
+        throw .constraint(shown, name, "have length less than or equal to \(max)")
+    }
+
+    /// What the request is about.
+    func key() throws(ServiceFailure) -> ScalingKey {
+        for name in ["ServiceNamespace", "ResourceId", "ScalableDimension"] {
+            _ = try self.required(name)
+        }
+        guard let key = ScalingKey(self.json) else {
+            throw .invalid("Unsupported service namespace, resource type or scalable dimension")
+        }
+        return key
+    }
+
+    /// `MinCapacity` and `MaxCapacity`.
+    func bounds() throws(ServiceFailure) -> Bounds {
+        let bounds = Bounds(
+            min: try self.integer("MinCapacity"),
+            max: try self.integer("MaxCapacity")
+        )
+        for (name, units) in [("Minimum", bounds.min), ("Maximum", bounds.max)] where units ?? 1 < 1
+        {
+            throw .invalid("\(name) capacity cannot be less than 1")
+        }
+        guard bounds.min ?? 0 <= bounds.max ?? .max else { throw .invertedBounds }
+        return bounds
+    }
+}
+
+/// New bounds of a capacity; one that is nil stays as it is.
+struct Bounds: Equatable, Sendable {
+    var min: Int?
+    var max: Int?
+
+    var json: JSONValue {
+        var json: JSONValue = [:]
+        json["MinCapacity"] = self.min.map { .integer($0) }
+        json["MaxCapacity"] = self.max.map { .integer($0) }
+        return json
+    }
+
+    /// `min capacity to 5 and max capacity to 10`.
+    var text: String {
+        [self.min.map { "min capacity to \($0)" }, self.max.map { "max capacity to \($0)" }]
+            .compactMap { $0 }.joined(separator: " and ")
+    }
+
+    /// Nil when the maximum would be below the minimum.
+    func applied(to range: ClosedRange<Int>) -> ClosedRange<Int>? {
+        let (min, max) = (self.min ?? range.lowerBound, self.max ?? range.upperBound)
+        return min <= max ? min...max : nil
+    }
+}
+
+extension ServiceFailure {
+    static func notFound(_ message: String) -> ServiceFailure {
+        ServiceFailure("ObjectNotFoundException", message)
+    }
+
+    static let invertedBounds = Self.invalid(
+        "Maximum capacity cannot be less than minimum capacity"
+    )
+
+    static func absent(_ name: String) -> ServiceFailure { .constraint(nil, name, "not be null") }
+}

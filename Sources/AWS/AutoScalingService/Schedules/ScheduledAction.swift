@@ -1,0 +1,114 @@
+import AWSProtocols
+import JSON
+import Primitives
+
+/// New bounds for a target, at the times of a schedule.
+struct ScheduledAction: Sendable {
+    let name: String
+    let serial: Int
+    let createdAt: WallTime
+    let bounds: Bounds
+    let zone: ZoneRule
+    private let text: String
+    private let schedule: Schedule
+    private let zoneName: String?
+    /// Seconds since 1970.
+    private let start: Int?
+    private let end: Int?
+    /// The first second that has not been looked at.
+    private var next: Int
+
+    /// What was due longer ago, on a machine that slept, is passed over.
+    private static let latenessMax = 300
+
+    /// Reads a request.
+    ///
+    /// What it does not name is as in the `former` action of the name, but for the start and the
+    /// end, which the service drops.
+    init(
+        _ input: ScalingInput,
+        replacing former: ScheduledAction?,
+        serial: Int,
+        createdAt: WallTime,
+        now: WallTime,
+        zones: (String) -> ZoneRule?
+    ) throws(ServiceFailure) {
+        self.name = try Self.name(input)
+        self.serial = former?.serial ?? serial
+        self.createdAt = former?.createdAt ?? createdAt
+        self.next = now.epochSecond
+        guard let text = try input.text("Schedule") ?? former?.text else {
+            throw .invalid("Schedule must be set")
+        }
+        self.text = text
+        self.schedule = try Schedule(text)
+        let zoneName = try input.text("Timezone")
+        self.zoneName = zoneName ?? former?.zoneName
+        if let zoneName {
+            guard let zone = zones(zoneName) else {
+                throw .invalid("Invalid schedule timezone: \(zoneName)")
+            }
+            self.zone = zone
+        } else {
+            self.zone = former?.zone ?? .utc
+        }
+        self.start = try input.time("StartTime")
+        self.end = try input.time("EndTime")
+        guard self.start ?? 0 <= self.end ?? .max else {
+            throw .invalid("StartTime must be before EndTime")
+        }
+        let bounds = try input.structure("ScalableTargetAction")?.bounds() ?? former?.bounds
+        guard let bounds, bounds != Bounds() else {
+            throw .invalid(
+                "At least one of minimum capacity and maximum capacity should be provided."
+            )
+        }
+        self.bounds = bounds
+    }
+
+    static func name(_ input: ScalingInput) throws(ServiceFailure) -> String {
+        let name = try input.required("ScheduledActionName", max: 256)
+        let isPlain = name.unicodeScalars.allSatisfy {
+            $0.value >= 0x20 && !(0x7F...0x9F).contains($0.value)
+                && !":/|".unicodeScalars.contains($0)
+        }
+        guard isPlain, name.first != " ", name.last != " " else {
+            let pattern =
+                #"(?!((^[ ]+.*)|(.*([\u0000-\u001f]|[\u007f-\u009f]|[:/|])+.*)|(.*[ ]+$))).+"#
+            throw .constraint(
+                name,
+                "ScheduledActionName",
+                "satisfy regular expression pattern: " + pattern
+            )
+        }
+        return name
+    }
+
+    func json(of target: ScalableTarget, in region: String) -> JSONValue {
+        let arn =
+            target.arn(of: "scheduledAction", in: region) + ":scheduledActionName/" + self.name
+        var json = target.key.json.adding([
+            "ScheduledActionName": .string(self.name), "ScheduledActionARN": .string(arn),
+            "Schedule": .string(self.text), "ScalableTargetAction": self.bounds.json,
+            "CreationTime": .seconds(self.createdAt),
+        ])
+        json["Timezone"] = self.zoneName.map { .string($0) }
+        json["StartTime"] = self.start.map { .integer($0) }
+        json["EndTime"] = self.end.map { .integer($0) }
+        return json
+    }
+
+    /// The second at which it has become due since it was last asked.
+    mutating func due(at time: WallTime) -> Int? {
+        let now = time.epochSecond
+        let first = max(self.next, now - Self.latenessMax, self.start ?? 0)
+        let last = min(now, self.end ?? .max)
+        self.next = max(self.next, now + 1)
+        guard first <= last else { return nil }
+        return self.schedule.last(
+            in: first...last,
+            self.zone,
+            start: self.start ?? self.createdAt.epochSecond
+        )
+    }
+}

@@ -1,0 +1,95 @@
+import AWSProtocols
+import JSON
+
+/// `TargetTrackingScalingPolicyConfiguration`, and the arithmetic that follows from it.
+struct TrackingSettings: Equatable, Sendable {
+    /// The percentage of what is provisioned that is to be used.
+    var target: Double
+    /// Seconds; DynamoDB's default is none.
+    var scaleInCooldown: Int?
+    var scaleOutCooldown: Int?
+    var isScaleInDisabled: Bool?
+
+    static let member = "TargetTrackingScalingPolicyConfiguration"
+
+    /// Reads them from a whole policy.
+    init(_ policy: ScalingInput, of key: ScalingKey) throws(ServiceFailure) {
+        let type = try policy.text("PolicyType") ?? "TargetTrackingScaling"
+        guard type == "TargetTrackingScaling" else {
+            throw .invalid("Scalable dimension \(key.dimension) does not support \(type) policies")
+        }
+        guard let input = try policy.structure(Self.member) else {
+            throw .invalid("TargetTrackingScaling policy configuration must be specified")
+        }
+        guard let target = try input.value("TargetValue", { $0.real }) else {
+            throw .absent(Self.member + ".targetValue")
+        }
+        try Self.checkMetric(input, of: key)
+        guard (10...90).contains(target) else {
+            throw .invalid(
+                "For predefined metric type \(key.metricType), target value must be between "
+                    + "'10.0' and '90.0', but was '\(target)'."
+            )
+        }
+        self.target = target
+        self.scaleInCooldown = try input.integer("ScaleInCooldown")
+        self.scaleOutCooldown = try input.integer("ScaleOutCooldown")
+        self.isScaleInDisabled = try input.bool("DisableScaleIn")
+        guard min(self.scaleInCooldown ?? 0, self.scaleOutCooldown ?? 0) >= 0 else {
+            throw .invalid("Cooldown cannot be less than 0")
+        }
+    }
+
+    private static func checkMetric(
+        _ input: ScalingInput,
+        of key: ScalingKey
+    ) throws(ServiceFailure) {
+        let predefined = try input.structure("PredefinedMetricSpecification")
+        if try input.structure("CustomizedMetricSpecification") != nil {
+            throw .invalid(
+                predefined == nil
+                    ? "Scalable dimension \(key.dimension) does not support "
+                        + "CustomizedMetricSpecification."
+                    : "Only one of PredefinedMetricSpecification or CustomizedMetricSpecification "
+                        + "can be set for target tracking scaling."
+            )
+        }
+        guard try predefined?.text("PredefinedMetricType") == key.metricType else {
+            throw .invalid(
+                "Scalable dimension \(key.dimension) only supports the following predefined metric "
+                    + "types: \(key.metricType)"
+            )
+        }
+    }
+
+    func json(of key: ScalingKey) -> JSONValue {
+        self.options.adding([
+            "TargetValue": .real(self.target),
+            "PredefinedMetricSpecification": ["PredefinedMetricType": .string(key.metricType)],
+        ])
+    }
+
+    /// Those that were given.
+    var options: JSONValue {
+        var json: JSONValue = [:]
+        json["ScaleInCooldown"] = self.scaleInCooldown.map { .integer($0) }
+        json["ScaleOutCooldown"] = self.scaleOutCooldown.map { .integer($0) }
+        json["DisableScaleIn"] = self.isScaleInDisabled.map { .bool($0) }
+        return json
+    }
+
+    // MARK: Arithmetic
+
+    /// The units of a minute above which a capacity is too small.
+    func highThreshold(_ units: Int) -> Double { Double(units) * 60 * self.target / 100 }
+
+    /// Those below which it is too large: 20 points under the target, and no less than its half.
+    func lowThreshold(_ units: Int) -> Double {
+        Double(units) * 60 * max(self.target - 20, self.target / 2) / 100
+    }
+
+    /// The capacity of which the units of a minute are the target.
+    func capacity(for consumed: Double) -> Int {
+        Int(min(max(consumed * 100 / (60 * self.target), 0), 1e12).rounded(.up))
+    }
+}

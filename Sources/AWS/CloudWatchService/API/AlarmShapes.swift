@@ -1,0 +1,130 @@
+public import AWSProtocols
+public import JSON
+
+extension AlarmDefinition {
+    /// What the service has and Atoll has not: an alarm that passed over it would say something
+    /// else than in production.
+    private static let absent = [
+        ("ThresholdMetricId", "anomaly detection"), ("EvaluationCriteria", "PromQL"),
+        ("WarmUpConfiguration", "warm-up periods"), ("ActionsSuppressor", "suppressor alarms"),
+    ]
+
+    /// Reads the input of `PutMetricAlarm`, in which any period from a second on will do.
+    public init(json: JSONValue) throws(ServiceFailure) {
+        try self.init(Input(json), isComposite: false)
+        try self.check()
+        try self.checkReach()
+    }
+
+    init(_ input: Input, isComposite: Bool) throws(ServiceFailure) {
+        for (member, feature) in Self.absent where input.has(member) {
+            throw .validation("Atoll has no \(feature): leave out \(member).")
+        }
+        let name = try input.neededText("AlarmName")
+        self.init(name: name, source: isComposite ? try Self.rule(input) : try Self.source(input))
+        self.description = try input.text("AlarmDescription", 0...1_024)
+        self.actionsEnabled = try input.flag("ActionsEnabled") ?? true
+        self.okActions = try input.texts("OKActions", most: 5, 1...1_024)
+        self.alarmActions = try input.texts("AlarmActions", most: 5, 1...1_024)
+        self.insufficientDataActions = try input.texts(
+            "InsufficientDataActions",
+            most: 5,
+            1...1_024
+        )
+        guard !isComposite else { return }
+        if try input.structure("EvaluationWindow")?.has("WallClockWindow") == true {
+            throw .validation("Atoll has only sliding windows: leave out EvaluationWindow.")
+        }
+        self.evaluationPeriods = try input.neededCount("EvaluationPeriods")
+        self.datapointsToAlarm = try input.count("DatapointsToAlarm")
+        self.threshold = try input.neededNumber("Threshold")
+        let comparison = try input.choice("ComparisonOperator", Comparison.self)
+        self.comparison = try input.need("ComparisonOperator", comparison)
+        let treatments = MissingData.allCases.map(\.rawValue)
+        self.missingData = try Self.word("TreatMissingData", of: treatments, input)
+            .flatMap { MissingData(rawValue: $0) }
+        let lowSampleCount = "EvaluateLowSampleCountPercentile"
+        self.lowSampleCount = try Self.word(lowSampleCount, of: ["evaluate", "ignore"], input)
+    }
+
+    private static func word(_ name: String, of known: [String], _ input: Input)
+        throws(ServiceFailure) -> String?
+    {
+        guard let word = try input.text(name) else { return nil }
+        guard !known.contains(word) else { return word }
+        throw .validation(
+            "The value \(word) is not supported for \(name) parameter. "
+                + "Supported values are [\(known.joined(separator: ", "))]."
+        )
+    }
+
+    private static func rule(_ input: Input) throws(ServiceFailure) -> Source {
+        let text = try input.neededText("AlarmRule", 1...10_240)
+        do throws(MathError) {
+            return .rule(try AlarmRule(text))
+        } catch {
+            throw .validation("Error in AlarmRule: \(error.message)")
+        }
+    }
+
+    private static func source(_ input: Input) throws(ServiceFailure) -> Source {
+        let queries = try input.queries("Metrics", most: 20)
+        guard queries.isEmpty == input.has("MetricName") else {
+            throw .validation("Exactly one of MetricName and Metrics must be specified.")
+        }
+        guard queries.isEmpty else { return .queries(queries) }
+        let stat = MetricStat(
+            metric: try input.metric(),
+            statistic: try input.need("Statistic", try input.eitherStatistic()),
+            period: try input.neededCount("Period"),
+            unit: try input.unit()
+        )
+        return .stat(stat)
+    }
+
+    /// The input that would make it.
+    var json: JSONValue {
+        var json: JSONValue = [
+            "AlarmName": .string(self.name), "ActionsEnabled": .bool(self.actionsEnabled),
+            "OKActions": .strings(self.okActions), "AlarmActions": .strings(self.alarmActions),
+            "InsufficientDataActions": .strings(self.insufficientDataActions),
+        ]
+        json["AlarmDescription"] = self.description.map { .string($0) }
+        switch self.source {
+        case .rule(let rule):
+            json["AlarmRule"] = .string(rule.text)
+            return json
+        case .queries(let queries):
+            json["Dimensions"] = []
+            json["Metrics"] = .array(queries.map(\.json))
+        case .stat(let stat):
+            json = json.adding(stat.metric.json)
+            let key = stat.statistic.isPercentile ? "ExtendedStatistic" : "Statistic"
+            json[key] = .string(stat.statistic.name)
+            json["Period"] = .integer(stat.period)
+            json["Unit"] = stat.unit.map { .string($0) }
+        }
+        json["EvaluationPeriods"] = .integer(self.evaluationPeriods)
+        json["DatapointsToAlarm"] = self.datapointsToAlarm.map { .integer($0) }
+        json["Threshold"] = .real(self.threshold)
+        json["ComparisonOperator"] = .string(self.comparison.rawValue)
+        json["TreatMissingData"] = self.missingData.map { .string($0.rawValue) }
+        json["EvaluateLowSampleCountPercentile"] = self.lowSampleCount.map { .string($0) }
+        return json
+    }
+}
+
+extension Alarm {
+    /// As `DescribeAlarms` tells it.
+    public var json: JSONValue {
+        var json = self.definition.json
+        json["AlarmArn"] = .string(self.arn)
+        json["AlarmConfigurationUpdatedTimestamp"] = .seconds(self.configuredAt)
+        json["StateValue"] = .string(self.state.rawValue)
+        json["StateReason"] = .string(self.reason)
+        json["StateReasonData"] = self.reasonData?.embedded
+        json["StateUpdatedTimestamp"] = .seconds(self.since)
+        json["StateTransitionedTimestamp"] = .seconds(self.since)
+        return json
+    }
+}

@@ -1,0 +1,113 @@
+public import AWSProtocols
+public import JSON
+public import Primitives
+
+/// The dashboards of the account, which are the same in all regions: kept and told, never drawn.
+public struct Dashboards: Sendable {
+    private struct Dashboard: Sendable {
+        var body: String
+        var tags: [String: String]
+        var modifiedAt: WallTime
+    }
+
+    private static let arnPrefix = "arn:aws:cloudwatch::\(OwnAccount.id):dashboard/"
+
+    private var all: [String: Dashboard] = [:]
+    /// Rises whenever ``definitions`` change.
+    public private(set) var revision = 0
+
+    public init() {}
+
+    /// Each as the input of `PutDashboard` that would make it.
+    public var definitions: JSONValue {
+        .array(
+            self.all.sorted { $0.key < $1.key }
+                .map { name, dashboard in
+                    [
+                        "DashboardName": .string(name), "DashboardBody": .string(dashboard.body),
+                        "Tags": .tags(dashboard.tags),
+                    ]
+                }
+        )
+    }
+
+    /// Nil for a call that is not about dashboards.
+    public mutating func perform(_ operation: String, _ json: JSONValue, at now: WallTime)
+        throws(ServiceFailure) -> JSONValue?
+    {
+        let input = Input(json)
+        switch operation {
+        case "PutDashboard":
+            try self.put(input, at: now)
+            return ["DashboardValidationMessages": []]
+        case "GetDashboard":
+            let name = try input.neededText("DashboardName")
+            guard let dashboard = self.all[name] else {
+                let message = "Dashboard \(name) does not exist"
+                throw ServiceFailure("ResourceNotFound", message, status: 404)
+            }
+            return [
+                "DashboardName": .string(name), "DashboardArn": .string(Self.arnPrefix + name),
+                "DashboardBody": .string(dashboard.body),
+            ]
+        case "ListDashboards": return try self.list(input)
+        case "DeleteDashboards":
+            for name in try input.texts("DashboardNames", most: 100) { self.all[name] = nil }
+            self.revision += 1
+            return [:]
+        case "TagResource", "UntagResource", "ListTagsForResource":
+            return try self.performOnTags(operation, input)
+        default: return nil
+        }
+    }
+
+    /// One that is there keeps its tags.
+    private mutating func put(_ input: Input, at now: WallTime) throws(ServiceFailure) {
+        let name = try input.neededText("DashboardName")
+        guard PlainName.isPlain(name, marks: "-_")
+        else { throw input.wrong("DashboardName", "may hold only letters, digits, - and _") }
+        let body = try input.neededText("DashboardBody", 1...Input.integerMax)
+        guard (try? JSONValue(parsing: Array(body.utf8)))?.members != nil else {
+            let message = "The field DashboardBody must be a valid JSON object"
+            throw ServiceFailure("InvalidParameterInput", message)
+        }
+        let others = self.all.filter { $0.key != name }.map(\.value.body.utf8.count)
+        let (most, bytes) = (MonitoringLimits.dashboardsMax, MonitoringLimits.dashboardBytesMax)
+        guard others.count < most, others.reduce(body.utf8.count, +) <= bytes else {
+            let message = "Atoll keeps \(most) dashboards, of \(bytes >> 20) MB in all."
+            throw ServiceFailure("LimitExceeded", message)
+        }
+        let given = try input.tags()
+        self.all[name] = Dashboard(body: body, tags: self.all[name]?.tags ?? given, modifiedAt: now)
+        self.revision += 1
+    }
+
+    private func list(_ input: Input) throws(ServiceFailure) -> JSONValue {
+        let prefix = try input.text("DashboardNamePrefix", 0...255) ?? ""
+        let found = self.all.filter { $0.key.hasPrefix(prefix) }.sorted { $0.key < $1.key }
+        let entries = found.map { name, dashboard -> JSONValue in
+            [
+                "DashboardName": .string(name), "DashboardArn": .string(Self.arnPrefix + name),
+                "LastModified": .seconds(dashboard.modifiedAt),
+                "Size": .integer(dashboard.body.utf8.count),
+            ]
+        }
+        return ["DashboardEntries": .array(entries)]
+    }
+
+    /// Nil when the resource is none of the dashboards.
+    private mutating func performOnTags(_ operation: String, _ input: Input) throws(ServiceFailure)
+        -> JSONValue?
+    {
+        let arn = try input.neededText("ResourceARN", 1...1_024)
+        let name = String(arn.dropFirst(Self.arnPrefix.count))
+        guard arn.hasPrefix(Self.arnPrefix), let tags = self.all[name]?.tags else { return nil }
+        guard operation != "ListTagsForResource" else { return ["Tags": .tags(tags)] }
+        let changed =
+            operation == "TagResource"
+            ? try input.tags(addedTo: tags) : try input.tags(leftOf: tags)
+        self.all[name]?.tags = changed
+        self.revision += 1
+        return [:]
+    }
+}

@@ -1,0 +1,144 @@
+import AWSProtocols
+
+/// What an alarm watches, when it goes off, and who is told.
+public struct AlarmDefinition: Equatable, Sendable {
+    public enum Comparison: String, CaseIterable, Sendable {
+        case atLeast = "GreaterThanOrEqualToThreshold"
+        case above = "GreaterThanThreshold"
+        case below = "LessThanThreshold"
+        case atMost = "LessThanOrEqualToThreshold"
+    }
+
+    /// What a period without data counts as.
+    public enum MissingData: String, CaseIterable, Sendable {
+        case breaching, notBreaching, ignore, missing
+    }
+
+    enum Source: Equatable, Sendable {
+        case stat(MetricStat)
+        case queries([DataQuery])
+        /// Of a composite alarm, which has no periods and no threshold.
+        case rule(AlarmRule)
+    }
+
+    public var name: String
+    public var description: String?
+    public var actionsEnabled = true
+    public var alarmActions: [String] = []
+    public var okActions: [String] = []
+    public var insufficientDataActions: [String] = []
+    public var evaluationPeriods = 1
+    public var datapointsToAlarm: Int?
+    public var comparison = Comparison.above
+    public var threshold = 0.0
+    public var missingData: MissingData?
+    /// `EvaluateLowSampleCountPercentile`.
+    var lowSampleCount: String?
+    var source: Source
+
+    init(name: String, source: Source) {
+        self.name = name
+        self.source = source
+    }
+
+    /// An alarm on one metric; any period from a second on will do.
+    public init(
+        name: String,
+        metric: Metric,
+        statistic: Statistic,
+        period: Int,
+        evaluationPeriods: Int,
+        comparison: Comparison,
+        threshold: Double
+    ) {
+        let stat = MetricStat(metric: metric, statistic: statistic, period: period)
+        self.init(name: name, source: .stat(stat))
+        self.evaluationPeriods = evaluationPeriods
+        self.comparison = comparison
+        self.threshold = threshold
+    }
+
+    var stat: MetricStat? { if case .stat(let stat) = self.source { stat } else { nil } }
+    var rule: AlarmRule? { if case .rule(let rule) = self.source { rule } else { nil } }
+    var queries: [DataQuery] { if case .queries(let all) = self.source { all } else { [] } }
+
+    /// As `AlarmTypes` names it.
+    var type: String { self.rule == nil ? "MetricAlarm" : "CompositeAlarm" }
+
+    /// The metrics that it reads.
+    public var metrics: [Metric] { self.stats.map(\.metric) }
+
+    var stats: [MetricStat] { self.stat.map { [$0] } ?? self.queries.compactMap(\.stat) }
+
+    /// In seconds.
+    public var period: Int {
+        self.stats.map(\.period).max() ?? self.queries.compactMap(\.period).max() ?? 60
+    }
+
+    /// Seconds from one evaluation to the next.
+    var interval: Int { self.period < 60 ? min(self.period, 10) : 60 }
+
+    /// Alarms on DynamoDB's metrics keep their state without data, unless they say otherwise.
+    public var treatment: MissingData {
+        self.missingData ?? (self.stat?.metric.namespace == "AWS/DynamoDB" ? .ignore : .missing)
+    }
+
+    func actions(on state: AlarmState) -> [String] {
+        switch state {
+        case .ok: self.okActions
+        case .alarm: self.alarmActions
+        case .insufficientData: self.insufficientDataActions
+        }
+    }
+
+    func breaches(_ value: Double) -> Bool {
+        switch self.comparison {
+        case .atLeast: value >= self.threshold
+        case .above: value > self.threshold
+        case .below: value < self.threshold
+        case .atMost: value <= self.threshold
+        }
+    }
+
+    /// Refuses short periods that reach back to seconds which are gone, and would be missing.
+    func checkReach() throws(ServiceFailure) {
+        let (period, spare) = (self.period, MonitoringLimits.sparePeriods)
+        let most = MonitoringLimits.secondsKept / period - spare
+        guard period % 60 != 0, self.evaluationPeriods > most else { return }
+        throw .validation(
+            "Atoll keeps \(MonitoringLimits.secondsKept) seconds of high-resolution data: with a "
+                + "Period of \(period), EvaluationPeriods must be <= \(max(most, 0))"
+        )
+    }
+
+    /// Refuses what could not be evaluated.
+    func check() throws(ServiceFailure) {
+        guard self.rule == nil else { return }
+        let (period, count) = (self.period, self.evaluationPeriods)
+        guard period > 0, count > 0, self.datapointsToAlarm ?? 1 > 0, self.threshold.isFinite else {
+            throw .validation("Period, EvaluationPeriods and DatapointsToAlarm must be positive")
+        }
+        guard self.datapointsToAlarm ?? count <= count else {
+            throw .validation("DatapointsToAlarm must be less than or equal to EvaluationPeriods")
+        }
+        let (span, most, which) = period < 3_600 ? ("day", 86_400, "<") : ("week", 604_800, ">=")
+        guard count <= most / period else {
+            throw .validation(
+                "Metrics cannot be checked across more than a \(span) (EvaluationPeriods * Period "
+                    + "must be <= \(most)) for alarms using period \(which) 3600"
+            )
+        }
+        guard case .queries(let queries) = self.source else { return }
+        guard queries.count(where: \.returnsData) == 1 else {
+            throw .validation("Exactly one element of the metrics list should return data.")
+        }
+        guard !queries.contains(where: { $0.formula?.searches == true }) else {
+            throw .validation("SEARCH is not supported on Metric Alarms.")
+        }
+        let trial = try Calculation(queries, in: MetricStore(), from: 0, to: period)
+        for query in queries where query.returnsData {
+            if case .one = trial.values[query.id] { continue }
+            throw .expression(query.id, "an alarm needs a single time series")
+        }
+    }
+}

@@ -1,0 +1,46 @@
+import JSON
+import Primitives
+
+/// What has happened to the alarms of a region lately, also to those that are deleted.
+struct AlarmHistory: Sendable {
+    enum Kind: String, CaseIterable {
+        case configuration = "ConfigurationUpdate"
+        case state = "StateUpdate"
+        case action = "Action"
+    }
+
+    struct Item: Sendable {
+        /// Counts all items that there ever were.
+        var number: Int
+        var alarm: String
+        var alarmType: String
+        var at: WallTime
+        var kind: Kind
+        var summary: String
+        var data: JSONValue
+    }
+
+    /// The oldest first.
+    private(set) var items: [Item] = []
+
+    mutating func add(
+        _ kind: Kind,
+        of alarm: AlarmDefinition,
+        at time: WallTime,
+        _ summary: String,
+        _ data: JSONValue
+    ) {
+        let item = Item(
+            number: (self.items.last?.number ?? 0) + 1,
+            alarm: alarm.name,
+            alarmType: alarm.type,
+            at: time,
+            kind: kind,
+            summary: String(summary.prefix(255)),
+            data: data
+        )
+        let most = MonitoringLimits.historyItemsMax
+        if self.items.count == most { self.items.removeFirst(most / 10) }
+        self.items.append(item)
+    }
+}

@@ -1,0 +1,161 @@
+import AWSProtocols
+import JSON
+import Primitives
+
+/// The times to live that clusters take their own from.
+struct ParameterGroup: Sendable {
+    var name: String
+    var description: String
+    var itemMilliseconds: UInt64 = 300_000
+    var pageMilliseconds: UInt64 = 300_000
+
+    static let standard = ParameterGroup(
+        name: "default.dax1.0",
+        description: "Default parameter group for dax1.0"
+    )
+    static let declaredName = "topology.cache"
+
+    /// No request can change it, nor make one of such a name.
+    var isFixed: Bool { self.name.contains(".") }
+
+    var lifetimes: Lifetimes {
+        let time = { (milliseconds: UInt64) in
+            min(milliseconds, DaxQuotas.lifetime / 1_000_000) * 1_000_000
+        }
+        return Lifetimes(item: time(self.itemMilliseconds), page: time(self.pageMilliseconds))
+    }
+
+    var json: JSONValue {
+        ["ParameterGroupName": .string(self.name), "Description": .string(self.description)]
+    }
+
+    /// A request that creates it, and one that updates it.
+    var saved: JSONValue {
+        let values = self.parameters.map { name, json -> JSONValue in
+            ["ParameterName": .string(name), "ParameterValue": json["ParameterValue"] ?? .null]
+        }
+        return self.json.adding(["ParameterNameValues": .array(values)])
+    }
+
+    var parameters: [(key: String, json: JSONValue)] {
+        let items = "records to remain valid in cache (Default: 0 = infinite)"
+        return [
+            ("query-ttl-millis", self.pageMilliseconds, "queries to remain cached"),
+            ("record-ttl-millis", self.itemMilliseconds, items),
+        ].map { (name: String, value: UInt64, what: String) in
+            let json: JSONValue = [
+                "ParameterName": .string(name), "ParameterType": "DEFAULT",
+                "ParameterValue": .string("\(value)"), "NodeTypeSpecificValues": [],
+                "Description": .string("Duration in milliseconds for " + what), "Source": "user",
+                "DataType": "integer", "AllowedValues": "0-", "IsModifiable": "TRUE",
+                "ChangeType": "IMMEDIATE",
+            ]
+            return (name, json)
+        }
+    }
+}
+
+extension ParameterGroup {
+    /// Rounded up: zero means something else.
+    init(declared lifetimes: Lifetimes) {
+        self.init(
+            name: Self.declaredName,
+            description: "The topology's 'dax' settings",
+            itemMilliseconds: (lifetimes.item + 999_999) / 1_000_000,
+            pageMilliseconds: (lifetimes.page + 999_999) / 1_000_000
+        )
+    }
+}
+
+/// The operations on parameter groups.
+extension DaxService {
+    mutating func createParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
+        let group = ParameterGroup(
+            name: try input.identifier("ParameterGroupName", of: "Parameter group", max: 255),
+            description: try input.text("Description") ?? ""
+        )
+        guard !self.parameterGroups.contains(where: { $0.name == group.name }) else {
+            let message = "Parameter group \(group.name) already exists."
+            throw ServiceFailure("ParameterGroupAlreadyExistsFault", message)
+        }
+        guard self.parameterGroups.count(where: { !$0.isFixed }) < DaxQuotas.groups else {
+            let message = "A region can have at most \(DaxQuotas.groups) parameter groups."
+            throw ServiceFailure("ParameterGroupQuotaExceededFault", message)
+        }
+        self.parameterGroups.append(group)
+        self.tell("Parameter group created", of: group.name, "PARAMETER_GROUP")
+        return ["ParameterGroup": group.json]
+    }
+
+    mutating func updateParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
+        let index = try self.unusedParameterGroup(input)
+        var group = self.parameterGroups[index]
+        let pairs = try input.need("ParameterNameValues", try input.list("ParameterNameValues"))
+        for pair in pairs.map({ DaxInput($0) }) {
+            let name = try pair.required("ParameterName")
+            guard let value = UInt64(try pair.required("ParameterValue")) else {
+                throw .value("The value of \(name) must be a whole number of milliseconds.")
+            }
+            switch name {
+            case "record-ttl-millis": group.itemMilliseconds = value
+            case "query-ttl-millis": group.pageMilliseconds = value
+            default:
+                throw .value(
+                    "There is no parameter \(name); there are query-ttl-millis and "
+                        + "record-ttl-millis."
+                )
+            }
+        }
+        self.parameterGroups[index] = group
+        self.tell("Parameter group updated", of: group.name, "PARAMETER_GROUP")
+        return ["ParameterGroup": group.json]
+    }
+
+    mutating func deleteParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
+        let name = self.parameterGroups.remove(at: try self.unusedParameterGroup(input)).name
+        self.tell("Parameter group deleted", of: name, "PARAMETER_GROUP")
+        return ["DeletionMessage": .string("Parameter group \(name) has been deleted.")]
+    }
+
+    func describeParameterGroups(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
+        let places = try (try input.texts("ParameterGroupNames") ?? []).map(self.parameterGroup)
+        let chosen = self.parameterGroups.enumerated().filter {
+            places.isEmpty || places.contains($0.offset)
+        }
+        return try input.page("ParameterGroups", chosen.map { ($1.name, $1.json) })
+    }
+
+    func describeParameters(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
+        let index = try self.parameterGroup(try input.required("ParameterGroupName"))
+        let isMeant = try input.text("Source") ?? "user" == "user"
+        return try input.page("Parameters", isMeant ? self.parameterGroups[index].parameters : [])
+    }
+
+    func parameterGroup(_ name: String) throws(ServiceFailure) -> Int {
+        let index = self.parameterGroups.firstIndex { $0.name == name.lowercased() }
+        if let index { return index }
+        throw ServiceFailure("ParameterGroupNotFoundFault", "Parameter group \(name) not found.")
+    }
+
+    /// As on the service, a group cannot be changed while a cluster has it.
+    private func unusedParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> Int {
+        let index = try self.parameterGroup(try input.required("ParameterGroupName"))
+        let group = self.parameterGroups[index]
+        guard !group.isFixed else {
+            throw .value("Parameter group \(group.name) cannot be changed; create one of your own.")
+        }
+        if let user = self.clusters.first(where: { $0.parameterGroup == group.name }) {
+            throw .groupState(
+                "Parameter group \(group.name) is in use by cluster \(user.name); give that "
+                    + "another one with UpdateCluster."
+            )
+        }
+        return index
+    }
+}
+
+extension ServiceFailure {
+    static func groupState(_ message: String) -> ServiceFailure {
+        ServiceFailure("InvalidParameterGroupStateFault", message)
+    }
+}

@@ -1,0 +1,102 @@
+import AWSProtocols
+import JSON
+
+/// A record that provisioning asks for; no subnet means anything here.
+struct SubnetGroup: Sendable {
+    var name: String
+    var description = ""
+    var subnets: [String] = []
+
+    static let standard = SubnetGroup(name: "default", description: "Default subnet group")
+
+    mutating func take(_ input: DaxInput) throws(ServiceFailure) {
+        self.description = try input.text("Description") ?? self.description
+        self.subnets = try input.texts("SubnetIds") ?? self.subnets
+        guard !self.subnets.isEmpty else { throw .value("SubnetIds must name a subnet.") }
+        guard self.subnets.count > DaxQuotas.subnets else { return }
+        let message = "A subnet group can have at most \(DaxQuotas.subnets) subnets."
+        throw ServiceFailure("SubnetQuotaExceededFault", message)
+    }
+
+    /// The request that creates it.
+    var saved: JSONValue {
+        [
+            "SubnetGroupName": .string(self.name), "Description": .string(self.description),
+            "SubnetIds": .array(self.subnets.map { .string($0) }),
+        ]
+    }
+
+    func json(in region: String, zones: [String]) -> JSONValue {
+        let subnets = self.subnets.enumerated().map { index, id -> JSONValue in
+            [
+                "SubnetIdentifier": .string(id),
+                "SubnetAvailabilityZone": .string(region + zones[index % zones.count]),
+            ]
+        }
+        return [
+            "SubnetGroupName": .string(self.name), "Description": .string(self.description),
+            "VpcId": "vpc-00000000", "Subnets": .array(subnets),
+        ]
+    }
+}
+
+/// The operations on subnet groups.
+extension DaxService {
+    mutating func createSubnetGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
+        let name = try input.identifier("SubnetGroupName", of: "Subnet group", max: 255)
+        var group = SubnetGroup(name: name)
+        try group.take(input)
+        guard !self.subnetGroups.contains(where: { $0.name == name }) else {
+            let message = "Subnet group \(name) already exists."
+            throw ServiceFailure("SubnetGroupAlreadyExistsFault", message)
+        }
+        guard self.subnetGroups.count <= DaxQuotas.groups else {
+            let message = "A region can have at most \(DaxQuotas.groups) subnet groups."
+            throw ServiceFailure("SubnetGroupQuotaExceededFault", message)
+        }
+        self.subnetGroups.append(group)
+        self.tell("Subnet group created", of: name, "SUBNET_GROUP")
+        return ["SubnetGroup": self.json(group)]
+    }
+
+    mutating func updateSubnetGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
+        let index = try self.ownSubnetGroup(input)
+        try self.subnetGroups[index].take(input)
+        self.tell("Subnet group updated", of: self.subnetGroups[index].name, "SUBNET_GROUP")
+        return ["SubnetGroup": self.json(self.subnetGroups[index])]
+    }
+
+    mutating func deleteSubnetGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
+        let name = self.subnetGroups.remove(at: try self.ownSubnetGroup(input)).name
+        if let user = self.clusters.first(where: { $0.subnetGroup == name }) {
+            let message = "Subnet group \(name) is in use by cluster \(user.name)."
+            throw ServiceFailure("SubnetGroupInUseFault", message)
+        }
+        self.tell("Subnet group deleted", of: name, "SUBNET_GROUP")
+        return ["DeletionMessage": .string("Subnet group \(name) has been deleted.")]
+    }
+
+    func describeSubnetGroups(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
+        let places = try (try input.texts("SubnetGroupNames") ?? []).map(self.subnetGroup)
+        let chosen = self.subnetGroups.enumerated().filter {
+            places.isEmpty || places.contains($0.offset)
+        }
+        return try input.page("SubnetGroups", chosen.map { ($1.name, self.json($1)) })
+    }
+
+    func subnetGroup(_ name: String) throws(ServiceFailure) -> Int {
+        let index = self.subnetGroups.firstIndex { $0.name == name.lowercased() }
+        if let index { return index }
+        throw ServiceFailure("SubnetGroupNotFoundFault", "Subnet group \(name) not found.")
+    }
+
+    private func ownSubnetGroup(_ input: DaxInput) throws(ServiceFailure) -> Int {
+        let index = try self.subnetGroup(try input.required("SubnetGroupName"))
+        guard index > 0 else { throw .value("The default subnet group cannot be changed.") }
+        return index
+    }
+
+    private func json(_ group: SubnetGroup) -> JSONValue {
+        group.json(in: self.region, zones: self.sight.zones)
+    }
+}

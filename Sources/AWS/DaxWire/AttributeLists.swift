@@ -1,0 +1,87 @@
+import DynamoAPI
+import Primitives
+
+/// The lists of attribute names that items are sent without, by their numbers.
+///
+/// Clients keep a number for ever, so it is a hash of the names: the same at every node and after
+/// every start. Here a list is its names as CBOR texts, one after the other. For other nodes and
+/// later starts each is a line of base 64, which the host keeps.
+public final class AttributeLists {
+    public static let countMax = 65_536
+    public static let bytesMax = 8 << 20
+    /// The number of the list without names, which clients know.
+    private static let empty = 1
+
+    private var lists: [Int: [UInt8]] = [:]
+    private var bytes = 0
+    /// Those that were made here and are in no line yet.
+    private var unsaved: [Int] = []
+
+    public init() {}
+
+    public var hasUnsaved: Bool { !self.unsaved.isEmpty }
+
+    func list(_ number: Int) throws(ServiceError) -> [UInt8] {
+        if number == Self.empty { return [] }
+        guard let list = self.lists[number] else { throw .unknownList }
+        return list
+    }
+
+    func number(of list: UnsafeRawBufferPointer) throws(ServiceError) -> Int {
+        guard !list.isEmpty else { return Self.empty }
+        let number = Self.hash(list)
+        if let known = self.lists[number] {
+            guard known.elementsEqual(list) else { throw .tooManyLists }
+            return number
+        }
+        guard self.add(Array(list), as: number) else { throw .tooManyLists }
+        self.unsaved.append(number)
+        return number
+    }
+
+    /// The lines of the lists that were made here since the last call.
+    public func takeUnsaved() -> [UInt8] {
+        defer { self.unsaved = [] }
+        return self.unsaved.flatMap { Base64.encoded(self.lists[$0] ?? []) + [UInt8(ascii: "\n")] }
+    }
+
+    /// Takes lines that any node has saved; a damaged one is passed over.
+    public func learn(_ lines: ArraySlice<UInt8>) {
+        var saved: Set<Int> = []
+        for line in lines.split(separator: UInt8(ascii: "\n")) {
+            guard let list = try? line.withUnsafeBytes({ try Base64.decode($0) }),
+                (try? Self.count(of: list)) != nil
+            else { continue }
+            let number = list.withUnsafeBytes(Self.hash)
+            if self.lists[number] == nil { _ = self.add(list, as: number) }
+            if self.hasUnsaved { saved.insert(number) }
+        }
+        self.unsaved.removeAll(where: saved.contains)
+    }
+
+    /// How many names a list has.
+    static func count(of list: [UInt8]) throws(ServiceError) -> Int {
+        try list.reading { (bytes) throws(ServiceError) in
+            var (names, count) = (CBORCursor(bytes), 0)
+            while names.left > 0 {
+                _ = try names.string(.text)
+                count += 1
+            }
+            return count
+        }
+    }
+
+    private func add(_ list: [UInt8], as number: Int) -> Bool {
+        guard self.lists.count < Self.countMax, self.bytes + list.count <= Self.bytesMax else {
+            return false
+        }
+        self.lists[number] = list
+        self.bytes += list.count
+        return true
+    }
+
+    /// Of 53 bits, which a number of JavaScript holds too, and never that of the empty list.
+    private static func hash(_ list: UnsafeRawBufferPointer) -> Int {
+        max(Self.empty + 1, Int(XXHash64.hash(list) >> 11))
+    }
+}

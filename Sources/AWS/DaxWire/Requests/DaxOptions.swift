@@ -1,0 +1,84 @@
+import DynamoAPI
+
+/// The last argument of an operation on items: null, or a map by numbers.
+///
+/// Of a number that comes twice the last counts: the Python client sends a condition's text before
+/// its tree. So expressions are read only when the map is over.
+struct DaxOptions {
+    private enum Key: Int {
+        case projection, names, consistentRead, capacity, condition, values, collectionSizes
+        case returnValues, update, startKey, filter, index, keyCondition, limit, scansForward
+        case select, segment, totalSegments
+        case token = 19
+    }
+
+    var projection: CBORCursor?
+    var condition: CBORCursor?
+    var update: CBORCursor?
+    var filter: CBORCursor?
+    /// Stands before it: its form depends on whether there is an index.
+    var startKey: CBORCursor?
+    var consistentRead = false
+    var scansForward = true
+    var tellsCollectionSizes = false
+    var capacity = ReturnConsumedCapacity.none
+    var returnValues = ReturnValues.none
+    var select: Select?
+    var index: String?
+    var limit: Int?
+    var token: [UInt8]?
+    private var segmentIndex: Int?
+    private var segmentCount: Int?
+
+    init(_ cursor: inout CBORCursor) throws(ServiceError) {
+        guard !cursor.takes(Mark.null) else { return }
+        var count = try cursor.begin(.map)
+        while cursor.goesOn(&count) {
+            let number = try cursor.int()
+            switch Key(rawValue: number) {
+            case .projection: self.projection = try cursor.nested()
+            case .condition: self.condition = try cursor.nested()
+            case .update: self.update = try cursor.nested()
+            case .filter: self.filter = try cursor.nested()
+            case .startKey: self.startKey = try cursor.skip()
+            case .consistentRead: self.consistentRead = try cursor.flag()
+            case .scansForward: self.scansForward = try cursor.flag()
+            case .collectionSizes: self.tellsCollectionSizes = try cursor.flag()
+            case .capacity:
+                self.capacity = try cursor.choice(ReturnConsumedCapacity.allCases, from: 0)
+            case .returnValues:
+                self.returnValues = try cursor.choice(ReturnValues.allCases, from: 1)
+            case .select:
+                let all: [Select] = [
+                    .allAttributes, .allProjectedAttributes, .count, .specificAttributes,
+                ]
+                self.select = try cursor.choice(all, from: 1)
+            case .index: self.index = String(decoding: try cursor.string(.bytes), as: UTF8.self)
+            case .limit: self.limit = try cursor.int()
+            case .segment: self.segmentIndex = try cursor.int()
+            case .totalSegments: self.segmentCount = try cursor.int()
+            case .token: self.token = Array(try cursor.string(.text))
+            // The trees hold these too.
+            case .names, .values, .keyCondition: try cursor.skip()
+            case nil: throw .unsupported("the option \(number)")
+            }
+        }
+    }
+
+    func segment() throws(ServiceError) -> ScanSegment? {
+        if self.segmentIndex == nil, self.segmentCount == nil { return nil }
+        guard let index = self.segmentIndex, let total = self.segmentCount else {
+            throw .validation("The Segment and TotalSegments parameters are required together")
+        }
+        return ScanSegment(index: index, total: total)
+    }
+}
+
+extension CBORCursor {
+    /// One of several things, which are numbered from `first` on.
+    mutating func choice<Choice>(_ all: [Choice], from first: Int) throws(ServiceError) -> Choice {
+        let number = try self.int()
+        guard (first..<first + all.count).contains(number) else { throw .malformed }
+        return all[number - first]
+    }
+}

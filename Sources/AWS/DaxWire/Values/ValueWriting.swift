@@ -1,0 +1,105 @@
+import DataModel
+import DynamoAPI
+
+/// Packed values, keys and items as CBOR.
+extension CBORWriter {
+    mutating func value(_ value: PackedValue) {
+        switch value.type {
+        case .null: self.mark(Mark.null)
+        case .bool: self.mark(value.bool == true ? Mark.yes : Mark.no)
+        case .string, .number, .binary: self.scalar(value.type, value.bytes, value.payload)
+        case .list:
+            self.begin(.array, value.count)
+            for element in value.elements { self.value(element) }
+        case .map:
+            self.begin(.map, value.count)
+            self.entries(value.entries)
+        case .stringSet: self.set(Tag.stringSet, of: .string, value)
+        case .numberSet: self.set(Tag.numberSet, of: .number, value)
+        case .binarySet: self.set(Tag.binarySet, of: .binary, value)
+        }
+    }
+
+    private mutating func scalar(_ type: AttributeType, _ bytes: [UInt8], _ range: Range<Int>) {
+        guard type == .number else {
+            return self.string(type == .string ? .text : .bytes, bytes, range)
+        }
+        bytes.withUnsafeBytes {
+            self.number(DecimalNumber(trusted: UnsafeRawBufferPointer(rebasing: $0[range])))
+        }
+    }
+
+    private mutating func set(_ tag: UInt64, of type: AttributeType, _ value: PackedValue) {
+        self.head(.tag, tag)
+        self.begin(.array, value.count)
+        for member in value.members { self.scalar(type, value.bytes, member) }
+    }
+
+    private mutating func entries(_ entries: PackedEntries) {
+        for entry in entries {
+            self.string(.text, entry.value.bytes, entry.nameRange)
+            self.value(entry.value)
+        }
+    }
+
+    /// The key of an item; see ``CBORCursor/key(_:others:)``.
+    mutating func key(of item: Item, _ schema: KeySchema) throws(ServiceError) {
+        let start = self.bytes.count
+        for (place, attribute) in schema.attributes.enumerated() {
+            guard let value = item[attribute.name], value.type == attribute.type.attributeType
+            else { throw .otherKey }
+            if place == 0, schema.sortKey != nil || attribute.type == .number {
+                self.value(value)
+            } else if let number = value.number {
+                OrderedDecimal.append(number, to: &self.bytes)
+            } else {
+                self.bytes += value.bytes[value.payload]
+            }
+        }
+        self.wrap(from: start)
+    }
+
+    mutating func indexKey(_ key: Item) {
+        let start = self.bytes.count
+        // The Go client takes no map that tells its length.
+        self.mark(Mark.openMap)
+        self.entries(key.entries)
+        self.mark(Mark.stop)
+        self.wrap(from: start)
+    }
+
+    /// The attributes that are not of `key`: the number of their list, then their values, which
+    /// `areNumbered` makes a map by their positions.
+    mutating func attributes(
+        of item: Item,
+        without key: KeySchema?,
+        _ lists: AttributeLists,
+        areNumbered: Bool = false
+    ) throws(ServiceError) {
+        func isKey(_ entry: PackedEntry) -> Bool {
+            guard let key else { return false }
+            return entry.isNamed(key.partitionKey.name)
+                || key.sortKey.map { entry.isNamed($0.name) } == true
+        }
+        // The list is written where the values will be, only to be looked up.
+        let start = self.bytes.count
+        var count = 0
+        for entry in item.entries where !isKey(entry) {
+            self.string(.text, entry.value.bytes, entry.nameRange)
+            count += 1
+        }
+        let number = try self.bytes.reading { (bytes) throws(ServiceError) in
+            try lists.number(of: UnsafeRawBufferPointer(rebasing: bytes[start...]))
+        }
+        self.bytes.removeLast(self.bytes.count - start)
+        self.int(number)
+        if areNumbered { self.begin(.map, count) }
+        var position = 0
+        for entry in item.entries where !isKey(entry) {
+            if areNumbered { self.int(position) }
+            self.value(entry.value)
+            position += 1
+        }
+        self.wrap(from: start)
+    }
+}

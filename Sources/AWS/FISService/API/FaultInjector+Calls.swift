@@ -1,0 +1,105 @@
+public import AWSProtocols
+import JSON
+public import Primitives
+
+/// Who carries out each operation, and those that only tell what Atoll knows.
+extension FaultInjector {
+    public mutating func answer(_ call: ServiceCall, at now: WallTime) -> ServiceReply {
+        do throws(ServiceFailure) {
+            return ServiceReply(try self.result(of: call, at: now), .restJSON)
+        } catch {
+            return ServiceReply(error, .restJSON)
+        }
+    }
+
+    private mutating func result(
+        of call: ServiceCall,
+        at now: WallTime
+    ) throws(ServiceFailure) -> JSONValue {
+        let route = FISRoute(call)
+        let id = route.id
+        let body = try Members(call.json, "The request")
+        switch route.operation {
+        case .createTemplate: return try self.createTemplate(body, at: now)
+        case .listTemplates: return try self.listTemplates(call)
+        case .getTemplate: return try self.getTemplate(id)
+        case .updateTemplate: return try self.updateTemplate(id, body, at: now)
+        case .deleteTemplate: return try self.deleteTemplate(id)
+        case .startExperiment: return try self.startExperiment(body, at: now)
+        case .listExperiments: return try self.listExperiments(call)
+        case .getExperiment: return try self.getExperiment(id)
+        case .stopExperiment: return try self.stopExperiment(id, at: now)
+        case .resolvedTargets: return try self.resolvedTargets(id, call)
+        case .getLever: return try self.getLever(id)
+        case .updateLever: return try self.updateLever(id, body, at: now)
+        case .listTags: return ["tags": try self.retag(id) { _ in }]
+        case .tag:
+            let added = try body.tags().members ?? []
+            _ = try self.retag(id) { for tag in added { $0[tag.name] = tag.value } }
+            return [:]
+        case .untag:
+            _ = try self.retag(id) { for key in call.values("tagKeys") { $0[key] = nil } }
+            return [:]
+        case .listActions, .getAction: return try self.actions(id, call)
+        case .listResourceTypes, .getResourceType:
+            return try self.resourceTypes(id, call)
+        case nil where call.segments.contains("targetAccountConfigurations"):
+            throw .invalid("Atoll has one account, which every experiment targets.")
+        case nil:
+            let message = "FIS has no operation \(call.method) \(call.path.prefix(100))."
+            throw ServiceFailure("UnknownOperationException", message, status: 404)
+        }
+    }
+
+    /// One of them, or without an id the list.
+    private func actions(_ id: String, _ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
+        let all = ActionType.all.map { (key: $0.id, json: $0.json(in: self.region)) }
+        guard !id.isEmpty else {
+            let members = ["id", "arn", "description", "targets", "tags"]
+            return try Page.of(all.map { ($0.key, $0.json.keeping(members)) }, as: "actions", call)
+        }
+        try Members.check(id, "id", max: 128)
+        guard let action = all.first(where: { $0.key == id }) else {
+            throw .notFound("Action with ID \(id) not found.")
+        }
+        return ["action": action.json]
+    }
+
+    /// One of them, or without an id the list.
+    private func resourceTypes(
+        _ id: String,
+        _ call: ServiceCall
+    ) throws(ServiceFailure) -> JSONValue {
+        guard !id.isEmpty else {
+            let all = ResourceType.allCases.map {
+                (key: $0.rawValue, json: $0.json.keeping(["resourceType", "description"]))
+            }
+            return try Page.of(all, as: "targetResourceTypes", call)
+        }
+        try Members.check(id, "resourceType", max: 128)
+        guard let type = ResourceType(rawValue: id) else {
+            throw .notFound("Target resource type \(id) not found.")
+        }
+        return ["targetResourceType": type.json]
+    }
+
+    /// Changes the tags of a template or an experiment, and tells them.
+    private mutating func retag(
+        _ arn: String,
+        _ change: (inout JSONValue) -> Void
+    ) throws(ServiceFailure) -> JSONValue {
+        let name = ARNParts(arn)?.name ?? ""
+        let isTemplate = self.templates.contains { $0.id == name }
+        var records = isTemplate ? self.templates : self.experiments
+        guard let index = records.firstIndex(where: { $0.id == name }) else {
+            throw .notFound("Resource \(arn.prefix(2_048)) not found.")
+        }
+        var tags = records[index].json["tags"] ?? [:]
+        change(&tags)
+        guard tags != records[index].json["tags"] else { return tags }
+        records[index].json["tags"] = try Members(["tags": tags], "The request").tags()
+        if isTemplate { self.templates = records } else { self.experiments = records }
+        self.revision += 1
+        return tags
+    }
+}

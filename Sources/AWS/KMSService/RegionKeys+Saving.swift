@@ -1,0 +1,110 @@
+public import JSON
+public import Primitives
+
+/// The one file of all regions, which the supervisor writes and nodes read.
+extension RegionKeys {
+    /// Among the files of the services, without its ending.
+    public static let shelfName = "kms"
+
+    public static func saved(_ all: [RegionKeys]) -> JSONValue {
+        .object(all.map { JSONValue.Member($0.region, $0.saved) })
+    }
+
+    /// Leaves out what cannot be read.
+    public static func all(saved: JSONValue) -> [RegionKeys] {
+        (saved.members ?? []).filter { $0.value.members != nil }.map { member in
+            func list(_ name: String) -> [JSONValue] { member.value[name]?.array ?? [] }
+            var region = RegionKeys(region: member.name)
+            region.keys = list("keys").prefix(KeyQuotas.keys).compactMap(KeyRecord.init)
+            region.aliases = list("aliases").prefix(KeyQuotas.aliases).compactMap(AliasRecord.init)
+            region.archivals = list("archivals").compactMap(Archival.init)
+            return region
+        }
+    }
+
+    private var saved: JSONValue {
+        [
+            "keys": .array(self.keys.map(\.saved)), "aliases": .array(self.aliases.map(\.saved)),
+            "archivals": .array(self.archivals.map(\.saved)),
+        ]
+    }
+}
+
+extension KeyBook {
+    public init(_ regions: [RegionKeys]) {
+        self.init()
+        for region in regions { region.enter(into: &self) }
+    }
+}
+
+extension KeyRecord {
+    fileprivate var saved: JSONValue {
+        var json: JSONValue = [
+            "id": .string(self.id), "createdAt": .integer(self.createdAt.nanoseconds),
+            "description": .string(self.description), "rotations": .integer(self.rotations),
+            "tags": .array(self.tagList),
+        ]
+        json["cause"] = self.loss.map { .string($0.cause.rawValue) }
+        json["lostAt"] = self.loss.map { .integer($0.since.nanoseconds) }
+        json["regainedAt"] = self.loss?.until.map { .integer($0.nanoseconds) }
+        json["deletionAt"] = self.deletionAt.map { .integer($0.nanoseconds) }
+        json["rotationDays"] = self.rotationDays.map { .integer($0) }
+        return json
+    }
+
+    fileprivate init?(saved: JSONValue) {
+        guard let id = saved["id"]?.string, let time = saved.time("createdAt") else { return nil }
+        self.init(id: id, createdAt: time, description: saved["description"]?.string ?? "")
+        if let cause = saved["cause"]?.string.flatMap(KeyLoss.Cause.init),
+            let since = saved.time("lostAt")
+        {
+            self.loss = KeyLoss(cause, since: since, until: saved.time("regainedAt"))
+        }
+        self.deletionAt = saved.time("deletionAt")
+        self.rotationDays = saved["rotationDays"]?.int
+        self.rotations = saved["rotations"]?.int ?? 0
+        try? self.tag(saved["tags"]?.array ?? [])
+    }
+}
+
+extension AliasRecord {
+    fileprivate var saved: JSONValue {
+        [
+            "name": .string(self.name), "key": .string(self.key),
+            "createdAt": .integer(self.createdAt.nanoseconds),
+            "updatedAt": .integer(self.updatedAt.nanoseconds),
+        ]
+    }
+
+    fileprivate init?(saved: JSONValue) {
+        guard let name = saved["name"]?.string, let key = saved["key"]?.string,
+            let createdAt = saved.time("createdAt"), let updatedAt = saved.time("updatedAt")
+        else { return nil }
+        self.init(name: name, key: key, createdAt: createdAt, updatedAt: updatedAt)
+    }
+}
+
+extension Archival {
+    fileprivate var saved: JSONValue {
+        [
+            "table": .string(self.table), "tableId": .string(self.tableID),
+            "beganAt": .integer(self.beganAt.nanoseconds),
+            "backup": self.backup.map { .string($0) } ?? .null, "isDone": .bool(self.isDone),
+        ]
+    }
+
+    fileprivate init?(saved: JSONValue) {
+        guard let table = saved["table"]?.string, let id = saved["tableId"]?.string,
+            let time = saved.time("beganAt")
+        else { return nil }
+        self.init(table: table, tableID: id, beganAt: time)
+        self.backup = saved["backup"]?.string
+        self.isDone = saved["isDone"] == true
+    }
+}
+
+extension JSONValue {
+    fileprivate func time(_ name: String) -> WallTime? {
+        self[name]?.uint64.map { WallTime(nanoseconds: $0) }
+    }
+}

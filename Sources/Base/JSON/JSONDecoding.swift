@@ -1,0 +1,125 @@
+/// A JSON value that does not fit the type that it is decoded as.
+public struct JSONMismatch: Error, Equatable, Sendable, CustomStringConvertible {
+    /// The value's location, such as `regions[0].name`; empty for the whole document.
+    public var path: String
+    /// What is wrong there, such as `is missing`.
+    public var problem: String
+
+    public init(_ problem: String, at path: String = "") {
+        self.problem = problem
+        self.path = path
+    }
+
+    public var description: String {
+        (self.path.isEmpty ? "the body" : "\"\(self.path)\"") + " " + self.problem
+    }
+
+    fileprivate func inside(_ step: String) -> JSONMismatch {
+        let separator = self.path.isEmpty || self.path.hasPrefix("[") ? "" : "."
+        return JSONMismatch(self.problem, at: step + separator + self.path)
+    }
+}
+
+extension JSONValue {
+    /// Decodes the tree, ignoring members that the type does not declare.
+    ///
+    /// A missing member is an error unless its property is optional.
+    public func decoded<Value: Decodable>(
+        as type: Value.Type = Value.self
+    ) throws(JSONMismatch) -> Value {
+        if let scalar = type as? any JSONScalar.Type {
+            guard let value = scalar.init(json: self) as? Value else {
+                throw JSONMismatch("must be \(scalar.shape.expectation)")
+            }
+            return value
+        }
+        do {
+            return try Value(from: TreeDecoder(value: self))
+        } catch let mismatch as JSONMismatch {
+            throw mismatch
+        } catch {
+            throw JSONMismatch("must be \(JSONShape(of: type).expectation)")
+        }
+    }
+}
+
+private struct TreeDecoder: Decoder, SingleValueDecodingContainer {
+    let value: JSONValue
+    var codingPath: [any CodingKey] { [] }
+    var userInfo: [CodingUserInfoKey: Any] { [:] }
+
+    func container<Key: CodingKey>(keyedBy: Key.Type) throws -> KeyedDecodingContainer<Key> {
+        guard self.value.members != nil else { throw JSONMismatch("must be an object") }
+        return KeyedDecodingContainer(MemberDecoder(object: self.value))
+    }
+
+    func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
+        guard let elements = self.value.array else { throw JSONMismatch("must be an array") }
+        return ElementDecoder(elements: elements)
+    }
+
+    func singleValueContainer() -> any SingleValueDecodingContainer { self }
+    func decodeNil() -> Bool { self.value == .null }
+    func decode<Value: Decodable>(_ type: Value.Type) throws -> Value { try self.value.decoded() }
+}
+
+private struct MemberDecoder<Key: CodingKey>: KeyedDecodingContainerProtocol {
+    let object: JSONValue
+    var codingPath: [any CodingKey] { [] }
+    var allKeys: [Key] { (self.object.members ?? []).compactMap { Key(stringValue: $0.name) } }
+
+    func contains(_ key: Key) -> Bool { self.object[key.stringValue] != nil }
+    func decodeNil(forKey key: Key) -> Bool { self.object[key.stringValue] == .null }
+
+    func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
+        let member = self.object[key.stringValue]
+        guard member != nil || type is any OmittedWhenNil.Type else {
+            throw JSONMismatch("is missing", at: key.stringValue)
+        }
+        do throws(JSONMismatch) {
+            return try (member ?? .null).decoded()
+        } catch {
+            throw error.inside(key.stringValue)
+        }
+    }
+
+    func nestedContainer<Nested: CodingKey>(
+        keyedBy: Nested.Type,
+        forKey: Key
+    ) -> KeyedDecodingContainer<Nested> { unsupportedContainer() }
+    func nestedUnkeyedContainer(forKey: Key) -> any UnkeyedDecodingContainer {
+        unsupportedContainer()
+    }
+    func superDecoder() -> any Decoder { unsupportedContainer() }
+    func superDecoder(forKey: Key) -> any Decoder { unsupportedContainer() }
+}
+
+private struct ElementDecoder: UnkeyedDecodingContainer {
+    let elements: [JSONValue]
+    var currentIndex = 0
+    var codingPath: [any CodingKey] { [] }
+    var count: Int? { self.elements.count }
+    var isAtEnd: Bool { self.currentIndex == self.elements.count }
+
+    mutating func decodeNil() -> Bool {
+        guard !self.isAtEnd, self.elements[self.currentIndex] == .null else { return false }
+        self.currentIndex += 1
+        return true
+    }
+
+    mutating func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
+        guard !self.isAtEnd else { throw JSONMismatch("has too few elements") }
+        defer { self.currentIndex += 1 }
+        do throws(JSONMismatch) {
+            return try self.elements[self.currentIndex].decoded()
+        } catch {
+            throw error.inside("[\(self.currentIndex)]")
+        }
+    }
+
+    func nestedContainer<Key: CodingKey>(keyedBy: Key.Type) -> KeyedDecodingContainer<Key> {
+        unsupportedContainer()
+    }
+    func nestedUnkeyedContainer() -> any UnkeyedDecodingContainer { unsupportedContainer() }
+    func superDecoder() -> any Decoder { unsupportedContainer() }
+}

@@ -1,0 +1,102 @@
+/// A type that converts directly to and from a ``JSONValue``, without an encoder or decoder.
+protocol JSONScalar {
+    static var shape: JSONShape { get }
+    init?(json: JSONValue)
+    var json: JSONValue { get }
+}
+
+extension JSONScalar where Self: FixedWidthInteger {
+    static var shape: JSONShape { .integer(min: Int64(Self.min), max: UInt64(Self.max)) }
+    var json: JSONValue { .integer(self) }
+
+    init?(json: JSONValue) {
+        guard let text = json.numberText else { return nil }
+        self.init(text)
+    }
+}
+
+extension Int: JSONScalar {}
+extension Int8: JSONScalar {}
+extension Int16: JSONScalar {}
+extension Int32: JSONScalar {}
+extension Int64: JSONScalar {}
+extension UInt: JSONScalar {}
+extension UInt8: JSONScalar {}
+extension UInt16: JSONScalar {}
+extension UInt32: JSONScalar {}
+extension UInt64: JSONScalar {}
+
+extension Double: JSONScalar {
+    static var shape: JSONShape { .number }
+    var json: JSONValue {
+        guard self.isFinite else { return .null }
+        let text = self.description
+        return .number(text.hasSuffix(".0") ? String(text.dropLast(2)) : text)
+    }
+
+    init?(json: JSONValue) {
+        guard let value = json.numberText.flatMap(Double.init), value.isFinite else { return nil }
+        self = value
+    }
+}
+
+extension String: JSONScalar {
+    static var shape: JSONShape { .string }
+    var json: JSONValue { .string(self) }
+
+    init?(json: JSONValue) {
+        guard let value = json.string else { return nil }
+        self = value
+    }
+}
+
+extension Bool: JSONScalar {
+    static var shape: JSONShape { .boolean }
+    var json: JSONValue { .bool(self) }
+
+    init?(json: JSONValue) {
+        guard let value = json.bool else { return nil }
+        self = value
+    }
+}
+
+/// A property of this type holds free-form JSON, such as a DynamoDB item.
+extension JSONValue: JSONScalar, Codable {
+    static var shape: JSONShape { .any }
+    var json: JSONValue { self }
+
+    init?(json: JSONValue) { self = json }
+
+    public init(from decoder: any Decoder) throws {
+        self = try decoder.singleValueContainer().decode(JSONValue.self)
+    }
+
+    public func encode(to encoder: any Encoder) throws {
+        var container = encoder.singleValueContainer()
+        try container.encode(self)
+    }
+}
+
+/// An enum that is written as one of a fixed set of strings.
+public protocol JSONEnum: Codable, CaseIterable, RawRepresentable<String>, Sendable {}
+
+extension JSONEnum {
+    public static var names: [String] { self.allCases.map(\.rawValue) }
+}
+
+/// The type of an ``Omitted`` property, whatever it wraps.
+public protocol OmittedWhenNil {}
+
+/// Marks an optional property whose member is left out when it is nil, instead of being `null`.
+@propertyWrapper public struct Omitted<Value: Codable>: Codable, OmittedWhenNil {
+    public var wrappedValue: Value?
+
+    public init(wrappedValue: Value?) { self.wrappedValue = wrappedValue }
+
+    public init(from decoder: any Decoder) throws { self.wrappedValue = try Value?(from: decoder) }
+
+    public func encode(to encoder: any Encoder) throws { try self.wrappedValue.encode(to: encoder) }
+}
+
+extension Omitted: Sendable where Value: Sendable {}
+extension Omitted: Equatable where Value: Equatable {}

@@ -1,0 +1,70 @@
+public import CommandKit
+import EventLoop
+import Glibc
+
+/// `atoll down`: stops clusters and returns when nothing of them runs.
+public enum DownCommand {
+    private static let patience: UInt64 = 20_000_000_000
+
+    static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
+        try ClusterDirectory.awaitStarts(of: command.value("--cluster"))
+        guard command.has("--all") else {
+            return try self.stop(
+                ClusterDirectory.running(named: command.value("--cluster")),
+                console
+            )
+        }
+        let running = ClusterDirectory.running
+        if running.isEmpty { console.print("no cluster is running in \(ClusterDirectory.root)\n") }
+        var code = ExitCode.done
+        for state in running { code = max(code, try self.stop(state, console)) }
+        return code
+    }
+
+    private static func stop(
+        _ state: ClusterState,
+        _ console: Console
+    ) throws(ClusterError) -> Int32 {
+        state.mindItsInside()
+        do throws(ClusterError) {
+            _ = try ControlClient(cluster: state).ask("POST", "/v1/shutdown")
+        } catch {
+            // It may still be starting, or be stuck; the signal means the same. A stopped process
+            // does not see it.
+            kill(state.pid, SIGTERM)
+            kill(state.pid, SIGCONT)
+        }
+        guard try self.ends(state) else {
+            throw ClusterError(
+                "process \(state.pid) of \(state.name) did not exit",
+                hint: "Kill it, which also stops its nodes: kill -9 \(state.pid)"
+            )
+        }
+        let directory = ClusterDirectory(cluster: state.name)
+        guard !Files.isGone(directory.path) else {
+            console.print("stopped \(state.name); its data was deleted\n")
+            return ExitCode.done
+        }
+        let end = ClusterState.read(from: directory) ?? state
+        console.print(self.text(end, directory: directory.path))
+        return ExitCode.done
+    }
+
+    /// What there is to know of a cluster that has just stopped.
+    public static func text(_ state: ClusterState, directory: String) -> String {
+        var text = "stopped \(state.name); its data stays in \(directory)\n"
+        if state.isAttached { text = "detached from \(state.name); no node was stopped\n" }
+        if state.start != "atoll up" { text += "to start it again: \(state.start)\n" }
+        guard let gap = state.historyGap else { return text }
+        return text
+            + "the history ends without final states: \(gap); \"atoll history check\" needs them "
+            + "to check convergence, right-winner and nothing-lost\n"
+    }
+
+    /// Waits for the supervisor's process; false when patience ends first.
+    private static func ends(_ state: ClusterState) throws(ClusterError) -> Bool {
+        try MainLoop.poll(for: self.patience, every: 20) {
+            ProcessTable.isAlive(state.pid, startTime: state.pidStartTime) ? nil : true
+        } ?? false
+    }
+}

@@ -1,0 +1,51 @@
+import CommandKit
+import JSON
+public import Topology
+
+/// `atoll topology`: looks at topology files without starting anything.
+public enum TopologyCommand {
+    static func run(_ command: ParsedCommand, _ console: Console) -> Int32 {
+        let name = command.positional(0) ?? StartCommand.defaultTopology
+        let result =
+            command.spec.verb == "check"
+            ? self.check(name) : self.show(name, asJSON: command.has("--json"))
+        console.print(result.output)
+        return result.exitCode
+    }
+
+    /// One line for a valid topology; for another one a line a fault and a count, and exit code 1.
+    public static func check(
+        _ nameOrPath: String,
+        files: TopologyFiles = .standard
+    ) -> (output: String, exitCode: Int32) {
+        self.load(nameOrPath, files) { topology in
+            let regions = Figures.count(topology.regions.count, "region")
+            let nodes = Figures.count(topology.nodes.count, "node")
+            return "\(topology.path): ok: \(regions), \(nodes), "
+                + "replication factor \(topology.replicationFactor)\n"
+        }
+    }
+
+    /// The whole topology as a table or as JSON; the faults and exit code 1 when it is not valid.
+    public static func show(
+        _ nameOrPath: String,
+        asJSON: Bool,
+        files: TopologyFiles = .standard
+    ) -> (output: String, exitCode: Int32) {
+        self.load(nameOrPath, files) { asJSON ? $0.json.pretty() + "\n" : $0.table }
+    }
+
+    private static func load(
+        _ nameOrPath: String,
+        _ files: TopologyFiles,
+        _ output: (Topology) -> String
+    ) -> (output: String, exitCode: Int32) {
+        do throws(TopologyError) {
+            return (output(try Topology.load(nameOrPath: nameOrPath, files: files)), ExitCode.done)
+        } catch {
+            let count = error.faults.count
+            let total = count > 1 ? "\(count) errors\n" : ""
+            return (error.description + "\n" + total, ExitCode.failed)
+        }
+    }
+}

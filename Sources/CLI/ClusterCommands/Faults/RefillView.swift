@@ -1,0 +1,74 @@
+import CommandKit
+import EventLoop
+import Glibc
+import JSON
+import Primitives
+import Supervisor
+
+/// Follows nodes that came back empty until they hold again all that is placed on them.
+struct RefillView {
+    let client: ControlClient
+    let console: Console
+    /// False for programs, which want the end alone.
+    let isShown: Bool
+
+    private static let intervalMilliseconds: UInt64 = 200
+
+    /// Waits until all copies are whole, or lack what nobody can give.
+    ///
+    /// - Parameter fault: the report of what emptied them.
+    /// - Returns: how it ended.
+    /// - Throws: when the supervisor does not answer.
+    func follow(_ fault: JSONValue) throws(ClusterError) -> JSONValue {
+        let names = fault.list("measurements").compactMap { $0["what"]?.string }
+        return try MainLoop.run { loop throws(ClusterError) in try await self.follow(names, loop) }
+    }
+
+    @MainLoop private func follow(
+        _ names: [String],
+        _ loop: EventLoop
+    ) async throws(ClusterError) -> JSONValue {
+        let start = loop.now
+        var progress = RefillProgress(of: names, now: start)
+        while true {
+            let json = try self.client.ask("GET", "/v1/copies")
+            let now = loop.now
+            let elapsed = now - start
+            switch progress.take(json, now: now) {
+            case .whole:
+                self.show(
+                    "rebuilt \(progress.total), in \(Figures.duration(elapsed)) "
+                        + self.console.style.green("✓")
+                )
+                return Self.json(progress.nodes, isWhole: true, elapsed)
+            case .stuck(let obstacles):
+                self.show(
+                    self.console.style.red("rebuild incomplete: ") + progress.text
+                        + obstacles.map { "\n  " + $0 }.joined()
+                )
+                return Self.json(progress.nodes, isWhole: false, elapsed)
+            case .underWay: self.show("rebuilding: " + progress.text, isLast: false)
+            }
+            await loop.sleep(milliseconds: Self.intervalMilliseconds)
+        }
+    }
+
+    private static func json(
+        _ nodes: [JSONValue],
+        isWhole: Bool,
+        _ elapsed: Nanoseconds
+    ) -> JSONValue {
+        [
+            "whole": .bool(isWhole), "elapsedMs": .integer(elapsed / 1_000_000),
+            "nodes": .array(nodes),
+        ]
+    }
+
+    /// On a terminal progress is one line that is written over; elsewhere only the end is told.
+    private func show(_ text: String, isLast: Bool = true) {
+        let isTerminal = isatty(STDOUT_FILENO) == 1
+        guard self.isShown, isTerminal || isLast else { return }
+        let start = isTerminal ? "\r\u{1B}[K" : ""
+        self.console.print(start + "  " + text + (isLast ? "\n" : ""))
+    }
+}

@@ -1,0 +1,87 @@
+import AWSProtocols
+import CommandKit
+import HTTP
+import JSON
+
+/// `atoll alarms` and `atoll alarm route`.
+struct AlarmsCommand {
+    let command: ParsedCommand
+    let console: Console
+    let client: ControlClient
+
+    func route() throws(ClusterError) -> Int32 {
+        let (action, address) = (self.command.positionals[0], self.command.positional(1))
+        guard (address == nil) == self.command.has("--remove") else {
+            throw ClusterError(
+                "a route needs an address, or --remove",
+                hint: "For example: atoll alarm route on-call http://localhost:9000/alarms"
+            )
+        }
+        var body: JSONValue = ["action": .string(action)]
+        body["address"] = address.map { .string($0) }
+        let json = try self.client.ask("POST", "/v1/alarms/route", body)
+        let text =
+            "notifications for \(action) \(address.map { "go to \($0)" } ?? "have no route")\n"
+        self.console.print(json, for: self.command, or: text)
+        return ExitCode.done
+    }
+
+    /// Of what `GET /v1/alarms` answers.
+    static func text(_ json: JSONValue, _ style: TextStyle, choice: String) -> String {
+        let alarms = json.list("alarms")
+        var table = ReportTable(
+            headings: ["region", "alarm", "state", "for", "latest", "condition", "missing data"],
+            conceding: [.drop("for"), .drop("missing data"), .shorten("condition", to: 20)]
+        )
+        for alarm in alarms { table.row(self.row(alarm, now: json["now"]?.real ?? 0)) }
+        var text =
+            alarms.isEmpty
+            ? "No alarms. Create one with PutMetricAlarm, as on AWS: docs/how-to/cloudwatch.md\n"
+            : table.rendered(style)
+        for route in json["routes"]?.members ?? [] {
+            text += "notifications for \(route.name) go to \(route.value.string ?? "")\n"
+        }
+        let unrouted = Set(alarms.flatMap { $0.texts("Unrouted") }).sorted()
+        for action in unrouted.prefix(5).map(CellText.line) {
+            text +=
+                style.yellow("notifications for \(action) have no route") + "\n  atoll alarm route "
+                + "\(StartCommand.quoted(action)) \(LocalAddress.form)\(choice)\n"
+        }
+        return text
+    }
+
+    private static let signs = [
+        "GreaterThanOrEqualToThreshold": "≥", "GreaterThanThreshold": ">",
+        "LessThanThreshold": "<", "LessThanOrEqualToThreshold": "≤",
+    ]
+
+    private static func row(_ alarm: JSONValue, now: Double) -> [TableCell] {
+        func text(_ name: String) -> String? { alarm[name]?.string.map(CellText.line) }
+        let state = text("StateValue") ?? ""
+        let age = max(0, now - (alarm["StateUpdatedTimestamp"]?.real ?? now))
+        let watched =
+            text("MetricName").map {
+                "\(text("Statistic") ?? text("ExtendedStatistic") ?? "") \($0)"
+            }
+        let periods = alarm["EvaluationPeriods"]?.int ?? 1
+        let condition =
+            "\(watched ?? "expression") \(self.signs[text("ComparisonOperator") ?? ""] ?? "") "
+            + "\(self.number(alarm["Threshold"])), "
+            + "\(alarm["DatapointsToAlarm"]?.int ?? periods) of \(periods)"
+            + (alarm["Period"]?.int.map { " × \($0) s" } ?? "")
+        let rule = text("AlarmRule")
+        return [
+            .plain(text("Region") ?? ""), .plain(text("AlarmName") ?? ""),
+            state == "OK" ? .good(state) : state == "ALARM" ? .bad(state) : .warning(state),
+            .number(Figures.duration(UInt64(age) * 1_000_000_000)),
+            .number(rule != nil ? "–" : self.number(alarm["Latest"])), .plain(rule ?? condition),
+            .plain(rule != nil ? "–" : text("WithoutData") ?? ""),
+        ]
+    }
+
+    private static func number(_ json: JSONValue?) -> String {
+        guard let value = json?.real else { return "no data" }
+        let rounded = abs(value) < 1 ? (value * 1e6).rounded() / 1e6 : (value * 100).rounded() / 100
+        return Int(exactly: rounded)?.description ?? rounded.description
+    }
+}

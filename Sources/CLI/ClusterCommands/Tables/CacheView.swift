@@ -1,0 +1,160 @@
+public import CommandKit
+public import JSON
+import Supervisor
+
+/// `atoll dax` for people: of each cluster its nodes, its tables, its ages, and what is stale.
+public struct CacheView {
+    private let reports: [CacheReport]
+    private let style: TextStyle
+    private let choice: String
+
+    private static let staleShownMax = 10
+
+    public init(_ json: JSONValue, _ style: TextStyle, choice: String = "") {
+        self.reports = json.list("clusters").map { CacheReport($0) }
+        self.style = style
+        self.choice = choice
+    }
+
+    public var text: String {
+        guard !self.reports.isEmpty else {
+            return "there is no DAX cluster\n  \(CacheReport.wayToOne)\n  To estimate what a "
+                + "cache would save: atoll cost\(self.choice)\n"
+        }
+        let parts = self.reports.flatMap { report in
+            [self.head(report) + self.nodes(report), self.tables(report), self.ages(report)]
+                + [self.stale(report)]
+        }
+        let note =
+            "Counters reset when a node restarts. Cached queries are not checked for staleness."
+        return (parts.filter { !$0.isEmpty } + [self.style.dim(note) + "\n"])
+            .joined(separator: "\n")
+    }
+
+    private func head(_ report: CacheReport) -> String {
+        let json = report.json
+        let (item, page) = (json.count("itemLifetimeNs"), json.count("pageLifetimeNs"))
+        let items = item == 0 ? "until they are evicted" : "for " + Self.span(item)
+        let pages = page == 0 ? "not at all" : "for " + Self.span(page)
+        return "\(self.style.bold("\(report.name) in \(report.region)")): "
+            + "\(json["url"]?.string ?? "?"), SDK endpoint "
+            + "\(json["endpoint"]?.string ?? "?")\n  items are cached \(items), queries "
+            + "\(pages); \(Figures.bytes(json.count("bytesMax"))) per node\n\n"
+    }
+
+    private func nodes(_ report: CacheReport) -> String {
+        var table = ReportTable(
+            indent: 2,
+            headings: [
+                "node", "port", "role", "uptime", "hits", "misses", "items", "queries",
+                "memory", "evicted", "expired",
+            ],
+            conceding: [.drop("port"), .drop("expired"), .drop("queries"), .drop("misses")]
+        )
+        for node in report.nodes {
+            let head: [TableCell] = [.plain(node.name), .number("\(node.port)")]
+            guard let status = node.status else {
+                table.row(head + [.bad(node.state)] + Array(repeating: .number("?"), count: 8))
+                continue
+            }
+            let figures = [
+                Self.span(status.count("uptimeNs")), "\(node.sum("itemHits", "pageHits"))",
+                "\(node.sum("itemMisses", "pageMisses"))", "\(node.items ?? 0)",
+                "\(status.count("pages"))", Figures.bytes(status.count("bytes")),
+                "\(status.count("evicted"))", "\(status.count("expired"))",
+            ]
+            let role: TableCell = node.state == "primary" ? .good(node.state) : .plain(node.state)
+            table.row(head + [role] + figures.map { .number($0) })
+        }
+        return table.rendered(self.style)
+    }
+
+    private func tables(_ report: CacheReport) -> String {
+        guard let totals = report.json["totals"], totals != .null else { return "" }
+        let mute = report.nodes.filter { $0.status == nil }.map(\.name).joined(separator: ", ")
+        let gap = mute.isEmpty ? "" : self.style.yellow("  counters are missing for \(mute)") + "\n"
+        guard !totals.list("tables").isEmpty else { return "  no requests counted\n" + gap }
+        var table = ReportTable(
+            indent: 2,
+            headings: [
+                "table", "hit rate", "item hits", "misses", "query hits", "misses", "bypassed",
+                "writes", "RCU saved",
+            ],
+            conceding: [.drop("bypassed"), .drop("writes"), .shorten("table", to: 12)]
+        )
+        for row in totals.list("tables") {
+            let counts = CacheReport.counters.dropLast().map { "\(row.count($0))" }
+            let rate = Figures.hitRate(row.count("hits"), row.count("misses")) ?? "–"
+            let figures = [rate] + counts + [row["savedReadUnits"]?.numberText ?? "?"]
+            table.row([.plain(row["name"]?.string ?? "")] + figures.map { .number($0) })
+        }
+        return table.rendered(self.style) + gap
+    }
+
+    private func ages(_ report: CacheReport) -> String {
+        guard let ages = report.json["totals"]?["ages"] else { return "" }
+        let rows = [("in cache", "held"), ("when served", "served")].map { title, name in
+            (title: title, counts: ages.list(name).map { $0.uint64 ?? 0 })
+        }
+        guard rows.contains(where: { $0.counts.contains { $0 > 0 } }) else { return "" }
+        let bounds = ages.list("boundsNs").map { Self.span($0.uint64 ?? 0) }
+        var table = ReportTable(indent: 2, headings: ["age up to"] + bounds + ["more"])
+        for (title, counts) in rows {
+            table.row([.plain(title)] + counts.map { .number($0 == 0 ? "–" : "\($0)") })
+        }
+        return table.rendered(self.style)
+    }
+
+    private func stale(_ report: CacheReport) -> String {
+        guard let sample = report.json["stale"], let count = sample["count"]?.int else {
+            let who =
+                report.json["stale"]?["sampled"] == nil ? "DAX" : "database"
+            return self.style.yellow("  stale: unknown, because no \(who) node reported its items")
+                + "\n"
+        }
+        let (sampled, compared) = (sample["sampled"]?.int ?? 0, sample["compared"]?.int ?? 0)
+        guard sampled > 0 else { return "  stale: none, the item cache is empty\n" }
+        var text = "  stale: \(count) of the \(sampled) most recently used items"
+        if compared < sampled { text += "; \(sampled - compared) could not be compared" }
+        guard count > 0 else { return text + "\n" }
+        var table = ReportTable(
+            indent: 2,
+            headings: ["table", "key", "cached value", "table value", "written in", "expires in"],
+            conceding: [.shorten("key", to: 12), .drop("written in")]
+        )
+        for entry in sample.list("entries").prefix(Self.staleShownMax) {
+            let texts = ["table", "key", "cached", "stored", "writtenIn"].map {
+                TableCell.plain(entry[$0]?.string ?? "–")
+            }
+            table.row(texts + [.warningNumber(entry["leftNs"]?.uint64.map(Self.span) ?? "never")])
+        }
+        let more = count > Self.staleShownMax ? "--json lists all. " : ""
+        let flush = "atoll dax flush --region \(report.region)\(self.choice)"
+        return self.style.yellow(text) + "\n" + table.rendered(self.style)
+            + self.style.dim("  \(more)To flush the cache: \(flush)") + "\n"
+    }
+
+    /// `10ms`, `42s`, `4m 58s`, `1h`: as a topology writes it.
+    private static func span(_ nanoseconds: UInt64) -> String {
+        let seconds = nanoseconds / 1_000_000_000
+        guard seconds > 0 else { return "\(nanoseconds / 1_000_000)ms" }
+        let parts = [(seconds / 3_600, "h"), (seconds / 60 % 60, "m"), (seconds % 60, "s")]
+        return parts.drop { $0.0 == 0 }.prefix(2).filter { $0.0 > 0 }.map { "\($0.0)\($0.1)" }
+            .joined(separator: " ")
+    }
+
+    /// What `atoll dax flush` has done.
+    static func flushed(_ json: JSONValue, _ style: TextStyle) -> String {
+        let what = json["table"]?.string.map { "table \($0)" } ?? "all tables"
+        let (done, open) = (json.texts("flushed"), json.texts("unconfirmed"))
+        guard done.count + open.count > 0 else {
+            return "no DAX node is running; nodes restart with an empty cache\n"
+        }
+        let text = "\(done.count) of \(done.count + open.count) running nodes flushed \(what)\n"
+        guard !open.isEmpty else { return text }
+        let warning =
+            "  no response from \(open.joined(separator: ", ")): their caches may not be "
+            + "flushed"
+        return text + style.yellow(warning) + "\n"
+    }
+}

@@ -1,0 +1,148 @@
+import CommandKit
+import Compression
+import DataModel
+import Glibc
+import JSON
+
+/// One file of all that an export holds; nobody sees half of it.
+final class ExportFile {
+    enum Format: String, CaseIterable {
+        case dynamoDBJSON = "dynamodb-json"
+        case ion, json, csv
+
+        /// Whether the service writes it; the others are made of its JSON.
+        var isOfService: Bool { self == .dynamoDBJSON || self == .ion }
+    }
+
+    private static let columnsMax = 1_000
+
+    private let path: String
+    /// Nil for a pipe or a device, which is written as it comes.
+    private let temporary: String?
+    private let file: Int32
+    private var gzip: GzipWriter?
+    private var buffer: [UInt8] = []
+    private(set) var bytes = 0
+
+    /// Opens it at once, so that no work is done for a place that cannot be written.
+    init(_ path: String, mayReplace: Bool) throws(ClusterError) {
+        var status = stat()
+        let isThere = path != "-" && stat(path, &status) == 0
+        let isStream = path == "-" || isThere && status.st_mode & S_IFMT != S_IFREG
+        guard isStream || !isThere || mayReplace else {
+            throw ClusterError(
+                "\(path) already exists",
+                hint: "Choose another file, or use --force to replace it."
+            )
+        }
+        self.path = isStream ? path : Files.withoutLinks(path)
+        self.temporary = isStream ? nil : "\(self.path).\(getpid()).part"
+        self.gzip = path.hasSuffix(".gz") ? GzipWriter() : nil
+        self.file =
+            path == "-"
+            ? dup(STDOUT_FILENO)
+            : open(self.temporary ?? path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        guard self.file >= 0 else { throw Input.failure("write", path) }
+    }
+
+    deinit {
+        close(self.file)
+        if let temporary = self.temporary { unlink(temporary) }
+    }
+
+    /// - Parameters:
+    ///   - data: the export's data files.
+    ///   - format: of this file.
+    ///   - key: the columns of CSV that come first.
+    ///   - progress: is called now and then.
+    /// - Throws: when it cannot be written, and after Ctrl-C.
+    func fill(
+        from data: Input,
+        _ format: Format,
+        key: [String],
+        _ progress: () -> Void
+    ) throws(ClusterError) {
+        if format.isOfService {
+            let stream = InputStream(data)
+            while let piece = try stream.next() { try self.write(piece, progress) }
+        } else {
+            let source = JSONSource(exported: data)
+            let columns = format == .csv ? try Self.columns(of: source, key: key) : []
+            if format == .csv {
+                try self.write(Self.record(columns.map { .string($0) }), progress)
+            }
+            try Self.items(of: source) { cells throws(ClusterError) in
+                let item = JSONValue.object(cells.map { .init($0.name, $0.value.plain) })
+                let line =
+                    format == .csv
+                    ? Self.record(columns.map { item[$0] ?? .null }) : item.serialized() + [0x0A]
+                try self.write(line, progress)
+            }
+        }
+        try self.flush(isLast: true)
+        if let temporary = self.temporary, rename(temporary, self.path) != 0 {
+            throw Input.failure("write", self.path)
+        }
+    }
+
+    private static func items(
+        of source: JSONSource,
+        _ take: (Row.Cells) throws(ClusterError) -> Void
+    ) throws(ClusterError) {
+        try source.read { row throws(ClusterError) in
+            let cells = try row.cells.mapError {
+                ClusterError("the export is damaged: \($0.reason)", hint: $0.found)
+            }.get()
+            try take(cells)
+            return true
+        }
+    }
+
+    private static func columns(of source: JSONSource, key: [String]) throws(ClusterError)
+        -> [String]
+    {
+        var names: Set<String> = []
+        try self.items(of: source) { cells throws(ClusterError) in
+            names.formUnion(cells.lazy.map(\.name))
+            guard names.count <= self.columnsMax else {
+                throw ClusterError(
+                    "the items have more than \(self.columnsMax) different attributes",
+                    hint: "Choose columns with --select, or use --format json."
+                )
+            }
+        }
+        return names.isEmpty ? key : key.filter(names.contains) + names.subtracting(key).sorted()
+    }
+
+    /// A line of CSV (RFC 4180); lists and maps are JSON.
+    private static func record(_ values: [JSONValue]) -> [UInt8] {
+        let quote = UInt8(ascii: "\"")
+        let fields = values.map { value -> [UInt8] in
+            let text =
+                value == .null ? [] : value.string.map { Array($0.utf8) } ?? value.serialized()
+            guard text.contains(where: { $0 == quote || $0 == 0x2C || $0 < 0x20 }) else {
+                return text
+            }
+            return [quote] + text.flatMap { $0 == quote ? [$0, $0] : [$0] } + [quote]
+        }
+        // An empty line is no record.
+        return (fields == [[]] ? [quote, quote] : Array(fields.joined(separator: [0x2C]))) + [0x0A]
+    }
+
+    private func write(_ bytes: [UInt8], _ progress: () -> Void) throws(ClusterError) {
+        self.buffer += bytes
+        guard self.buffer.count >= 1 << 16 else { return }
+        try self.flush(isLast: false)
+        progress()
+    }
+
+    private func flush(isLast: Bool) throws(ClusterError) {
+        var bytes = self.gzip?.append(self.buffer) ?? self.buffer
+        if isLast { bytes += self.gzip?.finish() ?? [] }
+        self.buffer.removeAll(keepingCapacity: true)
+        self.bytes += bytes.count
+        guard Files.write(bytes, to: self.file) else {
+            throw errno == EPIPE ? ClusterError("", hint: "") : Input.failure("write", self.path)
+        }
+    }
+}

@@ -1,0 +1,238 @@
+import CommandKit
+import DataModel
+import Glibc
+import ImportExportFormats
+import JSON
+
+/// `atoll table import`: rows become items by a mapping, and the cluster reads those from a
+/// bucket.
+///
+/// The whole file is read before the table is touched, so one that is cut off imports nothing.
+struct ImportCommand {
+    private static let objectBytes = 8 << 20
+
+    private let command: ParsedCommand
+    private let voice: Voice
+    /// Nil where no cluster is needed.
+    private let errand: Errand?
+    private let existing: Errand.Table?
+    private let watch = Stopwatch()
+
+    init(_ command: ParsedCommand, _ voice: Voice) throws(ClusterError) {
+        for (one, other) in [
+            ("--into", "--name"), ("--into", "--key"), ("--mapping", "--key"),
+            ("--mapping", "--write-mapping"),
+        ] where command.has(one) && command.has(other) {
+            throw ClusterError(
+                "use \(one) or \(other), not both",
+                hint: "See atoll table import --help"
+            )
+        }
+        self.command = command
+        self.voice = voice
+        let isOnPaper = command.has("--dry-run") || command.has("--write-mapping")
+        let errand = isOnPaper && !command.has("--into") ? nil : try Errand(command, voice)
+        self.errand = errand
+        self.existing = try command.value("--into").flatMap { name throws(ClusterError) in
+            try errand?.table(name)
+        }
+    }
+
+    func run() throws(ClusterError) -> Int32 {
+        let input = try Input(self.command.positionals[0])
+        let source = try self.source(input)
+        let mapping = try self.mapping(for: source)
+        var json: JSONValue = [
+            "table": .string(mapping.table), "format": .string(source.format.rawValue),
+            "mapping": .string(mapping.yaml),
+        ]
+        if let path = self.command.value("--write-mapping") {
+            try self.write(mapping, to: path)
+            self.voice.result(json)
+            return ExitCode.done
+        }
+        var load: TableLoad?
+        if let errand = self.errand, !self.command.has("--dry-run") {
+            load = try TableLoad(mapping, into: self.existing, errand)
+        }
+        defer { load?.clear() }
+        self.introduce(input, source, mapping)
+        let tally = try self.convert(source, mapping, load?.staging)
+        self.voice.say(tally.text(self.voice.style))
+        guard tally.items > 0 else {
+            throw ClusterError(
+                tally.rows == 0
+                    ? "\(input.name) has no rows" : "no row could be converted to an item",
+                hint: "Nothing was imported."
+            )
+        }
+        var refused = 0
+        if let load {
+            let job = try load.run(expecting: tally.rows - tally.refused)
+            refused = BackupsView.counts(job).refused
+            json["region"] = .string(load.region)
+            json["refusedByTable"] = .integer(refused)
+            self.report(load, job, items: max(0, tally.items - refused))
+        } else {
+            self.voice.say("\(Figures.count(tally.items, "item")) would be imported (dry run)")
+        }
+        json["items"] = .integer(max(0, tally.items - refused))
+        json["elapsedMs"] = self.watch.milliseconds
+        self.voice.result(json.adding(tally.json))
+        return tally.items == tally.rows && refused == 0 ? ExitCode.done : ExitCode.undecided
+    }
+
+    private func source(_ input: Input) throws(ClusterError) -> any Source {
+        let word = self.command.value("--format")
+        guard
+            let format = word == nil ? try FileFormat(of: input) : FileFormat(rawValue: word ?? "")
+        else {
+            let known = FileFormat.allCases.map(\.rawValue).joined(separator: ", ")
+            throw ClusterError("there is no format \(word ?? "")", hint: "Formats are \(known).")
+        }
+        let delimiter = self.command.value("--delimiter").map {
+            ["tab", "\\t"].contains($0) ? "\t" : $0
+        }
+        if let delimiter, delimiter.utf8.count != 1 || "\"\r\n".contains(delimiter) {
+            throw ClusterError("--delimiter takes one character", hint: "For example ';', or tab.")
+        }
+        self.voice.progress("scanning \(input.name)")
+        let source = try format.source(input, delimiter: delimiter?.utf8.first)
+        guard source.relations.contains(where: { !$0.columns.isEmpty }) else {
+            var reason = ""
+            try source.read { row in
+                if case .failure(let refusal) = row.cells {
+                    let found = refusal.found.isEmpty ? "" : " (\(refusal.found.prefix(200)))"
+                    reason = CellText.line("; its first row: \(refusal.reason)\(found)")
+                }
+                return false
+            }
+            throw ClusterError(
+                "\(input.name) has nothing to import when read as \(format.title)\(reason)",
+                hint: "If it has another format, set --format."
+            )
+        }
+        return source
+    }
+
+    private func mapping(for source: any Source) throws(ClusterError) -> Mapping {
+        let existing = self.existing.map { Mapping(described: $0.json) }
+        guard let path = self.command.value("--mapping") else {
+            if let existing { return try Proposal(source).mapping(into: existing) }
+            let key = (self.command.value("--key") ?? "").split(separator: ",").map(String.init)
+            guard key.count <= 2, Set(key).count == key.count else {
+                throw ClusterError(
+                    "--key takes one or two different columns",
+                    hint: "For example: artist,title"
+                )
+            }
+            return try Proposal(source).mapping(table: try self.tableName(), key: key)
+        }
+        guard let bytes = try? Files.read(path) else { throw Input.failure("read", path) }
+        var mapping = try Mapping(yaml: bytes, path: path, for: source)
+        mapping.table = self.command.value("--name") ?? existing?.table ?? mapping.table
+        guard let existing else { return mapping }
+        guard existing.key == mapping.key else {
+            throw ClusterError(
+                "the key of \(existing.table) is \(Mapping.text(of: existing.key)), not "
+                    + Mapping.text(of: mapping.key),
+                hint: "Change it in \(path), or import into a new table."
+            )
+        }
+        mapping.indexes = existing.indexes
+        return mapping
+    }
+
+    private func tableName() throws(ClusterError) -> String {
+        if let name = self.command.value("--name") { return name }
+        guard self.command.positionals[0] != "-" else {
+            throw ClusterError(
+                "importing from a pipe requires a table name",
+                hint: "Add --name NAME"
+            )
+        }
+        let file = self.command.positionals[0].split(separator: "/").last
+        return Proposal.tableName(String(file?.split(separator: ".").first ?? "imported"))
+    }
+
+    private func write(_ mapping: Mapping, to path: String) throws(ClusterError) {
+        guard path != "-" else { return self.voice.say(mapping.yaml) }
+        guard Files.size(path) == 0 else {
+            throw ClusterError(
+                "\(path) already exists",
+                hint: "Choose another file; an existing mapping is never overwritten."
+            )
+        }
+        do { try Files.write(Array(mapping.yaml.utf8), to: path) } catch {
+            throw ClusterError(error.description, hint: "")
+        }
+        let options = ["--into", "--format", "--delimiter", "--region", "--cluster"]
+            .flatMap { name in self.command.value(name).map { [name, $0] } ?? [] }
+        let line =
+            ["atoll", "table", "import", self.command.positionals[0], "--mapping", path] + options
+        self.voice.say(
+            "wrote \(path), and imported nothing\n  edit it, then: "
+                + line.map(StartCommand.quoted).joined(separator: " ")
+        )
+    }
+
+    private func introduce(_ input: Input, _ source: any Source, _ mapping: Mapping) {
+        let start = "\(input.name) is \(source.format.title), \(Figures.bytes(UInt64(input.bytes)))"
+        var remarks = source.remarks
+        if let path = self.command.value("--mapping") {
+            self.voice.say("\(start); using the mapping in \(path)")
+            let left = source.relations.map(\.name).filter { name in
+                !mapping.rules.contains { $0.relation == name }
+            }
+            if !left.isEmpty { remarks.append("the mapping omits " + left.joined(separator: ", ")) }
+        } else {
+            self.voice.say("\(start); using this mapping (to change it: --write-mapping FILE)")
+            self.voice.say(mapping.yaml.split(separator: "\n").map { "  \($0)\n" }.joined())
+        }
+        for remark in remarks { self.voice.say(self.voice.style.yellow(CellText.line(remark))) }
+    }
+
+    /// Reads every row, and stages the items as lines of DynamoDB JSON.
+    private func convert(
+        _ source: any Source,
+        _ mapping: Mapping,
+        _ staging: Staging?
+    ) throws(ClusterError) -> Tally {
+        let converter = Converter(mapping, for: source)
+        var (tally, lines, seen) = (Tally(source), [UInt8](), 0)
+        let watch = Stopwatch()
+        try source.read { row throws(ClusterError) in
+            guard converter.takes(row.relation) else { return true }
+            seen += 1
+            if seen.isMultiple(of: 256) {
+                try Interrupt.check()
+                self.voice.progress("reading: \(seen) rows, \(watch.text(seen))")
+            }
+            guard let item = tally.take(row, converter), let staging else { return true }
+            ExportFormat.json.append(item, to: &lines)
+            if lines.count >= Self.objectBytes {
+                try staging.add(lines)
+                lines.removeAll(keepingCapacity: true)
+            }
+            return true
+        }
+        if !lines.isEmpty { try staging?.add(lines) }
+        return tally
+    }
+
+    private func report(_ load: TableLoad, _ job: JSONValue, items: Int) {
+        let refused = BackupsView.counts(job).refused
+        if refused > 0 {
+            let first = job["result"]?.list("refusals").first?.text("message") ?? ""
+            self.voice.say(
+                "the table rejected \(refused) more, such as: " + CellText.line(first)
+            )
+        }
+        self.voice.say(
+            "\(self.voice.style.bold(load.name)) in \(load.region): "
+                + Figures.count(items, "item") + (self.existing == nil ? "" : " written")
+                + ", \(self.watch.text(items))\n  to query it: "
+                + load.errand.look(at: load.name, in: load.region)
+        )
+    }
+}

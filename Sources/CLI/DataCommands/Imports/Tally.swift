@@ -1,0 +1,110 @@
+import CommandKit
+import DataModel
+import JSON
+import Primitives
+
+/// What became of the rows of a file.
+struct Tally {
+    private static let reasonsMax = 20
+    private static let examplesMax = 3
+    /// Beyond so many rows it is not noticed that two of the later ones have one key.
+    private static let keysMax = 5_000_000
+    private static let repeatedKey = "duplicate key: only one of the rows is kept"
+
+    private struct Reason {
+        var relation: Int
+        var text: String
+        var rows = 0
+        var examples: [String] = []
+    }
+
+    private let relations: [String]
+    /// By relation.
+    private(set) var rowCounts: [Int]
+    private(set) var refused = 0
+    private(set) var repeated = 0
+    private var reasons: [Reason] = []
+    private var keys: Set<UInt64> = []
+
+    init(_ source: any Source) {
+        self.relations = source.relations.map(\.name)
+        self.rowCounts = source.relations.map { _ in 0 }
+    }
+
+    var rows: Int { self.rowCounts.reduce(0, +) }
+    var items: Int { self.rows - self.refused - self.repeated }
+
+    /// The item of a row, unless it is refused.
+    mutating func take(_ row: Row, _ converter: Converter) -> Item? {
+        self.rowCounts[row.relation] += 1
+        do throws(Refusal) {
+            let (key, item) = try converter.item(of: row, number: self.rowCounts[row.relation])
+            let hash = XXHash64.hash(key.bytes)
+            if self.keys.contains(hash) {
+                self.repeated += 1
+                self.note(Refusal(Self.repeatedKey), row)
+            } else if self.keys.count < Self.keysMax {
+                self.keys.insert(hash)
+            }
+            return item
+        } catch {
+            self.refused += 1
+            self.note(error, row)
+            return nil
+        }
+    }
+
+    private mutating func note(_ refusal: Refusal, _ row: Row) {
+        func place(_ reason: Reason) -> Int? {
+            self.reasons.firstIndex { $0.relation == reason.relation && $0.text == reason.text }
+        }
+        var reason = Reason(relation: row.relation, text: refusal.reason)
+        if place(reason) == nil, self.reasons.count >= Self.reasonsMax {
+            reason.text = "other reasons"
+        }
+        let index = place(reason) ?? self.reasons.count
+        if index == self.reasons.count { self.reasons.append(reason) }
+        self.reasons[index].rows += 1
+        guard self.reasons[index].examples.count < Self.examplesMax else { return }
+        let found = CellText.fitted(CellText.line(refusal.found), to: 100)
+        self.reasons[index].examples.append(
+            (row.line.map { "line \($0)" } ?? "row \(self.rowCounts[row.relation])")
+                + (found.isEmpty ? "" : " (\(found))")
+        )
+    }
+
+    /// The rows of each table where there are several, and why some are no items.
+    func text(_ style: TextStyle) -> String {
+        let isOfSeveral = self.relations.count > 1
+        let counts = zip(self.relations, self.rowCounts).filter { $1 > 0 }.map { "\($1) \($0)" }
+        var text =
+            isOfSeveral ? "  rows: " + CellText.line(counts.joined(separator: ", ")) + "\n" : ""
+        guard !self.reasons.isEmpty else { return text }
+        var table = ReportTable(indent: 2, headings: ["rows", "reason", "examples"])
+        for reason in self.reasons.sorted(by: { $0.rows > $1.rows }) {
+            let owner = isOfSeveral ? self.relations[reason.relation] + ": " : ""
+            table.row([
+                .warningNumber("\(reason.rows)"), .plain(CellText.line(owner + reason.text)),
+                .dim(reason.examples.joined(separator: ", ")),
+            ])
+        }
+        text += "\(self.rows - self.items) of \(Figures.count(self.rows, "row")) "
+        return text + "not imported:\n" + table.rendered(style)
+    }
+
+    var json: JSONValue {
+        [
+            "rows": .integer(self.rows), "items": .integer(self.items),
+            "refused": .integer(self.refused), "repeated": .integer(self.repeated),
+            "reasons": .array(
+                self.reasons.map {
+                    [
+                        "from": .string(self.relations[$0.relation]), "reason": .string($0.text),
+                        "rows": .integer($0.rows),
+                        "examples": .array($0.examples.map { .string($0) }),
+                    ]
+                }
+            ),
+        ]
+    }
+}

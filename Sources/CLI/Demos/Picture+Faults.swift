@@ -1,0 +1,43 @@
+import CommandKit
+public import JSON
+
+extension Picture {
+    /// Adds what the cluster says of faults in force (`GET /v1/faults`).
+    ///
+    /// A fault's title is the command that made it: `partition us-east-1 ⇄ eu-west-1`.
+    public mutating func show(faults: JSONValue) {
+        for fault in faults.list("faults")
+        where fault["healing"]?.bool != true && fault["active"]?.bool != false {
+            let words = (fault["title"]?.string ?? "").split(separator: " ").map(String.init)
+            let joins = [self.left, self.right].allSatisfy { region in
+                words.contains { $0 == region.id || $0.hasPrefix(region.id + "-") }
+            }
+            switch fault["kind"]?.string {
+            case "partition" where joins: self.line.trouble = "cut"
+            case "slow" where joins: self.line.trouble = "slow"
+            case "region-down":
+                self.trouble(words.dropFirst(2).joined(separator: " "), in: words[1])
+            case "clock":
+                self.trouble("clock " + words.dropFirst(2).joined(separator: " "), in: words[1])
+            default: break
+            }
+        }
+    }
+
+    private mutating func trouble(_ text: String, in region: String) {
+        if self.left.id == region { self.left.trouble = text }
+        if self.right.id == region { self.right.trouble = text }
+    }
+
+    /// Adds how many changes wait on each side (`GET /v1/lag`).
+    public mutating func show(lag: JSONValue) {
+        for way in lag.list("lag") {
+            let waiting = way["backlogChanges"]?.int ?? 0
+            switch (way["source"]?.string, way["destination"]?.string) {
+            case (self.left.id, self.right.id): self.line.waitingRightward = waiting
+            case (self.right.id, self.left.id): self.line.waitingLeftward = waiting
+            default: break
+            }
+        }
+    }
+}

@@ -1,0 +1,112 @@
+public import CommandKit
+import JSON
+import Pricing
+import Topology
+
+/// `atoll cost`: what the traffic of the running cluster, or of a kept run, would cost a month.
+public struct CostCommand {
+    public static let all = CommandSpec.all(
+        in: """
+            cost: estimate the monthly AWS cost of the traffic, and compare capacity modes
+            [RUN]: an experiment or run, such as lose-a-region-3 (default: the running cluster)
+            --since DURATION: period to price, even if idle (default: first to last request)
+            --prices FILE: override prices with an Atoll or AWS offer file; may be repeated
+            \(CommonOptions.clusterAndJSON)
+            $ atoll cost # by table, region and index, and in each mode and class
+            $ atoll cost nightly # for the latest run of an experiment
+            $ atoll cost --since 10m --prices index.json # with current AWS prices
+            """
+    )
+
+    let command: ParsedCommand
+    let console: Console
+
+    /// AWS's file for all regions has a few megabytes.
+    private static let priceBytesMax = 64 << 20
+
+    public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
+        try Self(command: command, console: console).run()
+    }
+
+    private func run() throws -> Int32 {
+        let target = try self.target()
+        let prices = try self.prices()
+        let (name, json) = try self.command.positional(0).map(Self.kept) ?? self.ask(target)
+        guard let observation = Observation(json) else {
+            throw ClusterError("the traffic of \(name) cannot be read", hint: "")
+        }
+        let bill = Bill(observation, prices)
+        if self.command.has("--json") {
+            self.console.print(bill.json)
+        } else {
+            self.console.print(CostView(bill, of: name, self.console.style).text)
+        }
+        return ExitCode.done
+    }
+
+    /// What the supervisor is asked.
+    private func target() throws(UsageError) -> String {
+        if let run = self.command.positional(0),
+            let option = ["--since", "--cluster"].first(where: self.command.has)
+        {
+            throw UsageError(
+                "\(option) applies to a running cluster, not to the run \(run)",
+                hint: "Leave out one of them."
+            )
+        }
+        guard let text = self.command.value("--since") else { return "/v1/traffic" }
+        guard let span = try? Quantity.duration(text), span >= 1_000_000_000 else {
+            throw UsageError(
+                "--since \(text) is not a duration of 1s or more",
+                hint: "For example: --since 10m"
+            )
+        }
+        return "/v1/traffic?idle=1&lastMs=\(span / 1_000_000)"
+    }
+
+    /// Later files go over earlier ones, and all over the built-in prices.
+    private func prices() throws(ClusterError) -> PriceList {
+        var list = PriceList.builtIn
+        for path in self.command.values("--prices") {
+            let hint = "docs/how-to/cost.md describes price files and where to get AWS's."
+            guard (1...Self.priceBytesMax).contains(Files.size(path)),
+                let bytes = try? Files.read(path)
+            else {
+                throw ClusterError("\(path) is not a readable file of at most 64 MB", hint: hint)
+            }
+            do throws(PriceFileError) {
+                list = try PriceList(file: bytes).over(list)
+            } catch {
+                throw ClusterError("\(path) \(error.message)", hint: hint)
+            }
+        }
+        return list
+    }
+
+    private func ask(_ target: String) throws(ClusterError) -> (name: String, json: JSONValue) {
+        let cluster: ClusterState
+        do throws(ClusterError) {
+            cluster = try ClusterDirectory.running(named: self.command.value("--cluster"))
+        } catch {
+            guard let run = RunDirectory.latest(nil, where: { Files.exists($0.traffic) }) else {
+                throw error
+            }
+            let hint = error.hint + "\n  For the latest run: atoll cost \(run.name)"
+            throw ClusterError(error.message, hint: hint)
+        }
+        return (cluster.name, try ControlClient(cluster: cluster).ask("GET", target))
+    }
+
+    private static func kept(_ word: String) throws(ClusterError) -> (name: String, json: JSONValue)
+    {
+        guard let run = RunDirectory.latest(word, where: { Files.exists($0.traffic) }) else {
+            guard RunDirectory.latest(word) != nil else { throw RunDirectory.lack(of: word) }
+            throw ClusterError(
+                "\(word) has no recorded traffic",
+                hint: "Only runs on real processes record traffic; simulated runs do not."
+            )
+        }
+        let json = try? JSONValue(parsing: Files.read(run.traffic))
+        return (run.folder, json ?? .null)
+    }
+}

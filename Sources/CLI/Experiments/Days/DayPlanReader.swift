@@ -1,0 +1,206 @@
+import ExperimentMetrics
+import JSON
+import Primitives
+import Topology
+import YAML
+
+/// Turns a YAML tree into a ``DayPlan`` and collects every fault on the way.
+struct DayPlanReader: FileReader {
+    let path: String
+    var faults: [TopologyFault] = []
+    var isFull = false
+
+    private static let keys = [
+        "title", "scaling", "schedule", "load", "duration", "update-takes", "alarms-lag", "expect",
+    ]
+    private static let secondsMax = 7 * 86_400
+    private static let unitsMax = 1_000_000
+
+    /// Nil for a file without the key `scaling`: that is another kind of experiment, or none.
+    static func plan(_ bytes: [UInt8], path: String) throws(TopologyError) -> DayPlan? {
+        guard let root = try? YAMLParser.document(in: bytes), root["scaling"] != nil else {
+            return nil
+        }
+        var reader = DayPlanReader(path: path)
+        let plan = reader.plan(root)
+        guard reader.faults.isEmpty else { throw TopologyError(faults: reader.sortedFaults) }
+        return plan
+    }
+
+    private mutating func plan(_ root: YAMLNode) -> DayPlan {
+        let name = PlanReader.name(of: self.path)
+        var plan = DayPlan(name: name, title: name)
+        guard let fields = self.fields(root, of: "the file", at: "", known: Self.keys) else {
+            return plan
+        }
+        plan.title = self.text(fields["title"], of: "title", allowed: "a string") ?? name
+        plan.seconds = self.seconds(fields["duration"], of: "duration") ?? plan.seconds
+        if plan.seconds < 60 {
+            self.report(fields["duration"]?.line, "duration must be at least 1m")
+        }
+        plan.updateSeconds =
+            self.seconds(fields["update-takes"], of: "update-takes") ?? plan.updateSeconds
+        plan.alarmLag =
+            self.seconds(fields["alarms-lag"], of: "alarms-lag", max: 600) ?? plan.alarmLag
+        if let node = fields["scaling"] { self.scaling(node, into: &plan) }
+        for (number, node) in self.list(fields["schedule"], of: "schedule").enumerated() {
+            if let input = self.action(node, number + 1) {
+                plan.requests.append(("PutScheduledAction", input, node.line))
+            }
+        }
+        for node in self.list(fields["load"], of: "load") {
+            if let level = self.level(node, after: plan.load.last) { plan.load.append(level) }
+        }
+        if fields["load"] == nil {
+            self.report(root.line, "load is missing; write load: [{at: 0h, units: 100}]")
+        }
+        for node in self.list(fields["expect"], of: "expect") {
+            guard let text = self.text(node, of: "expect", allowed: "a limit such as refused < 1%")
+            else { continue }
+            do throws(LineError) {
+                plan.expectations.append(try Self.expectation(text))
+            } catch {
+                self.report(node.line, error.message)
+            }
+        }
+        return plan
+    }
+
+    private mutating func list(_ node: YAMLNode?, of name: String) -> [YAMLNode] {
+        guard let node else { return [] }
+        guard case .sequence(let items) = node.content, items.count <= 2_000 else {
+            self.report(node.line, "\(name) must be a list of up to 2000 entries")
+            return []
+        }
+        return items
+    }
+
+    private mutating func seconds(_ node: YAMLNode?, of name: String, max: Int = Self.secondsMax)
+        -> Int?
+    {
+        self.duration(node, of: name, max: .seconds(UInt64(max))).map { Int($0 / 1_000_000_000) }
+    }
+
+    private mutating func bounds(_ fields: FileFields) -> JSONValue {
+        var bounds: JSONValue = [:]
+        bounds["MinCapacity"] = self.integer(fields["min"], of: "min", in: 1...40_000).map {
+            .integer($0)
+        }
+        bounds["MaxCapacity"] = self.integer(fields["max"], of: "max", in: 1...40_000).map {
+            .integer($0)
+        }
+        return bounds
+    }
+
+    /// The target, and with `target` its policy; what else is wrong with them the service says.
+    private mutating func scaling(_ node: YAMLNode, into plan: inout DayPlan) {
+        let known = ["min", "max", "start", "target", "scale-in-cooldown", "scale-out-cooldown"]
+        guard let fields = self.fields(node, of: "scaling", known: known) else { return }
+        let bounds = self.bounds(fields)
+        plan.units =
+            self.integer(fields["start"], of: "start", in: 1...40_000) ?? bounds["MinCapacity"]?.int
+            ?? 1
+        plan.requests.append(("RegisterScalableTarget", bounds, node.line))
+        let share = self.quantity(
+            fields["target"],
+            of: "target",
+            .ratio,
+            in: 100_000...900_000,
+            text: "10% to 90%",
+            Quantity.partsPerMillion
+        )
+        guard let share else { return }
+        var settings: JSONValue = [
+            "TargetValue": .number("\(Double(share) / 10_000)"),
+            "PredefinedMetricSpecification": [
+                "PredefinedMetricType": "DynamoDBWriteCapacityUtilization"
+            ],
+        ]
+        for (key, member) in [
+            ("scale-in-cooldown", "ScaleInCooldown"), ("scale-out-cooldown", "ScaleOutCooldown"),
+        ] {
+            settings[member] = self.seconds(fields[key], of: key).map { .integer($0) }
+        }
+        let policy: JSONValue = [
+            "PolicyName": "day", "TargetTrackingScalingPolicyConfiguration": settings,
+        ]
+        plan.requests.append(("PutScalingPolicy", policy, node.line))
+    }
+
+    private mutating func action(_ node: YAMLNode, _ number: Int) -> JSONValue? {
+        guard let fields = self.fields(node, of: "an action", known: ["when", "min", "max"]) else {
+            return nil
+        }
+        var input: JSONValue = [
+            "ScheduledActionName": .string("\(number)"),
+            "ScalableTargetAction": self.bounds(fields),
+        ]
+        input["Schedule"] = self.text(
+            fields["when"],
+            of: "when",
+            allowed: "cron(…), rate(…) or at(…)"
+        ).map { .string($0) }
+        return input
+    }
+
+    private mutating func level(_ node: YAMLNode, after last: DayPlan.Level?) -> DayPlan.Level? {
+        guard let fields = self.fields(node, of: "a load", known: ["at", "units", "over"]) else {
+            return nil
+        }
+        guard fields["at"] != nil, fields["units"] != nil else {
+            self.report(node.line, "a load needs at and units: {at: 9h, units: 500}")
+            return nil
+        }
+        guard let at = self.seconds(fields["at"], of: "at"),
+            let units = self.integer(fields["units"], of: "units", in: 0...Self.unitsMax)
+        else { return nil }
+        guard at > last?.at ?? -1 else {
+            self.report(node.line, "this load must start later than the previous one")
+            return nil
+        }
+        return DayPlan.Level(
+            at: at,
+            units: units,
+            ramp: self.seconds(fields["over"], of: "over") ?? 0
+        )
+    }
+
+    /// `refused < 1%`, `reaction <= 4m`, `failed = 0`.
+    static func expectation(_ text: String) throws(LineError) -> DayExpectation {
+        let words = text.split(separator: " ").map(String.init)
+        guard words.count == 3, let relation = Expectation.Relation(rawValue: words[1]) else {
+            throw LineError(
+                message: "\(Self.quoted(text)) is not an expectation; write refused < 1%"
+            )
+        }
+        guard let figure = DayFigure(rawValue: words[0]) else {
+            let names = DayFigure.allCases.map(\.rawValue).joined(separator: ", ")
+            throw LineError(
+                message: "unknown metric \(Self.quoted(words[0])); metrics are \(names)"
+            )
+        }
+        let (limit, form): (UInt64?, String) =
+            if words[2] == "0" {
+                (0, "")
+            } else if figure.isTime {
+                (
+                    (try? Quantity.duration(words[2])).map { $0 / 1_000_000_000 },
+                    "a duration such as 5m"
+                )
+            } else if figure == .refused {
+                (
+                    (try? Quantity.partsPerMillion(words[2])).map { UInt64($0) },
+                    "a percentage such as 1%"
+                )
+            } else {
+                (UInt64(words[2]), "a number")
+            }
+        guard let limit else {
+            throw LineError(
+                message:
+                    "invalid limit \(Self.quoted(words[2])) for \(figure.rawValue); write \(form)"
+            )
+        }
+        return DayExpectation(text: text, figure: figure, relation: relation, limit: limit)
+    }
+}

@@ -1,0 +1,160 @@
+import CommandKit
+import EventLoop
+import Glibc
+import Supervisor
+import Topology
+
+/// `atoll exec`: runs a command against a temporary cluster and returns the command's exit status.
+///
+/// The command shares this process's terminal and standard streams. The cluster and its directory
+/// are removed when this process exits, even if it is killed.
+@MainLoop final class ExecCommand {
+    nonisolated static let specification = """
+        exec: run a command against a temporary cluster and return its exit status
+        [TOPOLOGY]: a file or a built-in name (default three-regions)
+        -- COMMAND …: the command; AWS SDKs and atoll find the cluster through its environment
+        --no-immediate: do not turn on immediate mode: tables need waiters, reads can be stale
+        --keep-credentials: pass on your AWS credentials instead of dummy ones
+        (--with-atoll): use the environment and warnings of the with-atoll script
+        $ atoll exec -- npm test # three regions
+        $ atoll exec local -- go test ./... # one node that serves every region name
+        """
+
+    /// The exit status that shells use for a missing command.
+    private nonisolated static let notFound: Int32 = 127
+
+    private let command: ParsedCommand
+    private let console: Console
+    private let loop: EventLoop
+    private var child: ChildProcess?
+
+    private init(_ command: ParsedCommand, _ console: Console, on loop: EventLoop) {
+        self.command = command
+        self.console = console
+        self.loop = loop
+    }
+
+    nonisolated static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
+        guard let program = command.program.first else {
+            throw UsageError(
+                "\"atoll exec\" needs a command after --",
+                hint: "For example: atoll exec -- npm test"
+            )
+        }
+        let path = ClientEnvironment.current.searchPath
+        guard program == "atoll" || RunProgram.isThere(program, path, ".") else {
+            console.error(
+                "there is no program \(program)",
+                hint: "Name a program on the PATH, or an executable file: -- ./test.sh"
+            )
+            return self.notFound
+        }
+        let source = try TopologySource.named(command.positional(0) ?? StartCommand.defaultTopology)
+        guard !source.topology.hasHosts else {
+            throw ClusterError(
+                "\(source.topology.path) lists hosts, but \"atoll exec\" runs all nodes here",
+                hint: "Choose a topology without 'hosts'."
+            )
+        }
+        return try MainLoop.run { loop throws(ClusterError) in
+            try await ExecCommand(command, console, on: loop).run(on: source.topology)
+        }
+    }
+
+    private func run(on topology: Topology) async throws(ClusterError) -> Int32 {
+        for number in Inheritance.stopSignals {
+            _ = try? self.loop.onSignal(number) { self.handle(signal: number) }
+        }
+        let root = try RunDirectory.temporary("exec").path
+        self.removeAfterExit(root)
+        defer { try? Files.remove(root) }
+        guard mkdir(root + "/bin", 0o755) == 0, symlink(UpCommand.program, root + "/bin/atoll") == 0
+        else { throw ClusterError(FileError("write", root + "/bin")) }
+        let launch = ClusterLaunch(
+            topologyFile: topology.path,
+            name: "tests",
+            root: root,
+            log: root + "/up.log",
+            record: root + "/record",
+            isImmediate: !self.command.has("--no-immediate"),
+            // Leave the default ports free, and stay below the kernel's ephemeral range.
+            firstPortOffset: Int.random(in: 2..<44) * 500
+        )
+        let cluster = try await RunCluster.start(topology, launch, on: self.loop)
+        let environment = ExecEnvironment(
+            topology: topology,
+            state: cluster.state,
+            keepsCredentials: self.command.has("--keep-credentials"),
+            isWrapped: self.command.has("--with-atoll")
+        )
+        let variables = environment.variables(root: root)
+        if environment.isWrapped, environment.keepsCredentials,
+            let source = variables.realCredentialSource
+        {
+            self.console.warnOfRealCredentials(from: source)
+        }
+        let before = await cluster.requestCount()
+        let status = await self.runProgram(with: variables)
+        // A status above 128 means that a signal interrupted the command.
+        if status <= 128, await cluster.isUnused(since: before) { self.console.warnOfNoRequests() }
+        await cluster.stop()
+        return status
+    }
+
+    /// Returns the exit status as a shell would report it.
+    private func runProgram(with variables: ClientEnvironment) async -> Int32 {
+        let words = self.command.program
+        var program = ChildProcess.Command(words[0], Array(words.dropFirst()))
+        program.environment = variables.lines
+        program.input = STDIN_FILENO
+        program.ownSession = false
+        program.endWithParent(signal: "TERM")
+        return await withCheckedContinuation { continuation in
+            do throws(LoopError) {
+                self.child = try self.loop.spawn(program) { status, signal in
+                    continuation.resume(returning: signal == 0 ? Int32(status) : 128 + signal)
+                }
+            } catch {
+                self.console.error(error.description)
+                continuation.resume(returning: Self.notFound)
+            }
+        }
+    }
+
+    private func handle(signal number: Int32) {
+        guard let child = self.child else { exit(128 + number) }
+        // A terminal delivers Ctrl-C to the command too. `with-atoll` never forwards SIGINT.
+        if number == SIGINT, Self.isInForeground || self.command.has("--with-atoll") { return }
+        try? child.kill(number)
+    }
+
+    /// Whether this process is in the foreground process group of a terminal.
+    private static var isInForeground: Bool {
+        let terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+        guard terminal >= 0 else { return false }
+        defer { close(terminal) }
+        return tcgetpgrp(terminal) == getpgrp()
+    }
+
+    /// Starts a process that deletes the directory when this process closes its input by exiting.
+    ///
+    /// If the directory still exists then, this process was killed, and the command's descendants
+    /// get SIGTERM. They share the caller's process group, so their environment identifies them.
+    private func removeAfterExit(_ directory: String) {
+        // Nodes that are still stopping can create files, so one attempt may not be enough.
+        let script = """
+            read line
+            [ -e "$0" ] || exit
+            kill -TERM $(grep -lsxzF "ATOLL_DIR=$0" /proc/[0-9]*/environ | cut -d/ -f3)
+            for attempt in 1 2 3 4 5 6 7 8 9 10; do
+              [ -e "$0" ] || break
+              rm -rf "$0"
+              sleep 1
+            done
+            """
+        let null = open("/dev/null", O_WRONLY | O_CLOEXEC)
+        defer { close(null) }
+        let cleaner = ChildProcess.Command("/bin/sh", ["-c", script, directory], output: null)
+        _ = try? self.loop.spawn(cleaner) { _, _ in }
+    }
+}

@@ -1,0 +1,179 @@
+import CloudWatchService
+import ExperimentMetrics
+import Primitives
+import Topology
+
+/// Reads lines such as `unavailable in eu-west-1 < 1s`, `latency p99 of GetItem < 50ms`,
+/// `late < 10`, `converged < 5s after heal`.
+struct ExpectationReader {
+    private let regions: [String]
+    private var alarms: [String] = []
+
+    init(regions: [String]) { self.regions = regions }
+
+    init(_ plan: ExperimentPlan) {
+        self.regions = plan.topology.regions.map(\.name)
+        self.alarms = plan.alarms.map(\.definition.name)
+    }
+
+    func all(_ texts: [String]) throws(LineError) -> [Expectation] {
+        try texts.map(self.read)
+    }
+
+    func read(_ text: String) throws(LineError) -> Expectation {
+        // The longer signs first: "<" is in "<=".
+        let found = Expectation.Relation.allCases.lazy.compactMap { relation in
+            text.firstRange(of: relation.rawValue).map { (relation, $0) }
+        }.first
+        guard let (relation, range) = found else {
+            throw LineError(message: "\(Self.quoted(text)) has no limit; write lost = 0")
+        }
+        let subject = try self.subject(String(text[..<range.lowerBound]))
+        let value = text[range.upperBound...].split(separator: " ").map(String.init)
+        let isHeal = subject.figure == .converged && value.dropFirst() == ["after", "heal"]
+        guard let word = value.first, value.count == 1 || isHeal else {
+            throw LineError(
+                message: "\(Self.quoted(text)) needs exactly one value after the operator"
+            )
+        }
+        return try self.limited(text, subject, relation, word)
+    }
+
+    private static func quoted(_ text: String) -> String { PlanReader.quoted(text) }
+
+    // MARK: The figure
+
+    /// `latency p99 of PutItem in us-east-1`.
+    private func subject(_ text: String) throws(LineError) -> Subject {
+        var words = text.split(separator: " ").map(String.init)
+        let figure = try self.figure(&words)
+        var subject = Subject(figure)
+        if figure == .alarm {
+            subject.alarm = try self.alarm(words.isEmpty ? "" : words.removeFirst())
+        }
+        while let word = words.first {
+            words.removeFirst()
+            if figure.hasPercentile, let percentile = Self.percentile(word) {
+                subject.percentile = percentile
+                continue
+            }
+            if [.unavailable, .degraded].contains(figure), word == "overall", subject.region == nil
+            {
+                subject.isOverall = true
+                continue
+            }
+            let value = words.first ?? ""
+            switch word {
+            case "in" where figure.isOfRegions && !subject.isOverall:
+                subject.region = try self.region(value)
+            case "from" where figure == .lag: subject.region = try self.region(value)
+            case "to" where figure == .lag: subject.destination = try self.region(value)
+            case "of" where figure == .latency: subject.kind = try Self.kind(value)
+            default:
+                throw LineError(
+                    message: "\(figure.displayName) does not accept \(Self.quoted(word)); write "
+                        + Self.forms(of: figure)
+                )
+            }
+            words.removeFirst()
+        }
+        return subject
+    }
+
+    private func figure(_ words: inout [String]) throws(LineError) -> Figure {
+        for count in [3, 2, 1] where words.count >= count {
+            let name = words.prefix(count).joined(separator: " ")
+            let standard = Figure.allCases.first { $0.displayName == name }
+            if let figure = standard ?? Figure(rawValue: name) {
+                words.removeFirst(count)
+                return figure
+            }
+        }
+        let renamed = Figure.allCases.filter { $0.displayName != $0.rawValue }
+        let names = Figure.allCases.map(\.displayName) + renamed.map(\.rawValue)
+        throw .unknown("metric", words.first ?? "", among: names, heading: "metrics are")
+    }
+
+    private static func forms(of figure: Figure) -> String {
+        switch figure {
+        case .latency: "latency p99 of GetItem in REGION < 50ms"
+        case .unavailable: "unavailable in REGION, or unavailable overall"
+        case .degraded: "degraded in REGION, or degraded overall"
+        case .alarm: "alarm NAME > 10s"
+        case .lag: "lag p99 from REGION to REGION < 1s"
+        default: figure.displayName + (figure.isOfRegions ? " in REGION" : " alone")
+        }
+    }
+
+    /// `p50`, `p99`, `p99.9` or `max`, in thousandths.
+    private static func percentile(_ word: String) -> Int? {
+        if word == "max" { return 1_000 }
+        guard word.hasPrefix("p") else { return nil }
+        let parts = word.dropFirst().split(separator: ".", omittingEmptySubsequences: false)
+        guard let whole = Int(parts[0]), (1...99).contains(whole), parts.count <= 2 else {
+            return nil
+        }
+        guard parts.count == 2 else { return whole * 10 }
+        return parts[1].count == 1 ? Int(parts[1]).map { whole * 10 + $0 } : nil
+    }
+
+    private func region(_ word: String) throws(LineError) -> String {
+        if self.regions.contains(word) { return word }
+        throw .unknown("region", word, among: self.regions, heading: "regions are")
+    }
+
+    private func alarm(_ word: String) throws(LineError) -> String {
+        if self.alarms.contains(word) { return word }
+        let list =
+            self.alarms.isEmpty
+            ? "; define alarms under the alarms key of the experiment file"
+            : "; alarms are " + self.alarms.joined(separator: ", ")
+        let hint = Suggestion.clause(for: word, among: self.alarms, otherwise: list)
+        throw LineError(message: "unknown alarm \(Self.quoted(word))\(hint)")
+    }
+
+    private static func kind(_ word: String) throws(LineError) -> RequestKind {
+        if let kind = RequestKind.allCases.first(where: { $0.name == word }) { return kind }
+        let names = RequestKind.allCases.map(\.name)
+        throw .unknown("operation", word, among: names, heading: "operations are")
+    }
+
+    // MARK: The limit
+
+    private func limited(
+        _ text: String,
+        _ subject: Subject,
+        _ relation: Expectation.Relation,
+        _ word: String
+    ) throws(LineError) -> Expectation {
+        var subject = subject
+        for unit in subject.figure.units {
+            if let limit = Self.value(word, unit) {
+                subject.unit = unit
+                return Expectation(text, subject, relation, limit)
+            }
+        }
+        let forms = subject.figure.units.map(Self.example).joined(separator: " or ")
+        throw LineError(
+            message: "\(Self.quoted(word)) has the wrong unit for \(subject.figure.displayName); "
+                + "write \(forms)"
+        )
+    }
+
+    private static func value(_ word: String, _ unit: Figure.Unit) -> UInt64? {
+        switch unit {
+        case .time, .longTime: word == "0" ? 0 : try? Quantity.duration(word)
+        case .count: UInt64(word)
+        case .share: (try? Quantity.partsPerMillion(word)).map { UInt64($0) }
+        }
+    }
+
+    private static func example(_ unit: Figure.Unit) -> String {
+        switch unit {
+        case .time: "a duration such as 20s"
+        case .longTime: "a duration such as 20h"
+        case .count: "a number"
+        case .share: "a percentage such as 99.9%"
+        }
+    }
+}

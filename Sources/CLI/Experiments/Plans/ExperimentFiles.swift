@@ -1,0 +1,102 @@
+import CommandKit
+import ExperimentMetrics
+import Glibc
+import HTTP
+import JSON
+import Primitives
+import Topology
+
+/// Where experiments are looked for.
+struct ExperimentFiles {
+    /// The first one first.
+    var folders: [String]
+
+    /// `scripts/experiments` below `$ATOLL_HOME`, then below the current directory, then built in.
+    static var standard: ExperimentFiles {
+        let home = getenv("ATOLL_HOME").map { [String(cString: $0) + "/"] } ?? []
+        let folders = (home + [""]).map { $0 + "scripts/experiments" }
+        return ExperimentFiles(folders: folders + [BuiltInFiles.experiments])
+    }
+
+    /// The file that a word means: itself when it is one, else the experiment of that name.
+    func path(of word: String) throws(TopologyError) -> String {
+        if Files.exists(word), !Files.isDirectory(word) { return word }
+        let candidates = self.folders.map { "\($0)/\(word).yaml" }
+        if let path = candidates.first(where: { Files.exists($0) }) { return path }
+        let list = "; built-in experiments are " + self.names.joined(separator: ", ")
+        let hint = Suggestion.clause(for: word, among: self.names, otherwise: list)
+        let fault = TopologyFault(
+            path: word,
+            message: "no such file or built-in experiment\(hint)"
+        )
+        throw TopologyError(faults: [fault])
+    }
+
+    /// All experiments, sorted.
+    var names: [String] {
+        let files = self.folders.flatMap { Files.names(in: $0) }.filter { $0.hasSuffix(".yaml") }
+        return Set(files.map { String($0.dropLast(5)) }).sorted()
+    }
+}
+
+extension ExperimentPlan {
+    /// - Throws: every fault of the file at once.
+    static func read(_ path: String, time: TimeScale? = nil) throws(TopologyError) -> ExperimentPlan
+    {
+        let bytes: [UInt8]
+        do throws(FileError) {
+            bytes = try Files.read(path)
+        } catch {
+            throw TopologyError(faults: [TopologyFault(path: path, message: error.description)])
+        }
+        return try PlanReader.plan(bytes, path: path, time: time)
+    }
+
+    /// What is done without a file: the region that the program uses most falls silent.
+    static func standard() throws(TopologyError) -> ExperimentPlan {
+        let topology = try Topology.load(nameOrPath: StartCommand.defaultTopology)
+        var plan = ExperimentPlan(
+            name: "silent-region",
+            title: "The busiest region goes silent for 30 s",
+            directory: Files.currentDirectory,
+            topology: topology,
+            topologyText: (try? Files.read(topology.path)) ?? []
+        )
+        plan.steps = [
+            Step(
+                // By then it shows which region that is, and most test suites still run.
+                at: .seconds(3),
+                text: "region-down \(self.busiest) --shape silent --for 30s",
+                action: .fault([
+                    "kind": "region-down", "region": .string(self.busiest), "shape": "silent",
+                    "forMs": 30_000,
+                ]),
+                duration: .seconds(30)
+            )
+        ]
+        plan.expectations =
+            self.ofPrograms + [Expectation("rto < 10s", Subject(.rto), .below, .seconds(10))]
+        // A test suite says at its end what became of it.
+        plan.waitsForProgram = true
+        return plan
+    }
+
+    /// What is expected of a program where nobody says; where a region does not answer for longer,
+    /// only one that leaves it can keep to this.
+    static var ofPrograms: [Expectation] {
+        let overall = Subject(.unavailable, isOverall: true)
+        return [
+            Expectation("unavailable overall < 10s", overall, .below, .seconds(10)),
+            Expectation("lost = 0", Subject(.lost), .equal, 0),
+        ]
+    }
+
+    /// Stands for the region that has been asked most when a step is due.
+    static let busiest = "BUSIEST"
+
+    /// A step's text with what people read in its place.
+    static func naming(busiest region: String, in text: String) -> String {
+        text.split(separator: " ").map { $0 == self.busiest ? region : String($0) }
+            .joined(separator: " ")
+    }
+}

@@ -1,0 +1,82 @@
+import AWSProtocols
+import CloudWatchService
+import JSON
+import Topology
+import YAML
+
+/// `alarms`: inputs of `PutMetricAlarm`, each with a `Region`.
+extension PlanReader {
+    /// The API passes over what it does not know; in a file that is a slip of the pen.
+    private static let alarmKeys = [
+        "Region", "AlarmName", "AlarmDescription", "Namespace", "MetricName", "Dimensions",
+        "Statistic", "ExtendedStatistic", "Unit", "Metrics", "Period", "EvaluationPeriods",
+        "DatapointsToAlarm", "ComparisonOperator", "Threshold", "TreatMissingData",
+        "EvaluateLowSampleCountPercentile", "EvaluationWindow", "ActionsEnabled", "AlarmActions",
+        "OKActions", "InsufficientDataActions", "ActionConfiguration", "Tags",
+    ]
+
+    mutating func alarms(_ node: YAMLNode?, regions: [String]) -> [PlannedAlarm] {
+        guard let node else { return [] }
+        guard (1...PlanLimits.listMax).contains(node.elements.count) else {
+            self.report(node.line, "alarms must be a list of up to \(PlanLimits.listMax) alarms")
+            return []
+        }
+        var alarms: [PlannedAlarm] = []
+        for element in node.elements
+        where self.fields(element, of: "an alarm", known: Self.alarmKeys) != nil {
+            do throws(ServiceFailure) {
+                let alarm = PlannedAlarm(
+                    region: element["Region"]?.text ?? regions[0],
+                    definition: try AlarmDefinition(json: Self.json(element))
+                )
+                if let flaw = Self.flaw(of: alarm, beside: alarms, regions: regions) {
+                    self.report(element.line, flaw)
+                }
+                alarms.append(alarm)
+            } catch {
+                self.report(element.line, "invalid PutMetricAlarm input: \(error.message)")
+            }
+        }
+        return alarms
+    }
+
+    private static func flaw(
+        of alarm: PlannedAlarm,
+        beside others: [PlannedAlarm],
+        regions: [String]
+    )
+        -> String?
+    {
+        let (name, metrics) = (alarm.definition.name, alarm.definition.metrics)
+        guard !others.contains(where: { $0.definition.name == name }) else {
+            return "duplicate alarm name \(self.quoted(name))"
+        }
+        guard !name.contains(where: { $0.isWhitespace || "<=>".contains($0) }) else {
+            return
+                "alarm name \(self.quoted(name)) cannot be used in an expectation; "
+                + "remove spaces, <, = and >"
+        }
+        let isKnown = metrics.allSatisfy {
+            $0.namespace == "AWS/DynamoDB" && $0.name == "ReplicationLatency"
+                && $0.dimensions.map(\.name) == ["ReceivingRegion", "TableName"]
+        }
+        guard isKnown else {
+            return "experiment alarms support only ReplicationLatency of AWS/DynamoDB, by "
+                + "TableName and ReceivingRegion; create other alarms in setup"
+        }
+        let named = [alarm.region] + metrics.compactMap { $0["ReceivingRegion"] }
+        return named.first { !regions.contains($0) }.map {
+            "unknown region \(self.quoted($0)); regions are " + regions.joined(separator: ", ")
+        }
+    }
+
+    /// With texts for leaves, which CloudWatch takes for numbers too.
+    private static func json(_ node: YAMLNode) -> JSONValue {
+        switch node.content {
+        case .scalar(let text): .string(text)
+        case .sequence(let elements): .array(elements.map(self.json))
+        case .mapping(let entries):
+            .object(entries.map { JSONValue.Member($0.key, self.json($0.value)) })
+        }
+    }
+}

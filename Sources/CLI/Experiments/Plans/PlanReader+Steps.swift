@@ -1,0 +1,304 @@
+import ClusterCommands
+import CommandKit
+import JSON
+import Primitives
+import Supervisor
+import Topology
+import YAML
+
+extension PlanReader {
+    /// In the order of time, each with those that follow it; what is said of one moment stays in
+    /// the order of the file.
+    mutating func steps(_ node: YAMLNode?, _ topology: Topology) -> [ExperimentPlan.Step] {
+        guard let node else { return [] }
+        guard case .sequence(let items) = node.content else {
+            self.report(node.line, "steps must be a list; begin each step with \"- \"")
+            return []
+        }
+        guard items.count <= PlanLimits.stepsMax else {
+            self.report(node.line, "more than \(PlanLimits.stepsMax) steps")
+            return []
+        }
+        var chains: [[ExperimentPlan.Step]] = []
+        var written: [Nanoseconds] = []
+        let time = topology.tables.time
+        for (place, item) in items.enumerated() {
+            guard var step = self.step(item, topology) else { continue }
+            step.pause = step.pause.map(time.span(written:))
+            guard let pause = step.pause else {
+                written.append(step.at)
+                step.at = time.span(written: step.at)
+                chains.append(self.occurrences(of: step, topology))
+                continue
+            }
+            if place == 0 {
+                self.report(item.line, "the first step cannot use after; write at: 10s")
+            }
+            guard let before = chains.last?.last else { continue }
+            step.at = before.at + before.duration + pause
+            chains[chains.count - 1] += self.occurrences(of: step, topology)
+        }
+        guard chains.joined().count <= PlanLimits.stepsMax else {
+            self.report(node.line, "more than \(PlanLimits.stepsMax) steps, counting repetitions")
+            return []
+        }
+        let scaled = written.sorted().map(time.span(written:))
+        if scaled != scaled.sorted() {
+            self.report(
+                node.line,
+                "at \(time.text) the steps would change order: only times of one hour "
+                    + "or more are scaled"
+            )
+        }
+        let steps = chains.enumerated()
+            .sorted { ($0.element[0].at, $0.offset) < ($1.element[0].at, $1.offset) }
+            .flatMap(\.element)
+        self.checkRestores(steps, node.line)
+        let watches = steps.indices.filter { steps[$0].table?.watched != nil }
+        if watches.count > 1 {
+            self.report(node.line, "do: an experiment can have only one watch step")
+        }
+        if watches.contains(where: { steps.dropFirst($0 + 1).first?.pause != nil }) {
+            self.report(node.line, "do: a step cannot wait for a watch step; write at: 10s")
+        }
+        return steps
+    }
+
+    /// Expands a repeating fault into a chain of steps, so that each has its own times and probes.
+    private func occurrences(of step: ExperimentPlan.Step, _ topology: Topology) -> [ExperimentPlan
+        .Step]
+    {
+        guard case .fault(var request) = step.action,
+            let schedule = try? FaultLine.schedule(request, topology),
+            schedule.repeats, let count = schedule.count
+        else { return [step] }
+        (request["everyMs"], request["count"]) = (nil, nil)
+        return (1...count).map { number in
+            var occurrence = step
+            occurrence.at += schedule.start(of: number)
+            occurrence.text += " (\(number) of \(count))"
+            occurrence.action = .fault(request)
+            if number > 1 { occurrence.pause = schedule.period - schedule.duration }
+            return occurrence
+        }
+    }
+
+    /// Finds failovers that would move nobody.
+    mutating func checkFailovers(_ plan: ExperimentPlan, _ line: Int?) {
+        let failovers = plan.steps.filter { $0.failover != nil }.sorted { $0.at < $1.at }
+        guard case .load(let load) = plan.traffic else {
+            if !failovers.isEmpty { self.report(line, "do: " + StepTaker.lackOfLoad) }
+            return
+        }
+        var occupied = Set(load.rates.map(\.region))
+        for (from, to) in failovers.compactMap(\.failover) {
+            if occupied.remove(from) == nil {
+                self.report(
+                    line,
+                    "do: fail-over \(from) to \(to): \(from) has no clients at that time"
+                )
+            }
+            occupied.insert(to)
+        }
+    }
+
+    /// Finds restores to a moment that will not have come.
+    private mutating func checkRestores(_ steps: [ExperimentPlan.Step], _ line: Int) {
+        let spoils = steps.contains { $0.table?.action == .spoil }
+        for step in steps {
+            guard case .restore(_, let moment) = step.table?.action else { continue }
+            if moment == .beforeSpoil, !spoils {
+                self.report(
+                    line,
+                    "do: \(step.text): there is no corrupt step; give a restore time: to 5s"
+                )
+            } else if case .time(let time) = moment, step.pause == nil, time > step.at {
+                self.report(line, "do: \(step.text): the restore time is later than the step")
+            }
+        }
+    }
+
+    private static let stepKeys = ["at", "after", "fault", "run", "fis", "do"]
+
+    private mutating func step(
+        _ node: YAMLNode,
+        _ topology: Topology
+    ) -> ExperimentPlan.Step? {
+        guard case .mapping(let entries) = node.content else {
+            self.report(node.line, "a step must be {at: 10s, fault: …} or {at: 10s, run: …}")
+            return nil
+        }
+        // In braces a comma ends the text, and what follows reads as a key without a value.
+        for entry in entries where entry.value.content == .scalar("") {
+            self.report(
+                entry.line,
+                "\(Self.quoted(entry.key)) follows a comma, which ends a value inside { "
+                    + "}; put the value in quotes"
+            )
+            return nil
+        }
+        guard let fields = self.fields(node, of: "a step", known: Self.stepKeys) else { return nil }
+        // As they are written: the scale is applied when the order of all is known.
+        let longest = topology.tables.time.onService(PlanLimits.timeMax)
+        let at = self.duration(fields["at"], of: "at", max: longest)
+        let pause = self.duration(fields["after"], of: "after", max: longest)
+        if fields["at"] == nil, fields["after"] == nil {
+            self.report(node.line, "a step needs a time; write at: 10s, or after: 0s")
+        } else if at != nil, pause != nil {
+            self.report(node.line, "a step takes at or after, not both")
+        }
+        var step = self.action(fields, at: at ?? pause, node.line, topology)
+        step?.pause = pause
+        return step
+    }
+
+    private mutating func action(
+        _ fields: FileFields,
+        at: Nanoseconds?,
+        _ line: Int,
+        _ topology: Topology
+    ) -> ExperimentPlan.Step? {
+        let run = self.text(fields["run"], of: "run", allowed: "a command")
+        let fault = self.text(
+            fields["fault"],
+            of: "fault",
+            allowed: "the arguments of \"atoll fault\""
+        )
+        let template = self.text(fields["fis"], of: "fis", allowed: "an FIS template file")
+        let work = self.text(fields["do"], of: "do", allowed: "a line such as back-up orders")
+        guard [run, fault, template, work].count(where: { $0 != nil }) == 1 else {
+            self.report(line, "a step needs exactly one of fault, run, fis and do")
+            return nil
+        }
+        guard let at else { return nil }
+        if let template { return self.template(template, at, line) }
+        if let run { return ExperimentPlan.Step(at: at, text: run, action: .run) }
+        guard let work else {
+            return self.fault(fault ?? "", at, fields["fault"]?.line ?? line, topology)
+        }
+        if work.hasPrefix("fail") { return self.failover(work, at, line, topology) }
+        if work.hasPrefix("route") { return self.route(work, at, line, topology) }
+        do throws(LineError) {
+            let step = try TableStep(work, regions: topology.regions.map(\.name))
+            return ExperimentPlan.Step(at: at, text: work, action: .table(step))
+        } catch {
+            self.report(fields["do"]?.line ?? line, "do: \(error.message)")
+            return nil
+        }
+    }
+
+    private mutating func failover(
+        _ text: String,
+        _ at: Nanoseconds,
+        _ line: Int,
+        _ topology: Topology
+    ) -> ExperimentPlan.Step? {
+        let words = text.split(separator: " ").map(String.init)
+        guard words.count == 4, words[0] == "fail-over", words[2] == "to", words[1] != words[3]
+        else {
+            self.report(line, "do: write fail-over REGION to OTHER")
+            return nil
+        }
+        let regions = topology.regions.map(\.name)
+        guard self.isRegion(words[1], among: regions, line),
+            self.isRegion(words[3], among: regions, line)
+        else { return nil }
+        return ExperimentPlan.Step(
+            at: at,
+            text: text,
+            action: .failOver(from: words[1], to: words[3])
+        )
+    }
+
+    private mutating func template(
+        _ name: String,
+        _ at: Nanoseconds,
+        _ line: Int
+    ) -> ExperimentPlan.Step? {
+        let path = name.hasPrefix("/") ? name : Files.directory(of: self.path) + "/" + name
+        do throws(TopologyError) {
+            if let file = try TemplateFile.read(path) { return file.step(at: at, text: name) }
+            self.report(line, "fis: \(Self.quoted(name)) is not a JSON file with actions")
+        } catch {
+            for fault in error.faults { self.report(line, "fis: \(fault.message)") }
+        }
+        return nil
+    }
+
+    /// Reads the line as the command line would, and holds it against the topology.
+    private mutating func fault(
+        _ text: String,
+        _ at: Nanoseconds,
+        _ line: Int,
+        _ topology: Topology
+    ) -> ExperimentPlan.Step? {
+        do throws(LineError) {
+            let (json, schedule) = try FaultLine.request(text, topology)
+            return ExperimentPlan.Step(
+                at: at,
+                text: text,
+                action: .fault(json),
+                duration: schedule.duration
+            )
+        } catch {
+            self.report(line, "fault: \(error.message)")
+            return nil
+        }
+    }
+}
+
+/// A fault as people type it: the words behind `atoll fault`.
+enum FaultLine {
+    /// Returns the request for the control API, and its schedule.
+    static func request(
+        _ text: String,
+        _ topology: Topology
+    ) throws(LineError) -> (JSONValue, FaultSchedule) {
+        let words = ["fault"] + text.split(separator: " ").map(String.init)
+        let json: JSONValue
+        do throws(UsageError) {
+            let request = try ArgumentParser(commands: CommandCatalog.all).parse(words)
+            guard case .run(let command) = request else {
+                throw UsageError(
+                    "a step cannot show help",
+                    hint: "Name a fault: kill us-east-1-a --for 10s"
+                )
+            }
+            json = try self.json(command)
+        } catch {
+            throw LineError(message: "\(error.message). \(error.hint)")
+        }
+        let schedule: FaultSchedule
+        do throws(FaultError) {
+            schedule = try self.schedule(json, topology)
+        } catch {
+            throw LineError(
+                message: error.message + (error.hint.isEmpty ? "" : ". " + error.hint)
+            )
+        }
+        guard !schedule.isEndless else {
+            let limit =
+                schedule.repeats ? "count: \(text) --count 5" : "duration: \(text) --for 30s"
+            throw LineError(message: "the fault would never end; add a \(limit)")
+        }
+        guard schedule.count ?? 0 <= PlanLimits.stepsMax else {
+            throw LineError(message: "--count must be at most \(PlanLimits.stepsMax) in a step")
+        }
+        return (json, schedule)
+    }
+
+    static func schedule(_ request: JSONValue, _ topology: Topology) throws(FaultError)
+        -> FaultSchedule
+    {
+        let arguments = FaultArguments(topology: topology, json: request)
+        return try FaultSchedule(arguments, of: try FaultRegistry.fault(arguments))
+    }
+
+    private static func json(_ command: ParsedCommand) throws(UsageError) -> JSONValue {
+        do throws(ClusterError) {
+            return try FaultCommand.request(command)
+        } catch {
+            throw UsageError(error.message, hint: error.hint)
+        }
+    }
+}

@@ -1,0 +1,107 @@
+import AWSProtocols
+import CommandKit
+import ExperimentMetrics
+import FISService
+public import JSON
+import Primitives
+import Topology
+
+/// An experiment template of AWS FIS that a run has its cluster carry out.
+public struct TemplateFile: Equatable, Sendable {
+    /// What `CreateExperimentTemplate` is given, without a token.
+    public let request: JSONValue
+    let template: Template
+    /// Where it is started; nil for the region that it names, or else the first.
+    var region: String?
+    /// How long a minute of it takes.
+    var minute: Nanoseconds
+
+    public static func == (lhs: TemplateFile, rhs: TemplateFile) -> Bool {
+        (lhs.request, lhs.region, lhs.minute) == (rhs.request, rhs.region, rhs.minute)
+    }
+
+    /// What the AWS CLI takes or prints; nil for any other file.
+    static func read(_ path: String) throws(TopologyError) -> TemplateFile? {
+        guard let bytes = try? Files.read(path), let json = try? JSONValue(parsing: bytes) else {
+            return nil
+        }
+        var request = json["experimentTemplate"] ?? json
+        guard request["actions"] != nil else { return nil }
+        // The scenarios of AWS's console leave it empty, and nothing here assumes it.
+        if request["roleArn"]?.string ?? "" == "" {
+            request["roleArn"] = .string("arn:aws:iam::\(OwnAccount.id):role/atoll")
+        }
+        do throws(ServiceFailure) {
+            let minute = try Spans.minute(request["tags"]?[Spans.minuteTag]?.string)
+            return TemplateFile(request: request, template: try Template(request), minute: minute)
+        } catch {
+            throw TopologyError(faults: [TopologyFault(path: path, message: error.message)])
+        }
+    }
+
+    /// If no action is skipped.
+    var duration: Nanoseconds { self.template.seconds * self.minute / 60 }
+
+    func step(at time: Nanoseconds, text: String) -> ExperimentPlan.Step {
+        ExperimentPlan.Step(at: time, text: text, action: .template(self), duration: self.duration)
+    }
+}
+
+extension ExperimentPlan {
+    private static let loadRate = 20
+
+    /// A whole experiment around a template; `regions` are those of a cluster that runs already.
+    static func around(
+        _ file: TemplateFile,
+        at path: String,
+        regions: [String]?,
+        hasProgram: Bool
+    ) throws(TopologyError) -> ExperimentPlan {
+        let names = if let regions { regions } else { try self.regions(for: file) }
+        let text = PlanReader.topology(of: names)
+        var plan = ExperimentPlan(
+            name: PlanReader.name(of: path),
+            title: file.template.description,
+            directory: Files.currentDirectory,
+            topology: try Topology(yaml: text, path: path, defaultName: "experiment"),
+            topologyText: text
+        )
+        plan.steps = [file.step(at: .seconds(2), text: path)]
+        plan.expectations = [Expectation("lost = 0", Subject(.lost), .equal, 0)]
+        if hasProgram {
+            plan.expectations = Self.ofPrograms
+        } else if regions == nil {
+            var load = LoadPlan(rates: names.map { ($0, self.loadRate) })
+            let tables = Set(file.template.tables).sorted()
+            load.table = tables.first ?? load.table
+            load.idleTables = Array(tables.dropFirst())
+            plan.traffic = .load(load)
+        }
+        return plan
+    }
+
+    /// Its own first, then those that it names, and as many more as it takes to have two.
+    private static func regions(for file: TemplateFile) throws(TopologyError) -> [String] {
+        let usual = try Topology.load(nameOrPath: StartCommand.defaultTopology).regions.map(\.name)
+        let named = file.template.otherRegions
+        let own = file.region ?? file.template.region ?? usual.first { !named.contains($0) }
+        var regions: [String] = []
+        for region in [own ?? usual[0]] + named where !regions.contains(region) {
+            regions.append(region)
+        }
+        return regions + usual.filter { !regions.contains($0) }.prefix(max(0, 2 - regions.count))
+    }
+
+    /// Gives every template what the command line says; false where there is none.
+    mutating func setTemplates(region: String?, minute: Nanoseconds?) -> Bool {
+        var hasAny = false
+        for (index, step) in self.steps.enumerated() {
+            guard case .template(var file) = step.action else { continue }
+            file.region = region
+            file.minute = minute ?? file.minute
+            self.steps[index] = file.step(at: step.at, text: step.text)
+            hasAny = true
+        }
+        return hasAny
+    }
+}

@@ -1,0 +1,34 @@
+import ExperimentMetrics
+
+/// The sentences that report failed expectations.
+enum FailureText {
+    /// `rto was 6.9 s (limit 2 s)`, for the expectation written as `rto < 2s`.
+    static func sentence(
+        _ expectation: String,
+        _ relation: Expectation.Relation,
+        measured: String,
+        limit: String
+    ) -> String {
+        let metric = expectation.prefix { !"<=>".contains($0) }.split(separator: " ")
+        let bound =
+            switch relation {
+            case .below: measured == limit ? "expected less than" : "limit"
+            case .atMost: "limit"
+            case .above: "expected more than"
+            case .atLeast: "expected at least"
+            case .equal: "expected"
+            }
+        let shortLimit = limit.replacing(".0 ", with: " ")
+        return "\(metric.joined(separator: " ")) was \(measured) (\(bound) \(shortLimit))"
+    }
+
+    /// `1 of 4 expectations. rto was 6.9 s (limit 2 s)`, which follows `FAIL: `.
+    static func summary(_ failures: [String], of total: Int) -> String {
+        let count = total > 1 ? "\(failures.count) of \(total) expectations. " : ""
+        let rest = failures.count - self.listedMax
+        return count + failures.prefix(self.listedMax).joined(separator: "; ")
+            + (rest > 0 ? "; and \(rest) more" : "")
+    }
+
+    private static let listedMax = 2
+}

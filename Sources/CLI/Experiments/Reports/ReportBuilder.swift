@@ -1,0 +1,246 @@
+import CommandKit
+import ExperimentMetrics
+import History
+import JSON
+import Primitives
+
+/// What a report says of itself.
+struct RunIdentity: Sendable {
+    var atoll: String
+    var name: String
+    var title: String
+    /// `real` or `simulation`.
+    var host: String
+    var seed: String?
+    var startedAt: String
+    /// Command lines that do the same again.
+    var repeating: [String]
+
+    /// `2026-12-22T01:26:59.433Z`.
+    static func moment(_ nanoseconds: UInt64) -> String {
+        Timestamp.label(WallTime(nanoseconds: nanoseconds)) + "Z"
+    }
+}
+
+/// Writes down everything that is known of a run; all that people see is made from it.
+///
+/// Times are seconds from the program's first request.
+struct ReportBuilder {
+    let identity: RunIdentity
+    let plan: ExperimentPlan
+    let events: RunEvents
+    let measures: Measures
+    let judgement: Judgement
+    /// The report of the run before.
+    let previous: JSONValue?
+
+    static let format = 1
+    private static let listedMax = 200
+
+    private var origin: Nanoseconds { self.events.firstRequest ?? self.measures.span.from }
+
+    func time(_ time: Nanoseconds?) -> JSONValue {
+        guard let time else { return .null }
+        return FigureText.seconds(Int64(time) - Int64(self.origin))
+    }
+
+    func json() -> JSONValue {
+        let hasKind = self.plan.consistency != nil
+        let figures = FigureList(
+            measures: self.measures,
+            previous: self.previous,
+            hasConsistency: hasKind
+        )
+        return [
+            "format": .integer(Self.format), "atoll": .string(self.identity.atoll),
+            "title": .string(self.identity.title), "name": .string(self.identity.name),
+            "host": .string(self.identity.host),
+            "seed": self.identity.seed.map { .string($0) } ?? .null,
+            "startedAt": .string(self.identity.startedAt),
+            "verdict": .string(self.judgement.result.word),
+            "reason": .string(self.judgement.reason),
+            "isInterrupted": .bool(self.events.isInterrupted),
+            "repeat": .array(self.identity.repeating.map { .string($0) }),
+            "regions": .array(self.measures.names.regions.map { .string($0) }),
+            "traffic": self.traffic, "end": self.time(self.measures.span.until),
+            "steps": .array(self.events.steps.map(self.step)),
+            "healedAt": self.measures.outages.isEmpty ? .null : self.time(self.measures.healedAt),
+            "convergedAt": self.convergedAt,
+            "expectations": .array(self.judgement.lines.map(self.expectation)),
+            "figures": .array(figures.rows),
+            "consistency": hasKind ? ConsistencyAccount(self).json : .null,
+            "timeline": self.timeline, "windows": self.windows, "writes": self.writes,
+            "runs": .null, "previousRun": self.previousRun,
+            "originNs": .integer(self.origin), "faults": self.faults,
+        ]
+    }
+
+    private var traffic: JSONValue {
+        var (by, command): (String, JSONValue) = ("program", .null)
+        switch self.plan.traffic {
+        case .program(let line): command = .string(line)
+        case .command(let words): command = .string(words.joined(separator: " "))
+        case .load(let load): (by, command) = ("load", .string(load.text))
+        case nil: break
+        }
+        var status: JSONValue = .null
+        if case .status(let number) = self.events.programEnd { status = .integer(number) }
+        return [
+            "by": .string(by), "command": command, "exitStatus": status,
+            "ended": self.events.programEnd.map { .string($0.text) } ?? .null,
+            "note": self.events.attempts == nil
+                ? "attempts as the gateway saw them" : "from their intended starts",
+            "requests": .integer(self.measures.attempts.count),
+        ]
+    }
+
+    // MARK: What was done
+
+    private func step(_ result: StepResult) -> JSONValue {
+        let outage = self.measures.outages.last { $0.name == result.fault }
+        let isFault = result.step.isFault
+        let endDelay = ScheduleCheck(outages: self.measures.outages).endDelay(of: result)
+        let seconds = { (span: UInt64?) in span.map { FigureText.seconds(Int64($0)) } ?? .null }
+        return [
+            "startDelay": seconds(result.startDelay), "endDelay": seconds(endDelay),
+            "at": FigureText.seconds(Int64(result.step.at)),
+            "from": self.time(outage?.from ?? result.begunAt),
+            "until": self.time(isFault && result.fault != nil ? outage?.until : result.endedAt),
+            "kind": .string(result.step.word), "text": .string(result.step.text),
+            "title": .string(outage?.text ?? result.step.text),
+            "problem": result.problem.map { .string($0) } ?? .null, "proof": result.proof,
+            "outcome": result.outcome.map { .string($0) } ?? .null,
+        ]
+    }
+
+    /// Every fault in the history, including those that the program or a user injected.
+    private var faults: JSONValue {
+        .array(
+            self.measures.outages.map { outage in
+                [
+                    "id": outage.name.isEmpty ? .null : .string(outage.name),
+                    "title": .string(outage.text), "from": self.time(outage.from),
+                    "until": self.time(outage.until),
+                ]
+            }
+        )
+    }
+
+    private var convergedAt: JSONValue {
+        guard let healedAt = self.measures.healedAt, !self.measures.outages.isEmpty,
+            case .known(let span) = self.measures.reading(of: Subject(.converged))
+        else { return .null }
+        return self.time(healedAt + span)
+    }
+
+    private func expectation(_ line: JudgedLine) -> JSONValue {
+        [
+            "text": .string(line.text), "figure": .string(line.figure),
+            "result": .string(line.result.word), "measured": .string(line.measured),
+            "value": line.value, "limit": .string(line.limit), "limitValue": line.limitValue,
+            "breachedAt": self.time(line.breachedAt),
+            "failure": line.failure.map { .string($0) } ?? .null,
+            "reason": line.reason.map { .string($0) } ?? .null,
+        ]
+    }
+
+    // MARK: How it went
+
+    private var timeline: JSONValue {
+        let timeline = self.measures.timeline()
+        let numbers = { (values: [Int]) in JSONValue.array(values.map { .integer($0) }) }
+        return [
+            "start": self.time(timeline.start), "step": FigureText.seconds(Int64(timeline.step)),
+            "traffic": .array(
+                timeline.traffic.map { region in
+                    [
+                        "region": .string(region.region), "succeeded": numbers(region.served),
+                        "failed": numbers(region.failed), "unanswered": numbers(region.unanswered),
+                        "p99": .array(
+                            region.latency99.map {
+                                $0.map { FigureText.seconds(Int64($0)) } ?? .null
+                            }
+                        ),
+                    ]
+                }
+            ),
+            "behind": .array(
+                timeline.behind.map { route in
+                    [
+                        "from": .string(route.from), "to": .string(route.to),
+                        "age": .array(route.age.map { FigureText.seconds(Int64($0)) }),
+                        "changes": numbers(route.count),
+                    ]
+                }
+            ),
+            "caches": .array(timeline.caches.map(Self.cache)),
+        ]
+    }
+
+    private static func cache(_ cache: Timeline.Cache) -> JSONValue {
+        let spans = cache.staleness.map { $0.map { FigureText.seconds(Int64($0)) } ?? .null }
+        return [
+            "region": .string(cache.region), "hits": .array(cache.hits.map { .integer($0) }),
+            "stale": .array(cache.stale.map { .integer($0) }), "staleness": .array(spans),
+        ]
+    }
+
+    private var windows: JSONValue {
+        var windows: [JSONValue] = []
+        for (rank, region) in self.measures.names.regions.enumerated() {
+            for window in self.measures.windows(in: UInt8(rank)) {
+                windows.append([
+                    "region": .string(region), "from": self.time(window.from),
+                    "until": self.time(window.until),
+                ])
+            }
+        }
+        return .array(windows)
+    }
+
+    private var writes: JSONValue {
+        let fates = self.measures.fates()
+        let count = { (word: String) in JSONValue.integer(fates.count { $0.fate.word == word }) }
+        return [
+            "late": count("late"), "overwritten": count("overwritten"),
+            "vanished": count("vanished"), "abandoned": count("abandoned"),
+            "isCut": .bool(fates.count > Self.listedMax),
+            "listed": .array(fates.prefix(Self.listedMax).map(self.write)),
+        ]
+    }
+
+    /// A write that its program did not name goes by its number in the record.
+    private static func name(_ write: String) -> String {
+        write.hasPrefix("operation-") ? "write \(write.dropFirst("operation-".count))" : write
+    }
+
+    private func write(_ fate: WriteFate) -> JSONValue {
+        let detail: String
+        switch fate.fate {
+        case .late(let region, let time):
+            detail =
+                time.map { "reached \(region) after \(Figures.duration($0))" }
+                ?? "had not reached \(region) at the end"
+        case .overwritten(let write, let region):
+            detail = "by concurrent \(Self.name(write)) in \(region)"
+        case .vanished: detail = "missing in every region, and not overwritten"
+        case .abandoned(let table):
+            detail = "missing from \(table), the table that clients switched to"
+        }
+        return [
+            "table": .string(fate.table), "key": .string(fate.key),
+            "write": .string(Self.name(fate.write)),
+            "region": .string(fate.region), "at": self.time(fate.acknowledgedAt),
+            "fate": .string(fate.fate.word), "detail": .string(detail),
+        ]
+    }
+
+    private var previousRun: JSONValue {
+        guard let previous = self.previous else { return .null }
+        return [
+            "startedAt": previous["startedAt"] ?? .null, "verdict": previous["verdict"] ?? .null,
+            "report": previous["folder"].map { .string("../\($0.string ?? "")/report.html") }
+                ?? .null,
+        ]
+    }
+}

@@ -1,0 +1,146 @@
+import CommandKit
+import EventLoop
+import ExperimentMetrics
+import Glibc
+import JSON
+import Primitives
+import Topology
+
+/// `atoll report`: a report again from a run that was kept, or of a cluster that was broken by
+/// hand.
+struct ReportCommand {
+    let command: ParsedCommand
+    let console: Console
+    let version: String
+
+    func run() throws(UsageError) -> Int32 {
+        try self.refuseWhatCountsForNothing()
+        do throws(ClusterError) {
+            let (report, directory) =
+                self.command.has("--since") ? try self.ofRunningCluster() : try self.kept()
+            try ReportFiles.write(report, to: directory)
+            if self.command.has("--json") {
+                self.console.print(report)
+            } else {
+                self.console.print(ReportView(json: report, style: self.console.style).text)
+                self.console.print("  report  \(directory.page)\n")
+            }
+            return ReportFiles.exitCode(report)
+        } catch {
+            self.console.error(error.message, hint: error.hint)
+            return ExitCode.undecided
+        }
+    }
+
+    /// Else a verdict would seem to be about what was asked.
+    private func refuseWhatCountsForNothing() throws(UsageError) {
+        if self.command.has("--since") {
+            guard let word = self.command.positional(0) else { return }
+            throw UsageError(
+                "--since measures a running cluster and cannot be used with the run \(word)",
+                hint: "Omit one of them. To select a cluster, use --cluster NAME."
+            )
+        }
+        guard let option = ["--expect", "--cluster"].first(where: self.command.has) else { return }
+        throw UsageError(
+            "\(option) needs --since: a finished run cannot be measured again",
+            hint: "For a running cluster: atoll report --since 10m. For a new run: atoll run "
+                + "\(option) …"
+        )
+    }
+
+    // MARK: Kept runs
+
+    private func kept() throws(ClusterError) -> (JSONValue, RunDirectory) {
+        let word = self.command.positional(0)
+        guard let directory = RunDirectory.latest(word), let report = directory.report else {
+            throw RunDirectory.lack(of: word)
+        }
+        return (report, directory)
+    }
+
+    // MARK: By hand
+
+    private func ofRunningCluster() throws(ClusterError) -> (JSONValue, RunDirectory) {
+        let text = self.command.value("--since") ?? ""
+        guard let span = try? Quantity.duration(text) else {
+            throw ClusterError(
+                "--since \(text) is not a duration",
+                hint: "For example: --since 10m"
+            )
+        }
+        let name = self.command.value("--cluster")
+        let (cluster, now) = try MainLoop.run { loop throws(ClusterError) in
+            (try await RunCluster.running(name, on: loop), loop.now)
+        }
+        let measures = try RealRun.measures(
+            cluster.records,
+            RunEvents(),
+            since: now - min(now, span),
+            now: now
+        )
+        let plan = try self.plan(of: cluster.state, text)
+        let events = Self.events(measures)
+        let directory = try RunDirectory.make(plan.name)
+        let identity = RunIdentity(
+            atoll: self.version,
+            name: plan.name,
+            title: plan.title,
+            host: "real",
+            startedAt: RunIdentity.moment(TimeText.now - (now - min(now, measures.span.from))),
+            repeating: []
+        )
+        let report = ReportBuilder(
+            identity: identity,
+            plan: plan,
+            events: events,
+            measures: measures,
+            judgement: Judgement(plan, events, measures),
+            previous: nil
+        ).json()
+        return (report, directory)
+    }
+
+    private func plan(
+        of cluster: ClusterState,
+        _ span: String
+    ) throws(ClusterError) -> ExperimentPlan {
+        let place = ClusterDirectory(path: cluster.directory)
+        let topology: Topology
+        do throws(TopologyError) {
+            topology = try Topology.load(nameOrPath: place.topologyFile, defaultName: cluster.name)
+        } catch {
+            throw ClusterError(error.description, hint: "")
+        }
+        var plan = ExperimentPlan(
+            name: "by-hand",
+            title: "\(cluster.name), the last \(span)",
+            directory: Files.currentDirectory,
+            topology: topology,
+            topologyText: []
+        )
+        let reader = ExpectationReader(regions: cluster.regions.map(\.name))
+        do throws(LineError) {
+            plan.expectations = try reader.all(self.command.values("--expect"))
+        } catch {
+            throw ClusterError(error.message, hint: "For example: --expect 'lost = 0'")
+        }
+        return plan
+    }
+
+    /// What somebody typed, as the steps of an experiment.
+    private static func events(_ measures: Measures) -> RunEvents {
+        var events = RunEvents()
+        events.firstRequest = measures.span.from
+        events.steps = measures.outages.map { outage in
+            let from = max(outage.from, measures.span.from)
+            let step = ExperimentPlan.Step(
+                at: from - measures.span.from,
+                text: outage.text,
+                action: .fault(.null)
+            )
+            return StepResult(step: step, begunAt: outage.from, fault: outage.name)
+        }
+        return events
+    }
+}

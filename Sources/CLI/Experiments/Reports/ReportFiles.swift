@@ -1,0 +1,143 @@
+public import CommandKit
+import Dashboard
+import Glibc
+public import JSON
+import Primitives
+
+/// Writes a report in every form that somebody reads; all of them are made from its JSON.
+public enum ReportFiles {
+    public static func write(_ json: JSONValue, to directory: RunDirectory) throws(ClusterError) {
+        do throws(FileError) {
+            // It is written once: its time tells which run is the latest.
+            if !Files.exists(directory.json) {
+                try Files.write(json.serialized(), to: directory.json)
+            }
+            try Files.write(self.page(json), to: directory.page)
+            try Files.write(Array(JUnit.text(json).utf8), to: directory.junit)
+        } catch {
+            throw ClusterError(error.description, hint: "Check free disk space: df -h .")
+        }
+    }
+
+    private static let template = String(
+        decoding: EmbeddedFiles.bytes(of: "report.html"),
+        as: UTF8.self
+    )
+
+    /// One file that needs nothing else.
+    public static func page(_ json: JSONValue) -> [UInt8] {
+        let parts = self.template.split(separator: "REPORT_JSON", maxSplits: 1)
+        guard parts.count == 2 else { preconditionFailure("the template has a place for the data") }
+        return Array(parts[0].utf8) + PageFiles.escaped(json.serialized()) + parts[1].utf8
+    }
+
+    /// What a command ends with that made this report.
+    static func exitCode(_ report: JSONValue) -> Int32 {
+        switch report["verdict"]?.string {
+        case "held": ExitCode.done
+        case "broken": ExitCode.failed
+        default: ExitCode.undecided
+        }
+    }
+
+    /// Lines by which GitHub marks a step of a workflow; none elsewhere.
+    static func annotations(_ json: JSONValue) -> String {
+        guard getenv("GITHUB_ACTIONS") != nil else { return "" }
+        let title = json["title"]?.string ?? ""
+        return json.list("expectations").compactMap { line -> String? in
+            let kind: String
+            switch line["result"]?.string {
+            case "held": return nil
+            case "broken": kind = "error"
+            default: kind = "warning"
+            }
+            let text = JUnit.message(line)
+            return
+                "::\(kind) title=\(self.escaped(title, isProperty: true))::\(self.escaped(text))\n"
+        }.joined()
+    }
+
+    private static func escaped(_ text: String, isProperty: Bool = false) -> String {
+        text.reduce(into: "") { result, character in
+            switch character {
+            case "%": result += "%25"
+            case "\r": result += "%0D"
+            case "\n": result += "%0A"
+            case ":" where isProperty: result += "%3A"
+            case "," where isProperty: result += "%2C"
+            default: result.append(character)
+            }
+        }
+    }
+}
+
+/// A report for continuous integration: one case an expectation, its message the whole reason,
+/// which is all that such pages show.
+public enum JUnit {
+    public static func text(_ json: JSONValue) -> String {
+        let lines = json.list("expectations")
+        let name = json["name"]?.string ?? "experiment"
+        let failures = lines.count { $0["result"]?.string == "broken" }
+        let isUndecided = json["verdict"]?.string == "undecided"
+        var cases = lines.map { self.testCase($0, of: name) }
+        if isUndecided {
+            cases.append(
+                self.testCase("the experiment is conclusive", of: name)
+                    + self.element("error", json["reason"]?.string ?? "") + "    </testcase>\n"
+            )
+        }
+        return """
+            <?xml version="1.0" encoding="UTF-8"?>
+            <testsuites>
+              <testsuite name="\(self.escaped(json["title"]?.string ?? name))" \
+            tests="\(cases.count)" failures="\(failures)" errors="\(isUndecided ? 1 : 0)" \
+            time="\(json["end"]?.numberText ?? "0")">
+            \(cases.joined())  </testsuite>
+            </testsuites>
+
+            """
+    }
+
+    /// `rto was 6.9 s (limit 2 s), first breach at 7 s`.
+    static func message(_ line: JSONValue) -> String {
+        var text =
+            line["failure"]?.string
+            ?? "\(line["text"]?.string ?? ""): measured \(line["measured"]?.string ?? "")"
+        if let time = line["breachedAt"]?.numberText { text += ", first breach at \(time) s" }
+        if let reason = line["reason"]?.string { text += "; \(reason)" }
+        return text
+    }
+
+    private static func testCase(_ name: String, of suite: String) -> String {
+        "    <testcase classname=\"\(self.escaped(suite))\" name=\"\(self.escaped(name))\">\n"
+    }
+
+    private static func testCase(_ line: JSONValue, of suite: String) -> String {
+        let start = self.testCase(line["text"]?.string ?? "", of: suite)
+        switch line["result"]?.string {
+        case "held": return start + "    </testcase>\n"
+        case "broken":
+            return start + self.element("failure", self.message(line)) + "    </testcase>\n"
+        default:
+            return start + self.element("skipped", self.message(line)) + "    </testcase>\n"
+        }
+    }
+
+    private static func element(_ name: String, _ message: String) -> String {
+        "      <\(name) message=\"\(self.escaped(message))\"/>\n"
+    }
+
+    /// Characters that XML cannot hold become question marks.
+    private static func escaped(_ text: String) -> String {
+        text.unicodeScalars.reduce(into: "") { result, scalar in
+            switch scalar {
+            case "&": result += "&amp;"
+            case "<": result += "&lt;"
+            case ">": result += "&gt;"
+            case "\"": result += "&quot;"
+            case let scalar where scalar.value < 0x20: result += "?"
+            default: result.unicodeScalars.append(scalar)
+            }
+        }
+    }
+}

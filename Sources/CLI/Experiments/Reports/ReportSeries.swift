@@ -1,0 +1,103 @@
+import CommandKit
+public import JSON
+
+/// Several runs of one experiment as one report: what is habit, and what was luck.
+///
+/// Its story is that of the worst run. Each figure is the median of those runs that know it, with
+/// the worst beside it.
+public struct ReportSeries {
+    private let reports: [JSONValue]
+
+    public init(reports: [JSONValue]) { self.reports = reports }
+
+    private static func rank(_ report: JSONValue) -> Int {
+        switch report["verdict"]?.string {
+        case "broken": 0
+        case "undecided": 1
+        default: 2
+        }
+    }
+
+    private func count(_ verdict: String) -> Int {
+        self.reports.count { $0["verdict"]?.string == verdict }
+    }
+
+    /// The run whose story is told.
+    var worst: Int? {
+        self.reports.indices.min {
+            (Self.rank(self.reports[$0]), $0) < (Self.rank(self.reports[$1]), $1)
+        }
+    }
+
+    public var json: JSONValue {
+        guard let worst, self.reports.count > 1 else { return self.reports.first ?? .null }
+        var json = self.reports[worst]
+        let held = self.count("held")
+        if held < self.reports.count {
+            let place = json["seed"]?.string.map { "seed \($0)" } ?? "run \(worst + 1)"
+            json["reason"] = .string(
+                "\(held) of \(self.reports.count) runs passed; \(place): "
+                    + (json["reason"]?.string ?? "")
+            )
+        } else {
+            json["reason"] = .string("all expectations met in \(held) runs")
+        }
+        json["shownRun"] = json["seed"] == .null ? .string("run \(worst + 1)") : json["seed"]
+        json["expectations"] = self.combined("expectations", ["text"])
+        json["figures"] = self.combined("figures", ["name", "scope"])
+        json["runs"] = .array(
+            self.reports.map { report in
+                [
+                    "seed": report["seed"] ?? .null, "verdict": report["verdict"] ?? .null,
+                    "reason": report["reason"] ?? .null,
+                ]
+            }
+        )
+        return json
+    }
+
+    /// The rows of all runs, those together that agree in the names.
+    private func combined(_ list: String, _ names: [String]) -> JSONValue {
+        var rows: [JSONValue] = []
+        for report in self.reports {
+            for row in report.list(list)
+            where !rows.contains(where: { known in names.allSatisfy { known[$0] == row[$0] } }) {
+                rows.append(row)
+            }
+        }
+        return .array(
+            rows.map { row in
+                let alike = self.reports.flatMap { report in
+                    report.list(list).filter { other in names.allSatisfy { other[$0] == row[$0] } }
+                }
+                return self.combined(alike)
+            }
+        )
+    }
+
+    private func combined(_ rows: [JSONValue]) -> JSONValue {
+        // What is expected to be high is at its worst when it is low.
+        let isHigh = rows[0]["text"]?.string?.contains(">") ?? false
+        let isLowBad = ["availability", "hits"].contains(rows[0]["name"]?.string ?? "") || isHigh
+        let known = rows.compactMap { row in
+            row["value"]?.numberText.flatMap(Double.init).map { (value: $0, row: row) }
+        }.sorted { isLowBad ? $0.value > $1.value : $0.value < $1.value }
+        // The result is that of the worst run; the numbers are those of all.
+        let place =
+            rows.firstIndex { $0["result"]?.string == "broken" }
+            ?? rows.firstIndex { $0["result"]?.string == "undecided" }
+        var row = rows[place ?? 0]
+        guard !known.isEmpty else { return row }
+        let median = known[(known.count - 1) / 2].row
+        let worst = known[known.count - 1].row
+        // An expectation's text is its own, a figure's is what was measured.
+        let name = row["measured"] == nil ? "text" : "measured"
+        row[name] = median[name]
+        row["value"] = median["value"]
+        row["worst"] = worst["measured"] ?? worst["text"] ?? .null
+        if known.count < rows.count {
+            row["why"] = .string("unknown in \(rows.count - known.count) of \(rows.count) runs")
+        }
+        return row
+    }
+}

@@ -1,0 +1,509 @@
+import CommandKit
+import DNSFailover
+import EventLoop
+import ExperimentMetrics
+import Glibc
+import History
+import JSON
+import Primitives
+import TableTemplates
+import Topology
+
+/// One run of an experiment on a real cluster: starts what is needed, breaks and heals by the
+/// clock, and leaves a record to measure.
+///
+/// ```
+/// prepare ─▶ wait for the first request ─▶ steps ─▶ all healed ─▶ converged ─▶ stop
+///                                            └──────── Ctrl-C ────────┘
+/// ```
+@MainLoop final class ExperimentRun {
+    let plan: ExperimentPlan
+    let directory: RunDirectory
+    let loop: EventLoop
+    let cluster: RunCluster
+    let progress: RunProgress
+    private(set) var events = RunEvents()
+    private var live: LiveTraffic
+    private var program: RunProgram?
+    /// What they leave in the background, such as a function behind a port, serves until the end.
+    private var setups: [RunProgram] = []
+    private var load: LoadGenerator?
+    private let steps: StepTaker
+    private let runbook: Runbook
+    /// Steps that have begun, and that have not ended with all that follow them.
+    private var underWay = 0
+    /// From the first request: when the last step should be over, as far as that is known.
+    private var plannedEnd: Nanoseconds
+    private let functions: LoadFunctions
+    private(set) lazy var verdict = LiveVerdict(
+        self.plan,
+        self.cluster,
+        of: self.directory,
+        on: self.loop,
+        attempts: { [unowned self] in self.load?.attempts },
+        look: { [unowned self] in self.glance() }
+    )
+    private var state = LiveVerdict.State.preparing
+    /// All that is to be measured has happened; only the program is not at its end.
+    private var isMeasured = false
+    private var isEnded = false
+    private var isInterrupted: Bool { self.events.isInterrupted }
+
+    init(
+        _ plan: ExperimentPlan,
+        _ directory: RunDirectory,
+        _ cluster: RunCluster,
+        _ progress: RunProgress,
+        on loop: EventLoop
+    ) {
+        self.plan = plan
+        self.directory = directory
+        self.cluster = cluster
+        self.progress = progress
+        self.loop = loop
+        self.live = LiveTraffic(cluster.records[0], since: .max)
+        self.runbook = Runbook(cluster, file: directory.tablesInUse, plan.time, on: loop)
+        self.steps = StepTaker(plan.steps, cluster, progress, self.runbook, on: loop)
+        self.plannedEnd = plan.end
+        self.functions = LoadFunctions(cluster: cluster, loop: loop)
+        progress.begin()
+    }
+
+    /// The clock at the program's first request; now, before there was one.
+    private var origin: Nanoseconds { self.events.firstRequest ?? self.loop.now }
+
+    func run() async throws(ClusterError) -> RunEvents {
+        let signals = Inheritance.stopSignals.compactMap { number in
+            try? self.loop.onSignal(number) { self.interrupt() }
+        }
+        self.verdict.onRefusal = { [progress] in
+            progress.say(
+                "another run is using this cluster: each run also measures the other's requests"
+            )
+        }
+        self.verdict.begin()
+        defer {
+            self.verdict.end()
+            for signal in signals { signal.cancel() }
+        }
+        try await self.prepare()
+        // They have failed for as long as their table was missing.
+        if self.plan.isRouted, let table = self.plan.topology.routing?.table {
+            self.progress.say("health checks read \(table)")
+            try await self.cluster.awaitChecks()
+        }
+        await self.cluster.beginTraffic()
+        let requestsBefore = await self.cluster.requestCount()
+        try self.startTraffic()
+        await self.waitForFirstRequest()
+        if self.program?.end != nil, !self.isInterrupted,
+            await self.cluster.isUnused(since: requestsBefore)
+        {
+            self.progress.console.warnOfNoRequests()
+        }
+        self.state = .running
+        if self.events.firstRequest != nil { await self.takeSteps() }
+        self.state = .settling
+        await self.healAndStopTraffic()
+        if self.plan.asksForDeliveries {
+            await self.awaitLastWrites()
+            self.progress.say("waiting for trigger functions to receive every change")
+            self.events.undelivered = await self.functions.wait()
+        }
+        await self.steps.stopPrograms()
+        for setup in self.setups { await setup.stop() }
+        // Also of what commands had left running.
+        await self.awaitLastWrites()
+        await self.runbook.inspect()
+        if self.plan.isRouted { self.events.routes = await self.cluster.routes() }
+        self.events.findings = self.runbook.findings
+        if self.events.firstRequest != nil { self.events.steps = self.steps.results }
+        return self.events
+    }
+
+    /// How things stand, for whoever watches the cluster's page.
+    private func glance() -> LiveVerdict.Glance {
+        var glance = LiveVerdict.Glance(state: self.state, events: self.events)
+        glance.events.findings = self.runbook.findings
+        if let load = self.load { glance.events.caches = load.caches }
+        let faults = self.steps.results.filter {
+            $0.step.isFault || $0.step.table?.action == .spoil
+        }
+        glance.faultAt = faults.compactMap(\.begunAt).min()
+        guard self.events.firstRequest != nil else { return glance }
+        glance.unserved = self.live.failing(at: self.loop.now)
+        glance.waiting = self.live.waiting(at: self.loop.now)
+        return glance
+    }
+
+    private func interrupt() {
+        // Nothing is missing any more: who has seen enough gets the verdict.
+        guard !self.isMeasured || self.isEnded else {
+            self.isEnded = true
+            return
+        }
+        guard !self.isInterrupted else {
+            // The cluster ends with this process.
+            self.steps.killPrograms()
+            self.program?.kill()
+            try? Files.remove(self.directory.path)
+            exit(130)
+        }
+        self.events.isInterrupted = true
+        self.runbook.isStopped = true
+        self.progress.say(
+            "interrupted: healing faults and writing the report; press Ctrl-C again to stop now"
+        )
+        MainLoop.start {
+            await self.steps.stopPrograms()
+            // What is not measured yet has nothing to go on for.
+            if self.events.firstRequest == nil { await self.program?.stop() }
+        }
+    }
+
+    // MARK: Before
+
+    /// Made anew for each command: the setup may have changed keys.
+    private var environment: RunEnvironment {
+        RunEnvironment(self.plan, self.cluster, self.directory)
+    }
+
+    private func prepare() async throws(ClusterError) {
+        if self.plan.isRouted, self.cluster.state.globalPort == nil {
+            throw ClusterError(
+                "the experiment needs a global endpoint, but \(self.cluster.state.name) has none",
+                hint: "Omit --cluster, or start the cluster with one: atoll up --global-endpoint on"
+            )
+        }
+        if self.environment.isKeyLacking {
+            self.progress.say(
+                "programs use root credentials: the environment has no access key for this cluster"
+            )
+        }
+        if self.plan.runsPrograms, let source = self.environment.realCredentialSource {
+            self.progress.console.warnOfRealCredentials(from: source)
+        }
+        try self.runbook.use([])
+        let maker = TableMaker(self.cluster.state, on: self.loop)
+        if case .load(let load) = self.plan.traffic {
+            let names = [load.table] + load.idleTables
+            try await maker.make(names.map { self.plan.shaped(self.table($0, of: load)) })
+            for region in try await self.functions.missing(load.triggers) {
+                try await self.setUp(LoadFunctions.command(in: region))
+            }
+        }
+        for file in self.plan.tables {
+            let path = file.hasPrefix("/") ? file : self.plan.directory + "/" + file
+            for name in try await maker.make(from: path, shaped: self.plan.shaped) {
+                self.progress.say("table \(name)")
+            }
+        }
+        guard let setup = self.plan.setup else { return }
+        self.progress.say("setup: \(setup)")
+        try await self.setUp(setup)
+    }
+
+    private func setUp(_ line: String) async throws(ClusterError) {
+        let program = try self.shell(line)
+        self.program = program
+        self.setups.append(program)
+        let end = await program.ended()
+        self.program = nil
+        guard end == .status(0) else {
+            throw ClusterError(
+                "the setup failed (\(end.text)): \(line)",
+                hint: "No fault was injected. Fix the setup command and run again."
+            )
+        }
+    }
+
+    private func table(_ name: String, of load: LoadPlan) -> TableDescription {
+        var table = TableDescription(name, key: "pk", in: self.cluster.state.regions.map(\.name))
+        if !load.triggers.isEmpty {
+            table.request["StreamSpecification"] = [
+                "StreamEnabled": true, "StreamViewType": "NEW_AND_OLD_IMAGES",
+            ]
+        }
+        return table
+    }
+
+    private func shell(_ line: String, isClient: Bool = false) throws(ClusterError) -> RunProgram {
+        try RunProgram(
+            [line],
+            isLine: true,
+            in: self.plan.directory,
+            isClient ? self.environment.program : self.environment.commands,
+            output: self.progress.programOutput,
+            on: self.loop
+        )
+    }
+
+    private func startTraffic() throws(ClusterError) {
+        self.live = LiveTraffic(self.cluster.records[0], since: self.loop.now)
+        switch self.plan.traffic {
+        case .program(let line):
+            self.progress.say("program: \(line)")
+            self.program = try self.shell(line, isClient: true)
+        case .command(let words):
+            self.progress.say("program: \(words.joined(separator: " "))")
+            self.program = try RunProgram(
+                words,
+                isLine: false,
+                in: Files.currentDirectory,
+                self.environment.program,
+                output: self.progress.programOutput,
+                on: self.loop
+            )
+        case .load(let load):
+            self.progress.say("load: \(load.text)")
+            if !self.plan.cachedRegions.isEmpty {
+                self.progress.say(
+                    "the load uses caches: the rates below count only requests that reach "
+                        + "the tables"
+                )
+            }
+            let generator = try LoadGenerator(
+                load,
+                self.cluster.state,
+                cachedIn: self.plan.cachedRegions,
+                through: self.plan.isRouted ? self.cluster.state.globalPort : nil,
+                on: self.loop
+            )
+            self.load = generator
+            self.steps.load = generator
+            self.runbook.onUse = { generator.use($0) }
+            generator.start()
+        case nil: self.progress.say("no program: measuring all clients of the cluster")
+        }
+    }
+
+    private func waitForFirstRequest() async {
+        let patience: Nanoseconds = .seconds(10)
+        var saidAt = self.loop.now
+        while !self.isInterrupted {
+            self.live.look()
+            if let first = self.live.firstRequest {
+                self.events.firstRequest = first
+                return
+            }
+            if self.program?.end != nil || self.cluster.isGone { return }
+            if self.loop.now > saidAt + patience {
+                saidAt = self.loop.now
+                self.progress.say("waiting for the program's first request on an item")
+            }
+            await self.loop.sleep(milliseconds: 20)
+        }
+    }
+
+    // MARK: Steps
+
+    /// How long commands may go on when every fault should be over.
+    private static let commandNanoseconds: Nanoseconds = .seconds(60)
+
+    private var deadline: Nanoseconds { self.origin + self.plannedEnd + Self.commandNanoseconds }
+
+    /// How long before its start a fault is sent, so that the supervisor can start it on time.
+    private static let faultLead: Nanoseconds = .milliseconds(250)
+
+    private static func sendTime(of step: ExperimentPlan.Step, due: Nanoseconds) -> Nanoseconds {
+        step.isFault ? due - min(due, self.faultLead) : due
+    }
+
+    /// Runs work beside the steps; ``takeSteps()`` waits for it.
+    private func startConcurrently(_ work: @escaping @MainLoop () async -> Void) {
+        self.underWay += 1
+        MainLoop.start {
+            await work()
+            self.underWay -= 1
+        }
+    }
+
+    private func takeSteps() async {
+        let (steps, origin) = (self.plan.steps, self.origin)
+        let heads = steps.indices.filter { steps[$0].pause == nil }.map {
+            (time: Self.sendTime(of: steps[$0], due: origin + steps[$0].at), index: $0)
+        }
+        for (time, index) in heads.sorted(by: <) {
+            guard await self.wait(until: time) else { break }
+            self.startConcurrently { await self.takeChain(from: index) }
+        }
+        while self.underWay > 0 {
+            await self.pause()
+            if self.loop.now > self.deadline { await self.steps.stopPrograms() }
+            // A template may go on for hours.
+            if self.isInterrupted || self.program?.end != nil { self.steps.stopTemplates() }
+        }
+        // Faults end by themselves; those that commands have made get as long as the commands.
+        while !self.isInterrupted {
+            let isInTime = self.loop.now < self.deadline
+            guard await self.steps.isBroken(or: { $0.healsByItself && isInTime }) else { return }
+            await self.pause()
+        }
+    }
+
+    /// Takes a step and those that follow it with `after`; a failure skips the rest.
+    private func takeChain(from first: Int) async {
+        let steps = self.plan.steps
+        var end = await self.begin(first, due: self.origin + steps[first].at)
+        for index in steps.indices.dropFirst(first + 1) {
+            guard let pause = steps[index].pause else { return }
+            var hasFailed: Bool { self.steps.results[first..<index].contains { $0.problem != nil } }
+            let due = end + pause
+            if !hasFailed {
+                self.plannedEnd = max(self.plannedEnd, due - self.origin + steps[index].duration)
+                guard await self.wait(until: Self.sendTime(of: steps[index], due: due)) else {
+                    return
+                }
+            }
+            if hasFailed { self.steps.skip(index) } else { end = await self.begin(index, due: due) }
+        }
+    }
+
+    /// Begins a step and returns its end, which for a timed fault does not depend on its probes.
+    private func begin(_ index: Int, due: Nanoseconds) async -> Nanoseconds {
+        let step = self.plan.steps[index]
+        guard step.isFault, step.duration > 0 else {
+            await self.take(step, index, due: due)
+            return self.loop.now
+        }
+        self.startConcurrently { await self.take(step, index, due: due) }
+        return due + step.duration
+    }
+
+    private func take(_ step: ExperimentPlan.Step, _ index: Int, due: Nanoseconds) async {
+        let busiest = self.live.busiest
+        self.steps.name(index, busiest: busiest)
+        let announce = {
+            self.progress.step(self.steps.results[index].step, at: self.loop.now - self.origin)
+        }
+        let now = self.loop.now
+        if due > now { self.loop.timer(afterNanoseconds: due - now, announce) } else { announce() }
+        await self.steps.take(index, due: due, busiest: busiest, origin: self.origin) {
+            (line) throws(ClusterError) in
+            try self.shell(line)
+        }
+        if let problem = self.steps.results[index].problem {
+            self.progress.say("✗ \(step.text): \(problem)")
+        }
+    }
+
+    /// False when the run is over before.
+    private func wait(until time: Nanoseconds) async -> Bool {
+        while self.loop.now < time {
+            guard !self.isInterrupted, self.program?.end == nil else { return false }
+            await self.pause(until: time)
+        }
+        return !self.isInterrupted
+    }
+
+    /// Passes some time, in which the progress is told.
+    private func pause(until time: Nanoseconds = .max) async {
+        let rest = time == .max ? 100 : min(100, (time - min(time, self.loop.now)) / 1_000_000 + 1)
+        await self.loop.sleep(milliseconds: rest)
+        if self.events.programEndedAt == nil, self.program?.end != nil {
+            self.events.programEndedAt = self.loop.now
+        }
+        self.live.look()
+        self.progress.glance(at: self.loop.now - min(self.loop.now, self.origin)) {
+            self.live.glance(at: self.loop.now)
+        }
+    }
+
+    // MARK: After
+
+    private static let convergenceMilliseconds = 60_000
+
+    /// What a program that is waited for may have broken for its own ends is healed after its end.
+    private func healAndStopTraffic() async {
+        let isInUse = self.plan.waitsForProgram && self.program?.end == nil
+        await self.steps.heal(isInUse: isInUse)
+        var isBroken = isInUse ? await self.steps.isBroken { _ in true } : false
+        if !isBroken {
+            await self.converge()
+            await self.followClients()
+        }
+        await self.stopTraffic()
+        if isInUse, !isBroken { isBroken = await self.steps.isBroken { _ in true } }
+        guard isBroken else { return }
+        await self.steps.heal(isInUse: false)
+        await self.converge()
+    }
+
+    private func converge() async {
+        self.events.isClusterGone = self.cluster.isGone
+        if let loss = self.steps.loss {
+            self.events.difference = loss
+            return
+        }
+        self.progress.say("healed; waiting for replication to catch up")
+        do throws(ClusterError) {
+            let page = "/v1/diff?waitMs=\(Self.convergenceMilliseconds)"
+            let report = try await self.cluster.ask("GET", page)
+            switch report["result"]?.string {
+            case "equal": self.events.difference = nil
+            case "different": self.events.difference = "the regions differ"
+            default: self.events.difference = "not every region could be compared"
+            }
+        } catch {
+            self.events.difference = error.message
+        }
+    }
+
+    /// Whether writes are lost is not known while they are on their way.
+    private func awaitLastWrites() async {
+        guard self.events.difference == nil, !self.cluster.isGone else { return }
+        // What was asked for last is written although its client is gone, and a comparison waits
+        // only for what was written before it. On a shared cluster others go on asking.
+        let deadline = self.loop.now + 5_000_000_000
+        while self.cluster.isOwn, self.loop.now < deadline, await self.cluster.isAsked() {
+            await self.loop.sleep(milliseconds: 20)
+        }
+        // What has not arrived by then, the figures tell.
+        _ = try? await self.cluster.ask("GET", "/v1/diff?waitMs=\(Self.convergenceMilliseconds)")
+    }
+
+    /// At least, and at most: clients need their time to come back.
+    private static let aftermath: (least: Nanoseconds, most: Nanoseconds) = (
+        .seconds(2), .seconds(15)
+    )
+
+    /// Goes on until nobody waits in vain any more, so that it is known how long clients did.
+    private func followClients() async {
+        guard self.events.firstRequest != nil, self.program?.end == nil else { return }
+        let start = self.loop.now
+        while !self.isInterrupted, self.program?.end == nil {
+            let span = self.loop.now - start
+            let isServed = self.live.failing(at: self.loop.now).isEmpty
+            if span > Self.aftermath.most || span > Self.aftermath.least && isServed { return }
+            await self.pause()
+        }
+    }
+
+    private func stopTraffic() async {
+        self.live.look()
+        if let program = self.program {
+            if self.plan.waitsForProgram, !self.isInterrupted, program.end == nil {
+                self.progress.say("waiting for the program to exit; Ctrl-C stops it")
+                self.isMeasured = true
+                while !self.isEnded, program.end == nil, !self.cluster.isGone {
+                    await self.pause()
+                }
+                self.isMeasured = false
+                self.events.isCutShort = program.end == nil
+            } else if program.end == nil, !self.isInterrupted {
+                self.progress.say(
+                    "experiment finished: stopping the program (use --wait to let it finish)"
+                )
+            }
+            if program.end == nil { self.events.programStoppedAt = self.loop.now }
+            if self.events.isCutShort { await program.interrupt() }
+            if await !program.stop() { self.events.isCutShort = true }
+            // How it takes a Ctrl-C is no verdict on what it did.
+            let isNoVerdict = program.wasAsked && (self.events.isCutShort || self.isInterrupted)
+            self.events.programEnd = isNoVerdict ? .stopped : program.end
+        }
+        guard let load = self.load else { return }
+        self.events.attempts = await load.stop()
+        self.events.caches = load.caches
+    }
+}

@@ -1,0 +1,149 @@
+import CommandKit
+import ExperimentMetrics
+import Glibc
+import History
+
+/// Follows a record while it is written: when the first request came, and how things go now.
+///
+/// What is said live is a glance; the figures of the report are measured from the whole record.
+struct LiveTraffic {
+    struct Region: Equatable {
+        var name: String
+        /// Answers since the last look.
+        var good = 0
+        var failed = 0
+        /// Requests that wait for more than a second.
+        var waiting = 0
+    }
+
+    private let path: String
+    private var reader = HistoryReader()
+    private var position = 0
+    private var judge = AnswerJudge()
+    /// By id: where and when a request began.
+    private var open: [UInt64: (region: RegionRank, time: HistoryTime)] = [:]
+    private var counts: [Region] = []
+    /// By region.
+    private var failures: [RegionRank: HistoryTime] = [:]
+    /// Requests in all, by rank.
+    private(set) var totals: [Int] = []
+    /// The first request that came after the file was first looked at.
+    private(set) var firstRequest: HistoryTime?
+    /// Requests before this are nobody's business, such as those of a setup.
+    private var since: HistoryTime
+
+    private static let chunkBytes = 1 << 20
+
+    init(_ path: String, since: HistoryTime) {
+        self.path = path
+        self.since = since
+        self.skip()
+    }
+
+    /// Reads the first line, which names the regions, and goes on behind the last one.
+    private mutating func skip() {
+        guard let file = fopen(self.path, "rb") else { return }
+        defer { fclose(file) }
+        var line = [CChar](repeating: 0, count: Self.headerBytesMax)
+        guard fgets(&line, Int32(line.count), file) != nil else { return }
+        let header = line.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }
+        try? self.reader.feed(header) { _, _ in }
+        let rest = Files.tail(self.path, limit: HistoryReader.lineBytesMax)
+        let partial = rest.lastIndex(of: UInt8(ascii: "\n")).map { rest.count - $0 - 1 } ?? 0
+        self.position = max(header.count, Files.size(self.path) - partial)
+    }
+
+    private static let headerBytesMax = 65_536
+
+    /// Reads what has been added; lines that are no history are left to who measures.
+    mutating func look() {
+        let file = Glibc.open(self.path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return }
+        defer { close(file) }
+        while true {
+            let chunk = [UInt8](unsafeUninitializedCapacity: Self.chunkBytes) { buffer, count in
+                count = max(0, pread(file, buffer.baseAddress, buffer.count, self.position))
+            }
+            guard !chunk.isEmpty else { return }
+            self.position += chunk.count
+            var events: [HistoryEvent] = []
+            try? self.reader.feed(chunk) { event, _ in events.append(event) }
+            for event in events { self.take(event) }
+        }
+    }
+
+    private mutating func take(_ event: HistoryEvent) {
+        let isServed = self.judge.take(event, self.reader.names)?.isServed == true
+        switch event {
+        case .invoke(let invocation):
+            self.begin(invocation.id, invocation.region, invocation.time)
+        case .ask(let request): self.begin(request.id, request.region, request.time)
+        case .ok(let completion): self.end(completion.id)
+        case .page(let page): self.end(page.id)
+        case .left(let departure):
+            self.end(departure.id, failedAt: departure.time)
+        case .fail(let refusal):
+            self.end(refusal.id, failedAt: isServed ? nil : refusal.time)
+        case .info(let doubt):
+            self.end(doubt.id, failedAt: isServed ? nil : doubt.time)
+        default: break
+        }
+    }
+
+    private mutating func begin(_ id: UInt64, _ region: RegionRank, _ time: HistoryTime) {
+        guard time >= self.since else { return }
+        self.prepare()
+        self.firstRequest = self.firstRequest ?? time
+        self.open[id] = (region, time)
+        self.totals[Int(region)] += 1
+    }
+
+    private mutating func end(_ id: UInt64, failedAt time: HistoryTime? = nil) {
+        guard let (region, _) = self.open.removeValue(forKey: id) else { return }
+        if let time {
+            self.counts[Int(region)].failed += 1
+            self.failures[region] = time
+        } else {
+            self.counts[Int(region)].good += 1
+        }
+    }
+
+    private mutating func prepare() {
+        guard self.counts.isEmpty else { return }
+        self.counts = self.reader.header.regions.map { Region(name: $0) }
+        self.totals = [Int](repeating: 0, count: self.counts.count)
+    }
+
+    /// The regions that have been asked, with what happened since the last call.
+    mutating func glance(at now: HistoryTime) -> [Region] {
+        var glance = self.counts
+        for (region, time) in self.open.values where time + 1_000_000_000 < now {
+            glance[Int(region)].waiting += 1
+        }
+        for index in self.counts.indices {
+            self.counts[index].good = 0
+            self.counts[index].failed = 0
+        }
+        return zip(glance, self.totals).filter { $1 > 0 }.map(\.0)
+    }
+
+    /// Requests that wait for more than a second.
+    func waiting(at now: HistoryTime) -> Int {
+        self.open.values.count { $0.time + 1_000_000_000 < now }
+    }
+
+    /// The regions in which somebody was refused within the last second, or waits for longer.
+    func failing(at now: HistoryTime) -> [String] {
+        let before = now - min(now, 1_000_000_000)
+        return self.counts.indices.filter { index in
+            let region = RegionRank(index)
+            return self.failures[region] ?? 0 > before
+                || self.open.values.contains { $0.region == region && $0.time < before }
+        }.map { self.counts[$0].name }
+    }
+
+    /// The region that is asked most.
+    var busiest: String? {
+        self.totals.indices.max { self.totals[$0] < self.totals[$1] }.map { self.counts[$0].name }
+    }
+}

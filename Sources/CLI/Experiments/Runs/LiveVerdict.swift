@@ -1,0 +1,160 @@
+import CommandKit
+import EventLoop
+import ExperimentMetrics
+import JSON
+import Primitives
+
+/// Shows on the cluster's page how an experiment stands: what is expected, and what it is so far.
+///
+/// The figures are those of the report, measured again and again from the record as it is by now.
+@MainLoop final class LiveVerdict {
+    enum State: String { case preparing, running, settling }
+
+    /// What the run knows better than the record.
+    struct Glance: Sendable {
+        var state = State.preparing
+        var events = RunEvents()
+        /// When something was broken first, on the reference clock.
+        var faultAt: Nanoseconds?
+        /// Where it is not; nil before the first request.
+        var unserved: [String]?
+        var waiting: Int?
+    }
+
+    private let plan: ExperimentPlan
+    private let cluster: RunCluster
+    private let previous: JSONValue?
+    /// `lose-a-region-3`.
+    private let run: String
+    private let loop: EventLoop
+    private let look: () -> Glance
+    /// What a load of Atoll's own saw until now; nil for a program.
+    private let attempts: () -> [Attempt]?
+    private var isOver = false
+    private var isBusy = false
+    private var isRefused = false
+    /// Another run shows there how it stands.
+    var onRefusal: () -> Void = {}
+    private var lines: [JSONValue]
+
+    private static let interval: Nanoseconds = .seconds(1)
+    /// Measuring takes a twentieth of the time: the machine is the cluster's.
+    private static let share: Nanoseconds = 20
+
+    init(
+        _ plan: ExperimentPlan,
+        _ cluster: RunCluster,
+        of directory: RunDirectory,
+        on loop: EventLoop,
+        attempts: @escaping () -> [Attempt]?,
+        look: @escaping () -> Glance
+    ) {
+        self.plan = plan
+        self.cluster = cluster
+        self.previous = directory.previous?.report
+        self.run = directory.folder
+        self.loop = loop
+        self.look = look
+        self.attempts = attempts
+        self.lines = []
+        self.lines = plan.expectations.map { self.line($0, nil) }
+    }
+
+    func begin() {
+        MainLoop.start {
+            var measuredAt: Nanoseconds = 0
+            var cost: Nanoseconds = 0
+            while !self.isOver {
+                self.isBusy = true
+                if self.look().faultAt != nil, self.loop.now > measuredAt + Self.share * cost {
+                    let begun = self.loop.now
+                    await self.measure(self.look().events)
+                    (measuredAt, cost) = (self.loop.now, self.loop.now - begun)
+                }
+                if !self.isOver {
+                    let glance = self.look()
+                    await self.show(glance, glance.state.rawValue)
+                }
+                self.isBusy = false
+                await self.loop.sleep(milliseconds: Self.interval / 1_000_000)
+            }
+        }
+    }
+
+    func end() { self.isOver = true }
+
+    /// Shows how it ended, the same as the report says.
+    func end(_ judgement: Judgement) async {
+        self.isOver = true
+        // What is on its way would come last.
+        while self.isBusy { await self.loop.sleep(milliseconds: 10) }
+        self.lines = judgement.lines.map { line in
+            let result = line.result.word == "undecided" ? "open" : line.result.word
+            return self.line(line.text, limit: line.limit, measured: line.measured, result)
+        }
+        await self.show(self.look(), judgement.result.word)
+    }
+
+    private func measure(_ events: RunEvents) async {
+        var events = events
+        events.attempts = self.attempts()
+        let (records, now) = (self.cluster.records, self.loop.now)
+        let (plan, expectations) = (self.plan, self.plan.expectations)
+        let readings = await Aside.run(on: self.loop) { [events] () -> [Reading]? in
+            let measures = try? RealRun.measures(
+                records,
+                events,
+                since: events.firstRequest ?? 0,
+                now: now
+            )
+            return measures.map(plan.withAlarms).map { measures in
+                expectations.map { measures.reading(of: $0.subject) }
+            }
+        }
+        guard let readings else { return }
+        self.lines = zip(expectations, readings).map { self.line($0, $1) }
+    }
+
+    /// Only what no later event can mend is called broken before the end.
+    private func line(_ expectation: Expectation, _ reading: Reading?) -> JSONValue {
+        let unit = expectation.subject.unit
+        let isBroken = reading.map { expectation.isBrokenForGood(by: $0) } ?? false
+        return self.line(
+            expectation.text,
+            limit: FigureText.text(expectation.limit, unit),
+            measured: reading.flatMap { $0.value == nil ? nil : FigureText.text($0, unit) },
+            isBroken ? "broken" : "open"
+        )
+    }
+
+    private func line(
+        _ text: String,
+        limit: String,
+        measured: String?,
+        _ result: String
+    ) -> JSONValue {
+        let former = self.previous?.list("expectations").first { $0["text"]?.string == text }
+        return [
+            "text": .string(text), "limit": .string(limit),
+            "measured": measured.map { .string($0) } ?? .null,
+            "previous": former?["measured"] ?? .null, "result": .string(result),
+        ]
+    }
+
+    private func show(_ glance: Glance, _ state: String) async {
+        let body: JSONValue = [
+            "title": .string(self.plan.title), "state": .string(state),
+            "faultAtNs": glance.faultAt.map { .integer($0) } ?? .null,
+            "isServed": glance.unserved.map { .bool($0.isEmpty) } ?? .null,
+            "unserved": .array((glance.unserved ?? []).map { .string($0) }),
+            "waiting": glance.waiting.map { .integer($0) } ?? .null,
+            "expectations": .array(self.lines), "again": .string("atoll replay \(self.run)"),
+        ]
+        // Nobody needs to see it: the run goes on all the same.
+        let answer = await self.cluster.tell("/v1/experiment", body)
+        if answer == 409, !self.isRefused {
+            self.isRefused = true
+            self.onRefusal()
+        }
+    }
+}

@@ -1,0 +1,177 @@
+import CommandKit
+import EventLoop
+import ExperimentMetrics
+import Glibc
+import JSON
+import Primitives
+import SimCommands
+import Topology
+
+/// Runs an experiment on real processes and measures its record.
+struct RealRun {
+    let plan: ExperimentPlan
+    let progress: RunProgress
+    /// A cluster that runs already; nil for one of its own.
+    let cluster: String?
+
+    private struct Outcome: Sendable {
+        var events: RunEvents
+        var measures: Measures
+        var judgement: Judgement
+        var kept = Kept()
+    }
+
+    /// What other commands want of a run, as JSON; nil where its cluster did not tell.
+    struct Kept: Sendable {
+        var film: [UInt8]?
+        var traffic: [UInt8]?
+
+        /// In place of those of an earlier repetition.
+        func write(to directory: RunDirectory) {
+            for (bytes, path) in [(self.film, directory.film), (self.traffic, directory.traffic)] {
+                try? Files.remove(path)
+                if let bytes { try? Files.write(bytes, to: path) }
+            }
+        }
+    }
+
+    /// What is kept of one run, and whether somebody ended it; its record and its data go.
+    func report(
+        in directory: RunDirectory,
+        _ identity: RunIdentity
+    ) throws(ClusterError) -> (report: JSONValue, kept: Kept, isInterrupted: Bool) {
+        defer {
+            try? Files.remove(directory.record)
+            try? Files.remove(directory.cluster)
+            try? Files.remove(directory.tablesInUse)
+        }
+        let result = try MainLoop.run { loop in await self.outcome(in: directory, on: loop) }
+        let outcome = try result.get()
+        let report = ReportBuilder(
+            identity: identity,
+            plan: self.plan,
+            events: outcome.events,
+            measures: outcome.measures,
+            judgement: outcome.judgement,
+            previous: directory.previous?.report
+        ).json()
+        return (report, outcome.kept, outcome.events.isInterrupted)
+    }
+
+    @MainLoop private func outcome(
+        in directory: RunDirectory,
+        on loop: EventLoop
+    ) async -> Result<Outcome, ClusterError> {
+        do throws(ClusterError) {
+            let since = loop.now
+            let cluster: RunCluster
+            if let name = self.cluster {
+                cluster = try await RunCluster.running(name, on: loop)
+                try await self.checkTime(of: cluster)
+            } else {
+                let count = Figures.count(self.plan.topology.regions.count, "region")
+                self.progress.say("starting \(count)")
+                try self.prepare(directory)
+                cluster = try await RunCluster.start(
+                    self.plan.topology,
+                    in: directory,
+                    isImmediate: self.plan.isImmediate,
+                    on: loop
+                )
+            }
+            self.progress.say("dashboard  http://127.0.0.1:\(cluster.state.controlPort)")
+            let run = ExperimentRun(self.plan, directory, cluster, self.progress, on: loop)
+            do throws(ClusterError) {
+                let events = try await run.run()
+                let traffic = await cluster.traffic()
+                var outcome = try await self.judge(
+                    events,
+                    cluster.records,
+                    since: cluster.isOwn ? 0 : since,
+                    on: loop
+                )
+                outcome.kept.traffic = traffic
+                await run.verdict.end(outcome.judgement)
+                let seconds = cluster.isOwn ? Self.day : (loop.now - since) / 1_000_000_000 + 1
+                // Whoever wants the verdict gets it without the film, too.
+                outcome.kept.film = await cluster.film(lastSeconds: seconds)
+                await cluster.stop()
+                return .success(outcome)
+            } catch {
+                await cluster.stop()
+                throw error
+            }
+        } catch {
+            return .failure(error)
+        }
+    }
+
+    /// At another scale the times of the file would mean something else.
+    @MainLoop private func checkTime(of cluster: RunCluster) async throws(ClusterError) {
+        let time = self.plan.time
+        let factor = try await cluster.ask("GET", "/v1/status")["time"]?.uint64 ?? 1
+        guard factor != time.factor else { return }
+        throw ClusterError(
+            "the experiment's time scale is ×\(time.factor), but \(cluster.state.name) "
+                + "runs at ×\(factor)",
+            hint: "Add --time x\(factor), or restart the cluster: atoll up --time x\(time.factor)"
+        )
+    }
+
+    /// Judges while the cluster still runs, so that its page can show the verdict.
+    @MainLoop private func judge(
+        _ events: RunEvents,
+        _ records: [String],
+        since: Nanoseconds,
+        on loop: EventLoop
+    ) async throws(ClusterError) -> Outcome {
+        let (plan, now) = (self.plan, loop.now)
+        return try await Aside.run(on: loop) {
+            Result { () throws(ClusterError) in
+                let found = try Self.measures(records, events, since: since, now: now)
+                let measures = plan.withAlarms(found)
+                let judgement = Judgement(plan, events, measures)
+                return Outcome(events: events, measures: measures, judgement: judgement)
+            }
+        }.get()
+    }
+
+    /// More seconds than a film has.
+    private static let day: UInt64 = 86_400
+
+    private func prepare(_ directory: RunDirectory) throws(ClusterError) {
+        do throws(FileError) {
+            try Files.write(self.plan.topologyText, to: directory.topology)
+            try Files.createDirectory(directory.record)
+        } catch {
+            throw ClusterError(error.description, hint: "Check free disk space: df -h .")
+        }
+    }
+
+    /// Measures the parts of a record that goes on, up to `now`: the clock before it is read.
+    static func measures(
+        _ records: [String],
+        _ events: RunEvents,
+        since: Nanoseconds,
+        now: Nanoseconds
+    ) throws(ClusterError) -> Measures {
+        let (log, names) = try RunLog.read(records, until: now)
+        let stoppedAt = events.programStoppedAt ?? .max
+        let attempts = (events.attempts ?? log.attempts).filter {
+            // Who waits, and not for long yet, tells nothing so far; nor who was ended meanwhile.
+            let isOpen = $0.end == .max || $0.answer == .none && $0.end >= stoppedAt
+            return !isOpen || $0.start + Attempt.patience < min($0.end, now)
+        }
+        return Measures(
+            log,
+            names,
+            attempts: attempts,
+            isOpenLoop: events.attempts != nil,
+            undelivered: events.undelivered,
+            findings: events.findings,
+            caches: events.caches,
+            routes: events.routes,
+            since: max(since, events.firstRequest ?? 0)
+        )
+    }
+}

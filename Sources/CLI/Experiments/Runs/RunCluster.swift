@@ -1,0 +1,312 @@
+public import CommandKit
+import DNSFailover
+public import EventLoop
+import ExperimentMetrics
+import Glibc
+import HTTP
+import HTTPClient
+public import JSON
+import Primitives
+import Supervisor
+public import Topology
+
+/// The cluster of a run, its own or one that runs already, through the control API.
+@MainLoop public final class RunCluster {
+    public let state: ClusterState
+    /// The parts of the record: clients first.
+    let records: [String]
+    private let http: HTTPClient
+    private let loop: EventLoop
+    private var process: ChildProcess?
+    private var trafficSince: Nanoseconds = 0
+
+    private init(
+        _ state: ClusterState,
+        _ recording: Recording,
+        on loop: EventLoop,
+        _ process: ChildProcess? = nil
+    ) {
+        state.mindItsInside()
+        self.state = state
+        self.records =
+            [recording.clients] + state.nodes.map { recording.part(of: $0.name) }
+        self.http = HTTPClient(loop)
+        self.loop = loop
+        self.process = process
+    }
+
+    var isOwn: Bool { self.process != nil }
+
+    /// Its own cluster has ended, which nobody asked for before the run's end.
+    var isGone: Bool { self.process.map { !ProcessTable.isAlive($0.pid) } ?? false }
+
+    // MARK: One of its own
+
+    private static let attemptsMax = 5
+    private static let startNanoseconds: UInt64 = 70_000_000_000
+
+    /// Starts a cluster with empty tables on free ports; it ends with this process.
+    ///
+    /// With a record it takes longer to end.
+    public static func start(
+        _ topology: Topology,
+        in directory: RunDirectory,
+        isRecorded: Bool = true,
+        isImmediate: Bool = false,
+        on loop: EventLoop
+    ) async throws(ClusterError) -> RunCluster {
+        let launch = ClusterLaunch(
+            topologyFile: directory.topology,
+            name: topology.name,
+            root: directory.cluster,
+            log: directory.clusterLog,
+            record: directory.record,
+            isRecorded: isRecorded,
+            isImmediate: isImmediate,
+            firstPortOffset: Int(getpid()) % 20 * 500
+        )
+        return try await self.start(topology, launch, on: loop)
+    }
+
+    static func start(
+        _ topology: Topology,
+        _ launch: ClusterLaunch,
+        on loop: EventLoop
+    ) async throws(ClusterError) -> RunCluster {
+        var offset = launch.firstPortOffset
+        var last = ClusterError("no ports are free", hint: "List running clusters: atoll status")
+        for _ in 0..<self.attemptsMax {
+            guard let free = ClusterPorts.freeOffset(topology, from: offset) else { break }
+            do throws(ClusterError) {
+                return try await self.start(topology, launch, at: free, on: loop)
+            } catch {
+                // Somebody may have been quicker.
+                last = error
+                offset = free + 500
+            }
+        }
+        throw last
+    }
+
+    private static func start(
+        _ topology: Topology,
+        _ launch: ClusterLaunch,
+        at offset: Int,
+        on loop: EventLoop
+    ) async throws(ClusterError) -> RunCluster {
+        let log = open(launch.log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        defer { close(log) }
+        let words = launch.arguments(portOffset: offset) + ["--time", topology.tables.time.text]
+        let environment = ClientEnvironment.current.setting(["ATOLL_DIR": launch.root])
+        let command = ChildProcess.Command(
+            UpCommand.program,
+            words,
+            environment: environment.lines,
+            output: log
+        )
+        var hasEnded = false
+        let process: ChildProcess
+        do throws(LoopError) {
+            process = try loop.spawn(command) { _, _ in hasEnded = true }
+        } catch {
+            throw ClusterError(error.description, hint: "")
+        }
+        let place = ClusterDirectory(path: "\(launch.root)/\(launch.name)")
+        let deadline = loop.now + Self.startNanoseconds
+        while !hasEnded, loop.now < deadline {
+            if let state = ClusterState.read(from: place), state.phase == .ready {
+                return RunCluster(state, Recording(launch.record), on: loop, process)
+            }
+            await loop.sleep(milliseconds: 20)
+        }
+        if !hasEnded {
+            try? process.kill(SIGTERM)
+            throw ClusterError(
+                "the cluster was not ready after \(Figures.duration(Self.startNanoseconds))",
+                hint: "Check free disk space (df -h \(Files.directory(of: launch.log))) and the "
+                    + "log: \(launch.log)"
+            )
+        }
+        let text = String(decoding: Files.tail(launch.log, limit: 2_000), as: UTF8.self)
+        throw Detachment.failure(text, log: launch.log)
+    }
+
+    /// Ends it in good order, so that its record has its end; one that is not its own goes on.
+    public func stop() async {
+        guard let process = self.process else { return }
+        try? process.kill(SIGTERM)
+        let deadline = self.loop.now + 30_000_000_000
+        while ProcessTable.isAlive(process.pid), self.loop.now < deadline {
+            await self.loop.sleep(milliseconds: 20)
+        }
+        try? process.kill(SIGKILL)
+    }
+
+    // MARK: One that runs
+
+    /// A cluster that somebody started with a record.
+    static func running(
+        _ name: String?,
+        on loop: EventLoop
+    ) async throws(ClusterError) -> RunCluster {
+        let state = try ClusterDirectory.running(named: name)
+        let answer = await self.gatewayStatus(state, HTTPClient(loop))
+        guard let file = answer?["history"]?["file"]?.string else {
+            throw ClusterError(
+                "\(state.name) is not recording, so nothing can be measured",
+                hint: "Start it with a recording: atoll up --record FOLDER"
+            )
+        }
+        return RunCluster(state, Recording(clients: file), on: loop)
+    }
+
+    // MARK: Asking
+
+    private static func gatewayStatus(_ state: ClusterState, _ http: HTTPClient) async -> JSONValue?
+    {
+        try? await http.send(.status(of: state.gatewayPort, timeoutMilliseconds: 10_000)).get().json
+    }
+
+    public func ask(
+        _ method: String,
+        _ target: String,
+        _ body: JSONValue? = nil,
+        patience milliseconds: UInt64 = 120_000
+    ) async throws(ClusterError) -> JSONValue {
+        let request = HTTPClient.Request(
+            method,
+            target,
+            port: self.state.controlPort,
+            body: body,
+            timeoutMilliseconds: milliseconds
+        )
+        switch await self.http.send(request) {
+        case .success(let answer) where answer.status == 200: return answer.json ?? .null
+        case .success(let answer):
+            throw ClusterError(
+                (answer.json?["error"] ?? answer.json?["message"])?.string
+                    ?? "the cluster returned HTTP \(answer.status)",
+                hint: answer.json?["hint"]?.string ?? ""
+            )
+        case .failure(let failure):
+            throw ClusterError("the cluster did not respond: \(failure.description)", hint: "")
+        }
+    }
+
+    /// Calls a service beside DynamoDB, as the gateway does for a client.
+    func call(
+        _ service: String,
+        in region: String,
+        _ method: String,
+        _ path: String,
+        _ body: JSONValue?,
+        target: String = ""
+    ) async throws(ClusterError) -> JSONValue {
+        let parts = [
+            ("service", service), ("region", region), ("method", method), ("path", path),
+            ("target", target),
+        ]
+        let query = parts.map { "\($0)=\(PercentCoding.encoded($1))" }.joined(separator: "&")
+        return try await self.ask("POST", "/v1/service?" + query, body, patience: 30_000)
+    }
+
+    /// Puts something there; gives the status of the answer, nil without one.
+    func tell(_ target: String, _ body: JSONValue) async -> Int? {
+        let request = HTTPClient.Request(
+            "PUT",
+            target,
+            port: self.state.controlPort,
+            body: body,
+            timeoutMilliseconds: 1_000
+        )
+        return try? await self.http.send(request).get().status
+    }
+
+    /// The number of requests that the gateway has routed, or nil if it does not respond.
+    func requestCount() async -> Int? {
+        await Self.gatewayStatus(self.state, self.http)?.list("regions")
+            .reduce(0) { $0 + ($1["requests"]?.int ?? 0) }
+    }
+
+    /// Whether it is certain that no request was routed since ``requestCount()`` returned `count`.
+    func isUnused(since count: Int?) async -> Bool {
+        // A restarted gateway counts from zero, for example after a snapshot is loaded.
+        guard let count, ProcessTable.isAlive(self.state.gatewayPid ?? 0) else { return false }
+        return await self.requestCount() == count
+    }
+
+    /// Whether a request is at a node or delayed by a fault; false if the gateway does not respond.
+    func isAsked() async -> Bool {
+        guard let status = await Self.gatewayStatus(self.state, self.http) else { return false }
+        return status.list("regions").contains { region in
+            (region["lateRequests"]?.int ?? 0) > 0
+                || region.list("nodes").contains { ($0["asked"]?.int ?? 0) > 0 }
+        }
+    }
+
+    /// What it showed in the last seconds, as JSON; nil when it does not tell.
+    func film(lastSeconds seconds: UInt64) async -> [UInt8]? {
+        await self.page("/v1/film?last=\(seconds)")
+    }
+
+    /// What its tables are used for counts from now on.
+    func beginTraffic() async {
+        self.trafficSince = self.loop.now
+        _ = try? await self.ask("POST", "/v1/usage/collect", [:], patience: 10_000)
+    }
+
+    /// What its tables were used for, likewise.
+    func traffic() async -> [UInt8]? {
+        await self.page("/v1/traffic?lastMs=\((self.loop.now - self.trafficSince) / 1_000_000)")
+    }
+
+    private func page(_ target: String) async -> [UInt8]? {
+        let page = HTTPClient.Request(
+            "GET",
+            target,
+            port: self.state.controlPort,
+            timeoutMilliseconds: 10_000
+        )
+        guard case .success(let answer) = await self.http.send(page), answer.status == 200 else {
+            return nil
+        }
+        return answer.body
+    }
+
+    /// Waits until health checks have decided on each region by the tables that there are now.
+    func awaitChecks() async throws(ClusterError) {
+        var route = try await self.ask("GET", "/v1/route", patience: 10_000)
+        let interval = route["intervalMs"]?.uint64 ?? 0
+        for _ in 0..<(route["threshold"]?.uint64 ?? 0) + 1 {
+            await self.loop.sleep(milliseconds: interval + (route["timeoutMs"]?.uint64 ?? 0))
+            route = try await self.ask("GET", "/v1/route", patience: 10_000)
+            if route.list("regions").allSatisfy({ $0["streak"]?.uint64 == 0 }) { return }
+        }
+    }
+
+    /// What its global endpoint has done lately.
+    func routes() async -> [RouteChange] {
+        guard let status = try? await self.ask("GET", "/v1/route", patience: 10_000) else {
+            return [RouteChange(.forgotten, at: .max)]
+        }
+        let events: [RouteEvent] = status.list("events").compactMap {
+            guard let kind = RouteEvent.Kind(rawValue: $0["kind"]?.string ?? ""),
+                let time = $0["at"]?.uint64
+            else { return nil }
+            return RouteEvent(at: Instant(nanoseconds: time), kind, $0["region"]?.string ?? "")
+        }
+        return RouteChange.all(of: events)
+    }
+
+    struct Fault {
+        var id: String
+        var healsByItself: Bool
+    }
+
+    /// All faults in force, whoever made them.
+    func faultsInForce() async throws(ClusterError) -> [Fault] {
+        try await self.ask("GET", "/v1/faults", patience: 5_000).list("faults").map {
+            Fault(id: $0["id"]?.string ?? "", healsByItself: $0["remainingMs"]?.uint64 != nil)
+        }
+    }
+}

@@ -1,0 +1,350 @@
+import CommandKit
+import EventLoop
+import ExperimentMetrics
+import Glibc
+import JSON
+import Primitives
+import SimCommands
+import Simulation
+import Topology
+
+/// `atoll run`: breaks a cluster while a program uses it, measures, and gives a verdict.
+struct RunCommand {
+    private let command: ParsedCommand
+    private let console: Console
+    private let version: String
+    private var plan: ExperimentPlan
+    private let progress: RunProgress
+
+    static func run(
+        _ command: ParsedCommand,
+        _ console: Console,
+        version: String
+    ) throws(UsageError) -> Int32 {
+        var plan: ExperimentPlan
+        let (minute, regions) = (try self.minute(command), self.regions(command))
+        let time = try command.timeScale()
+        do throws(TopologyError) {
+            plan = try self.plan(command, regions: regions, time)
+        } catch {
+            throw UsageError(experiment: error, see: "docs/reference/experiments.md")
+        }
+        let region = command.value("--region")
+        if !plan.setTemplates(region: region, minute: minute), region != nil || minute != nil {
+            throw UsageError(
+                "--minute and --region apply to FIS templates, but this experiment has none",
+                hint: "For example: atoll run template.json --minute 2s"
+            )
+        }
+        if !command.values("--expect").isEmpty {
+            plan.expectations = try self.expectations(command, plan)
+            plan.expectationsByKind = [:]
+        }
+        try self.chooseKind(command, of: &plan)
+        let progress = RunProgress(console, isForPrograms: command.has("--json"))
+        return try RunCommand(
+            command: command,
+            console: console,
+            version: version,
+            plan: plan,
+            progress: progress
+        ).run()
+    }
+
+    /// Takes `--consistency`; a plan that is not of both kinds is of one afterwards.
+    private static func chooseKind(_ command: ParsedCommand, of plan: inout ExperimentPlan)
+        throws(UsageError)
+    {
+        if let word = command.value("--consistency") {
+            guard let choice = Consistency.Choice(rawValue: word) else {
+                throw UsageError(
+                    "--consistency \(word) is not eventual, strong or both",
+                    hint: "For example: --consistency both"
+                )
+            }
+            // A run is held against the one before it, which should be of its kind.
+            if choice != .both, choice != plan.consistency ?? .eventual { plan.name += "-\(word)" }
+            plan.consistency = choice
+        }
+        if plan.consistency?.kinds.contains(.strong) == true, let why = plan.obstacleToStrength {
+            throw UsageError(why, hint: "For example: atoll run strong-or-fast")
+        }
+        guard plan.consistency == .both else {
+            plan = plan.on(plan.isStrong ? .strong : .eventual)
+            return
+        }
+        guard let option = ["--both", "--cluster"].first(where: command.has) else { return }
+        throw UsageError(
+            "\(option) needs a single consistency mode",
+            hint: "For example: --consistency strong"
+        )
+    }
+
+    /// Those of the command line, in place of the file's.
+    private static func expectations(
+        _ command: ParsedCommand,
+        _ plan: ExperimentPlan
+    ) throws(UsageError) -> [Expectation] {
+        let reader = ExpectationReader(plan)
+        do throws(LineError) {
+            return try reader.all(command.values("--expect"))
+        } catch {
+            throw UsageError(error.message, hint: "For example: --expect 'rto < 5s'")
+        }
+    }
+
+    /// The file that was named, with the program behind `--` in place of its own.
+    private static func plan(
+        _ command: ParsedCommand,
+        regions: [String]?,
+        _ time: TimeScale?
+    ) throws(TopologyError) -> ExperimentPlan {
+        var plan: ExperimentPlan
+        if let name = command.positional(0) {
+            let path = try ExperimentFiles.standard.path(of: name)
+            if var file = try TemplateFile.read(path) {
+                file.region = command.value("--region")
+                let hasProgram = !command.program.isEmpty
+                plan = try .around(file, at: path, regions: regions, hasProgram: hasProgram)
+            } else {
+                plan = try .read(path, time: time)
+            }
+        } else {
+            plan = try .standard()
+        }
+        plan.topology = plan.topology.scaled(by: time)
+        if !command.program.isEmpty { plan.traffic = .command(command.program) }
+        plan.waitsForProgram = plan.waitsForProgram || command.has("--wait")
+        plan.isImmediate = command.has("--immediate")
+        plan.isIsolated = command.has("--isolate")
+        return plan
+    }
+
+    private func run() throws(UsageError) -> Int32 {
+        raiseFileDescriptorLimit()
+        try self.refuseWhatCountsForNothing()
+        let seeds = try self.seeds()
+        let count = try self.repetitions()
+        do throws(ClusterError) {
+            let directory = try RunDirectory.make(self.plan.name)
+            if self.command.has("--both") {
+                return try self.compareHosts(directory, seed: seeds.lowerBound)
+            }
+            let report =
+                self.plan.consistency == .both
+                ? try self.compareKinds(seeds, count) : try self.report(seeds, count, directory)
+            try ReportFiles.write(report, to: directory)
+            self.tell(report, directory)
+            return ReportFiles.exitCode(report)
+        } catch {
+            self.console.error(error.message, hint: error.hint)
+            return ExitCode.undecided
+        }
+    }
+
+    // MARK: Options
+
+    private static func minute(_ command: ParsedCommand) throws(UsageError) -> Nanoseconds? {
+        guard let text = command.value("--minute") else { return nil }
+        guard let span = try? Quantity.duration(text),
+            (Nanoseconds.milliseconds(1)...Nanoseconds.seconds(60)).contains(span)
+        else {
+            throw UsageError(
+                "--minute \(text) is not between 1ms and 1m",
+                hint: "For example: --minute 2s"
+            )
+        }
+        return span
+    }
+
+    /// Those of the cluster that is named; none that does not run, which the run will say.
+    private static func regions(_ command: ParsedCommand) -> [String]? {
+        command.value("--cluster").flatMap { try? ClusterDirectory.running(named: $0) }?
+            .regions.map(\.name)
+    }
+
+    private var isSimulated: Bool { self.command.has("--simulate") || self.command.has("--seeds") }
+
+    /// Else a verdict would seem to be about what was asked.
+    private func refuseWhatCountsForNothing() throws(UsageError) {
+        let isBoth = self.command.has("--both")
+        if self.command.has("--repeat"), self.isSimulated || isBoth {
+            throw UsageError(
+                "--repeat applies only to real runs: a simulated run is deterministic",
+                hint: "Simulate several seeds instead: --seeds 1..5"
+            )
+        }
+        if self.command.has("--cluster"), self.isSimulated, !isBoth {
+            throw UsageError(
+                "a simulated run cannot use --cluster",
+                hint: "Omit --cluster, or add --both to compare a simulated run with a real one."
+            )
+        }
+        if self.command.has("--cluster"), self.plan.isImmediate {
+            throw UsageError(
+                "--immediate cannot change a running cluster",
+                hint: "Omit it here, and start the cluster with it: atoll up --immediate"
+            )
+        }
+        let seeds = try self.seeds()
+        guard isBoth, seeds.lowerBound != seeds.upperBound else { return }
+        throw UsageError("--both compares one seed", hint: "For example: --both --seeds 7")
+    }
+
+    private func repetitions() throws(UsageError) -> Int {
+        guard let text = self.command.value("--repeat") else { return 1 }
+        guard let number = Int(text), (1...1_000).contains(number) else {
+            throw UsageError(
+                "--repeat \(text) is not a number from 1 to 1000",
+                hint: "For example: --repeat 5"
+            )
+        }
+        return number
+    }
+
+    private func seeds() throws(UsageError) -> ClosedRange<UInt64> {
+        guard let text = self.command.value("--seeds") else { return 1...1 }
+        let ends = text.split(separator: ".", omittingEmptySubsequences: true).map { UInt64($0) }
+        guard let first = ends.first ?? nil, let last = ends.last ?? nil, ends.count <= 2,
+            first <= last, last - first < 100_000
+        else {
+            throw UsageError(
+                "--seeds \(text) is not a range of seeds",
+                hint: "For example: --seeds 1..200"
+            )
+        }
+        return first...last
+    }
+
+    private func line(isReal: Bool) -> String {
+        var words = ["atoll", "run"] + self.command.positionals
+        let options = isReal ? ["--cluster", "--expect", "--region", "--minute"] : ["--expect"]
+        for option in options + ["--time"] {
+            words += self.command.values(option).flatMap { [option, $0] }
+        }
+        if let choice = self.plan.consistency { words += ["--consistency", choice.rawValue] }
+        words += ["--wait", "--immediate", "--isolate"].filter(self.command.has)
+        if !self.command.program.isEmpty { words += ["--"] + self.command.program }
+        return words.map(StartCommand.quoted).joined(separator: " ")
+    }
+
+    private func identity(seed: UInt64? = nil) -> RunIdentity {
+        RunIdentity(
+            atoll: self.version,
+            name: self.plan.name,
+            title: self.plan.title,
+            host: seed == nil ? "real" : "simulation",
+            seed: seed.map { "\($0)" },
+            startedAt: RunIdentity.moment(TimeText.now),
+            repeating: [
+                self.line(isReal: seed == nil) + (seed.map { " --simulate --seeds \($0)" } ?? "")
+            ]
+        )
+    }
+
+    // MARK: Hosts
+
+    private func report(_ seeds: ClosedRange<UInt64>, _ count: Int, _ directory: RunDirectory)
+        throws(ClusterError) -> JSONValue
+    {
+        let reports =
+            self.isSimulated
+            ? try self.simulate(seeds, directory) : try self.repeated(count, directory)
+        return ReportSeries(reports: reports).json
+    }
+
+    /// Each kind has a run of its own, which can be replayed and priced.
+    private func compareKinds(_ seeds: ClosedRange<UInt64>, _ count: Int) throws(ClusterError)
+        -> JSONValue
+    {
+        var reports: [JSONValue] = []
+        for kind in Consistency.allCases {
+            self.progress.say("on \(kind.rawValue) tables")
+            var one = self
+            one.plan = self.plan.on(kind)
+            one.plan.name += "-\(kind.rawValue)"
+            let directory = try RunDirectory.make(one.plan.name)
+            let report = try one.report(seeds, count, directory)
+            try ReportFiles.write(report, to: directory)
+            // Who interrupts one run wants no other.
+            if report["isInterrupted"] == true { return report }
+            reports.append(report)
+        }
+        let host = self.isSimulated ? " --seeds \(seeds.lowerBound)..\(seeds.upperBound)" : ""
+        let line = self.line(isReal: !self.isSimulated) + host
+        return SideBySide(name: self.plan.name, reports: reports, line: line).json
+    }
+
+    private func repeated(
+        _ count: Int,
+        _ directory: RunDirectory
+    ) throws(ClusterError) -> [JSONValue] {
+        let run = RealRun(
+            plan: self.plan,
+            progress: self.progress,
+            cluster: self.command.value("--cluster")
+        )
+        var reports: [JSONValue] = []
+        for number in 1...count {
+            if count > 1 { self.progress.say("run \(number) of \(count)") }
+            let (report, kept, isInterrupted) = try run.report(in: directory, self.identity())
+            reports.append(report)
+            // Film and traffic are of the run that the report tells of.
+            if ReportSeries(reports: reports).worst == number - 1 { kept.write(to: directory) }
+            // Who interrupts one run wants no other.
+            if isInterrupted { break }
+        }
+        return reports
+    }
+
+    private func simulate(
+        _ seeds: ClosedRange<UInt64>,
+        _ directory: RunDirectory
+    ) throws(ClusterError) -> [JSONValue] {
+        let progress = self.progress
+        let series = SimulatedSeries(run: try SimulatedRun(self.plan)) { progress.say($0) }
+        let reports = try series.reports(seeds: seeds) { self.identity(seed: $0) }
+        let broken = reports.first { $0["verdict"]?.string == "broken" }
+        let worst = ReportSeries(reports: reports).worst.map { reports[$0] }
+        let shown = worst?["seed"]?.string.flatMap { UInt64($0) }
+        let kept = KeptScenario(scenario: series.run.scenario(seed: shown ?? seeds.lowerBound))
+        try? kept.write(to: directory.scenario)
+        guard let seed = broken?["seed"]?.string.flatMap({ UInt64($0) }),
+            !self.command.has("--no-shrink"), broken?["isInterrupted"] != true
+        else { return reports }
+        self.progress.say("shrinking seed \(seed)")
+        guard let scenario = series.shrunk(seed: seed) else { return reports }
+        let path = "\(directory.path)/seed-\(seed).json"
+        try? KeptScenario(scenario: scenario).write(to: path)
+        self.progress.say(
+            "smallest scenario with the same failure: atoll sim --replay \(path) --draw"
+        )
+        return reports
+    }
+
+    private func compareHosts(
+        _ directory: RunDirectory,
+        seed: UInt64
+    ) throws(ClusterError) -> Int32 {
+        let simulated = try self.simulate(seed...seed, directory)[0]
+        guard simulated["isInterrupted"] != true else { return ExitCode.undecided }
+        let real = try self.repeated(1, directory)[0]
+        try ReportFiles.write(real, to: directory)
+        let comparison = HostComparison(simulated: simulated, real: real)
+        if self.command.has("--json") {
+            self.console.print(comparison.json)
+        } else {
+            self.console.print("\n" + comparison.text(self.console.style))
+        }
+        return comparison.exitCode
+    }
+
+    // MARK: Telling
+
+    private func tell(_ report: JSONValue, _ directory: RunDirectory) {
+        if self.command.has("--json") { return self.console.print(report) }
+        self.console.print("\n" + ReportView(json: report, style: self.console.style).text)
+        self.console.print("  report  \(directory.page)\n")
+        self.console.print(ReportFiles.annotations(report))
+    }
+}

@@ -1,0 +1,168 @@
+import CommandKit
+import EventLoop
+import JSON
+import Primitives
+
+/// Takes the steps of a run, and undoes what they broke.
+///
+/// It knows which faults and which commands are this run's: in a cluster that others use, too, only
+/// those are waited for and ended.
+@MainLoop final class StepTaker {
+    private let cluster: RunCluster
+    private let progress: RunProgress
+    private let runbook: Runbook
+    private let loop: EventLoop
+    private(set) var results: [StepResult]
+    private var programs: [RunProgram] = []
+    private var templates: [TemplateRun] = []
+    private var faults: [String] = []
+    /// Questions in a row that the cluster did not answer.
+    private var silentCount = 0
+    /// Why nobody answers any more; nil while somebody does.
+    private(set) var loss: String?
+
+    /// Nil where a program uses the cluster.
+    var load: LoadGenerator?
+
+    private static let silentMax = 5
+    nonisolated static let lackOfLoad =
+        "fail-over moves only the built-in load; use a run step to redirect a program"
+
+    init(
+        _ steps: [ExperimentPlan.Step],
+        _ cluster: RunCluster,
+        _ progress: RunProgress,
+        _ runbook: Runbook,
+        on loop: EventLoop
+    ) {
+        self.results = steps.map { StepResult(step: $0) }
+        self.cluster = cluster
+        self.progress = progress
+        self.runbook = runbook
+        self.loop = loop
+    }
+
+    /// Puts the region that is asked most where a step means it, so that people read its name.
+    func name(_ index: Int, busiest: String?) {
+        guard let busiest else { return }
+        let text = self.results[index].step.text
+        self.results[index].step.text = ExperimentPlan.naming(busiest: busiest, in: text)
+    }
+
+    /// A step's turn does not come, because the one that it follows has failed.
+    func skip(_ index: Int) { self.results[index].problem = "skipped: an earlier step failed" }
+
+    /// Takes one step; a fault is sent ahead, and the supervisor starts it at `due`.
+    ///
+    /// `start` runs a command of the file; `busiest` is the region that is asked most.
+    func take(
+        _ index: Int,
+        due: Nanoseconds,
+        busiest: String?,
+        origin: Nanoseconds,
+        start: (String) throws(ClusterError) -> RunProgram
+    ) async {
+        let step = self.results[index].step
+        self.results[index].begunAt = max(due, self.loop.now)
+        do throws(ClusterError) {
+            switch step.action {
+            case .fault(var request):
+                if request["region"]?.string == ExperimentPlan.busiest {
+                    request["region"] = .string(busiest ?? "")
+                }
+                request["atNs"] = .integer(due)
+                self.results[index].dueAt = due
+                let answer = try await self.cluster.ask("POST", "/v1/faults", request)
+                self.results[index].startDelay = answer["startDelayMs"]?.uint64.map {
+                    .milliseconds($0)
+                }
+                self.results[index].fault = answer["id"]?.string
+                self.results[index].proof = answer["measurements"] ?? []
+                if let id = answer["id"]?.string { self.faults.append(id) }
+            case .run:
+                let program = try start(step.text)
+                self.programs.append(program)
+                let end = await program.ended()
+                // One that was ended has not done its work, however well it took that.
+                let told = program.wasAsked ? .stopped : end
+                if told != .status(0) { self.results[index].problem = told.text }
+            case .template(let file):
+                let run = TemplateRun(file, self.cluster, self.progress, on: self.loop)
+                self.templates.append(run)
+                let outcome = try await run.run { self.note($1, of: $0, origin: origin) }
+                self.results[index].finding = outcome.finding
+                self.results[index].problem = outcome.problem
+            case .failOver(let from, let to):
+                guard let load = self.load else { throw ClusterError(Self.lackOfLoad, hint: "") }
+                try load.failOver(from: from, to: to)
+            case .route(let region, let isOn):
+                let body: JSONValue = ["region": .string(region), "on": .bool(isOn)]
+                _ = try await self.cluster.ask("POST", "/v1/route", body)
+            case .table(let work):
+                let start = self.loop.now
+                let outcome = try await self.runbook.take(work, origin: origin)
+                self.results[index].outcome = outcome
+                self.progress.outcome(
+                    outcome,
+                    took: self.loop.now - start,
+                    at: self.loop.now - origin
+                )
+            }
+        } catch {
+            self.results[index].problem = error.message
+        }
+        self.results[index].endedAt = self.loop.now
+    }
+
+    /// The fault of a template's action is a step as any other.
+    private func note(_ fault: JSONValue, of action: String, origin: Nanoseconds) {
+        let (id, now) = (fault["id"]?.string ?? "", self.loop.now)
+        let text = "\(fault["title"]?.string ?? id) (\(action))"
+        let step = ExperimentPlan.Step(at: now - origin, text: text, action: .fault([:]))
+        self.progress.step(step, at: step.at)
+        self.faults.append(id)
+        self.results.append(
+            StepResult(step: step, begunAt: now, proof: fault["measurements"] ?? [], fault: id)
+        )
+    }
+
+    /// Stops the experiments of templates; their steps end when these have healed all.
+    func stopTemplates() { for template in self.templates { template.stop() } }
+
+    /// Whether something that this run broke is not mended yet.
+    ///
+    /// `counts` chooses among the faults that its commands, or people, have made.
+    func isBroken(or counts: (RunCluster.Fault) -> Bool) async -> Bool {
+        do throws(ClusterError) {
+            let inForce = try await self.cluster.faultsInForce()
+            self.silentCount = 0
+            return inForce.contains {
+                self.faults.contains($0.id) || self.cluster.isOwn && counts($0)
+            }
+        } catch {
+            self.silentCount += 1
+            guard self.silentCount >= Self.silentMax || self.cluster.isGone else { return true }
+            self.loss = "the cluster stopped: \(error.message)"
+            return false
+        }
+    }
+
+    /// Mends what is left of this run's faults; in a cluster of its own, everything.
+    ///
+    /// `isInUse`: a program has yet to do its work, and may have broken something to that end.
+    func heal(isInUse: Bool) async {
+        guard self.loss == nil, await self.isBroken(or: { _ in !isInUse }) else { return }
+        let bodies: [JSONValue] =
+            self.cluster.isOwn ? [[:]] : self.faults.map { ["id": .string($0)] }
+        for body in bodies {
+            // One that is over by now is refused.
+            _ = try? await self.cluster.ask("POST", "/v1/heal", body, patience: 180_000)
+        }
+    }
+
+    /// Ends commands that are still at work, and all that any of them started.
+    func stopPrograms() async { for program in self.programs { await program.stop() } }
+
+    /// The same without waiting, for who is about to leave.
+    func killPrograms() { for program in self.programs { program.kill() } }
+}

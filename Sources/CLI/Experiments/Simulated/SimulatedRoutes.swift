@@ -1,0 +1,58 @@
+import DNSFailover
+import ExperimentMetrics
+import History
+import JSON
+import Primitives
+import Simulation
+import Supervisor
+import Topology
+
+extension RoutePlan {
+    /// The global endpoint of an experiment in virtual time; nil without one.
+    init?(_ plan: ExperimentPlan, _ load: LoadPlan) throws(FaultError) {
+        guard let settings = plan.topology.routing else { return nil }
+        guard settings.table == nil else {
+            throw .notSimulated("health checks that read a table are not simulated")
+        }
+        self.init(settings)
+        self.reconnectPercent = UInt64(load.reconnects)
+        let names = plan.topology.regions.map(\.name)
+        var controls = RoutingControls()
+        for step in plan.steps {
+            if case .route(let name, let isOn) = step.action {
+                do throws(RoutingControls.Refusal) {
+                    try controls.set([(name, isOn)], among: names, overridesRule: false)
+                } catch {
+                    throw FaultError(
+                        "\(step.text): at least one region must stay on",
+                        hint: "Switch another region on first."
+                    )
+                }
+                let region = names.firstIndex(of: name) ?? 0
+                self.changes.append(Change(at: step.at, isOn ? .on : .off, region: region))
+            } else if case .fault(let request) = step.action, request["kind"] == "empty-dns" {
+                let arguments = FaultArguments(topology: plan.topology, json: request)
+                let region = try arguments.region("region")
+                self.changes.append(Change(at: step.at, .emptied, region: region))
+                self.changes.append(Change(at: step.at + step.duration, .restored, region: region))
+            }
+        }
+    }
+}
+
+extension RouteReport {
+    /// The requests as a real load sees them: by where their clients are, wherever they went.
+    func attempts(_ recorded: [Attempt]) -> [Attempt] {
+        let byStart = Dictionary(recorded.map { ($0.start, $0) }) { first, _ in first }
+        return self.requests.compactMap { request in
+            let (start, origin) = (request.at.nanoseconds, RegionRank(request.origin))
+            guard !request.isUnresolved else {
+                let kind: RequestKind = request.isWrite ? .putItem : .getItem
+                return Attempt(start: start, end: start, region: origin, kind: kind)
+            }
+            var attempt = byStart[start]
+            attempt?.region = origin
+            return attempt
+        }
+    }
+}

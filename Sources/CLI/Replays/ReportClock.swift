@@ -1,0 +1,52 @@
+import CommandKit
+import JSON
+
+/// Aligns the timeline of a real run with its report.
+///
+/// A timeline starts with its cluster, and a report starts at the first request. The report's fault
+/// times come from the history, so they replace the times that the supervisor noted.
+struct ReportClock {
+    /// The report's time zero, in microseconds on the timeline.
+    private let origin: UInt64
+    private let faults: [JSONValue]
+
+    /// Fails for a run that was saved without the readings of the monotonic clock.
+    init?(_ report: JSONValue, _ film: JSONValue) {
+        guard let origin = report["originNs"]?.uint64, let start = film["startedAtNs"]?.uint64,
+            start <= origin
+        else { return nil }
+        self.origin = (origin - start) / 1_000
+        self.faults = report.list("faults")
+    }
+
+    func align(_ film: inout JSONValue) {
+        film["origin"] = .integer(self.origin)
+        let bands = film.list("faults").map { band -> JSONValue in
+            var band = band
+            if let from = self.time("from", of: band["id"]) { band["from"] = from }
+            if let until = self.time("until", of: band["id"]) { band["to"] = until }
+            return band
+        }
+        let events = film.list("events").map { event -> JSONValue in
+            var event = event
+            let edge = event["kind"] == "heal" ? "until" : "from"
+            if let time = self.time(edge, of: event["fault"]) { event["at"] = time }
+            return event
+        }
+        film["faults"] = Self.sorted(bands, by: "from")
+        film["events"] = Self.sorted(events, by: "at")
+    }
+
+    /// Converts the start or end of one of the report's faults to a time on the timeline.
+    private func time(_ edge: String, of id: JSONValue?) -> JSONValue? {
+        guard let id = id?.string, let fault = self.faults.last(where: { $0["id"]?.string == id }),
+            let seconds = fault[edge]?.numberText.flatMap({ Double($0) })
+        else { return nil }
+        let time = (Double(self.origin) + seconds * 1_000_000).rounded()
+        return UInt64(exactly: time).map { .integer($0) }
+    }
+
+    private static func sorted(_ list: [JSONValue], by key: String) -> JSONValue {
+        .array(list.sorted { $0[key]?.uint64 ?? 0 < $1[key]?.uint64 ?? 0 })
+    }
+}

@@ -1,0 +1,80 @@
+import CommandKit
+import JSON
+
+/// Items as a table that fits the screen, or one below the other.
+struct ItemTable {
+    let items: [JSONValue]
+    /// Attributes that come first: the table's key.
+    var keys: [String] = []
+    var isVertical = false
+
+    /// A value takes no more of a line, unless there is room.
+    private static let widthMax = 32
+    private static let gap = 2
+    private static let columnsMax = 100
+    private static let namedMax = 10
+
+    /// The attributes of all items: the keys, then as they come.
+    private var names: [String] {
+        var names = self.keys.filter { name in self.items.contains { $0[name] != nil } }
+        var seen = Set(names)
+        for item in self.items {
+            for member in item.members ?? [] where seen.insert(member.name).inserted {
+                names.append(member.name)
+            }
+        }
+        return names
+    }
+
+    func text(_ style: TextStyle) -> String {
+        self.isVertical ? self.vertical(style) : self.horizontal(style)
+    }
+
+    private func cell(_ name: String, of item: JSONValue, _ style: TextStyle) -> String {
+        item[name].map { ItemText.line($0, style) } ?? ""
+    }
+
+    private func horizontal(_ style: TextStyle) -> String {
+        let names = self.names
+        var room = style.width ?? .max
+        var shown: [(name: String, isNumber: Bool)] = []
+        var rows = self.items.map { _ in [String]() }
+        for name in names {
+            var cells = self.items.map { self.cell(name, of: $0, style) }
+            let heading = CellText.columns(of: ItemText.name(name))
+            let longest = cells.lazy.map { CellText.columns(of: $0) }.max() ?? 0
+            // The first column may have all there is, if it is alone.
+            let widthMax = names.count == 1 ? room : max(Self.widthMax, heading)
+            if style.width != nil, longest > widthMax {
+                cells = cells.map { CellText.fitted($0, to: widthMax) }
+            }
+            let width = max(heading, style.width == nil ? longest : min(longest, widthMax))
+            guard shown.isEmpty || room >= width && shown.count < Self.columnsMax else { break }
+            room -= min(room, width + Self.gap)
+            let values = self.items.compactMap { $0[name] }
+            shown.append((name, values.allSatisfy(ItemText.isNumber)))
+            for index in rows.indices { rows[index].append(cells[index]) }
+        }
+        var table = ReportTable(headings: shown.map { ItemText.name($0.name) })
+        for row in rows {
+            table.row(zip(row, shown).map { $1.isNumber ? .number($0) : .plain($0) })
+        }
+        let hidden = names.dropFirst(shown.count)
+        guard !hidden.isEmpty else { return table.rendered(style) }
+        let named = hidden.prefix(Self.namedMax).map(ItemText.name).joined(separator: ", ")
+        let more = hidden.count > Self.namedMax ? " and \(hidden.count - Self.namedMax) more" : ""
+        let note = "and \(named)\(more); \\x shows all"
+        return table.rendered(style) + style.dim(note) + "\n"
+    }
+
+    private func vertical(_ style: TextStyle) -> String {
+        let names = self.names
+        return self.items.enumerated().map { index, item in
+            var table = ReportTable()
+            for name in names where item[name] != nil {
+                table.row([.dim(ItemText.name(name)), .plain(self.cell(name, of: item, style))])
+            }
+            return style.dim("item \(index + 1)") + "\n" + table.rendered(style)
+        }.joined()
+    }
+}

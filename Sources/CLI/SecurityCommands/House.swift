@@ -1,0 +1,83 @@
+import CommandKit
+import EventLoop
+import HTTP
+import HTTPClient
+import JSON
+import Topology
+
+/// The cluster whose doors a command is about; keys and trail are there while it is down, too.
+struct House {
+    let directory: ClusterDirectory
+    /// Nil while it does not run.
+    private let state: ClusterState?
+
+    init(named name: String?) throws(ClusterError) {
+        do throws(ClusterError) {
+            let state = try ClusterDirectory.running(named: name)
+            self.state = state
+            self.directory = ClusterDirectory(cluster: state.name)
+        } catch {
+            let found = (name.map { [$0] } ?? Files.names(in: ClusterDirectory.root))
+                .map { ClusterDirectory(cluster: $0) }.filter { Files.exists($0.topologyFile) }
+            guard found.count == 1 else { throw error }
+            self.state = nil
+            self.directory = found[0]
+        }
+    }
+
+    /// As its latest start had them; nil when its topology cannot be read.
+    var settings: SecuritySettings? {
+        try? Topology.load(nameOrPath: self.directory.topologyFile, defaultName: "atoll").security
+    }
+
+    /// Has the gateway read the keys again, and says how its door stands; nil when none runs.
+    ///
+    /// - Throws: when one runs and does not answer.
+    func knock() throws(ClusterError) -> JSONValue? {
+        guard self.state != nil, self.settings?.hasDoor != false else { return nil }
+        return try self.ask([:])
+    }
+
+    func ask(_ question: JSONValue) throws(ClusterError) -> JSONValue {
+        guard let port = self.state?.gatewayPort else {
+            throw ClusterError("the cluster is not running", hint: "Start it: atoll up")
+        }
+        let request = HTTPRequestBuilder.control("POST", "/_atoll/door", host: "127.0.0.1")
+        let answer = try? BlockingConnection(port: port)
+            .exchange(request.bytes(body: question.serialized()), 10_000)
+        guard let answer else {
+            throw ClusterError("the gateway is not responding", hint: "See why: atoll status")
+        }
+        guard answer.status != 200 else { return answer.json }
+        throw ClusterError(
+            answer.json["error"]?.string ?? "the gateway returned status \(answer.status)",
+            hint: answer.status == 409 ? Self.hint("policies: enforced") : ""
+        )
+    }
+
+    static func hint(_ setting: String) -> String {
+        "Set \"security: {\(setting)}\" in the topology; then: atoll down; atoll up FILE"
+    }
+}
+
+extension JSONValue {
+    /// What a file of the user's has.
+    init(file path: String, bytesMax: Int) throws(ClusterError) {
+        guard Files.size(path) <= bytesMax else {
+            throw ClusterError("\(path) has more than \(bytesMax) bytes", hint: "")
+        }
+        let bytes: [UInt8]
+        do throws(FileError) {
+            bytes = try Files.read(path)
+        } catch {
+            throw ClusterError(error.description, hint: "")
+        }
+        guard let json = try? JSONValue(parsing: bytes) else {
+            throw ClusterError(
+                "\(path) is not JSON, or has a duplicate key",
+                hint: "See where: python3 -m json.tool \(path)"
+            )
+        }
+        self = json
+    }
+}

@@ -1,0 +1,182 @@
+import Checkers
+import CommandKit
+import History
+import JSON
+
+/// What the checkers found, for people and for programs.
+struct CheckView {
+    let report: CheckReport
+    let files: HistoryFiles<Evidence>
+
+    // MARK: For people
+
+    func text(_ style: TextStyle) -> String {
+        var text = self.heading(style)
+        guard !self.report.results.isEmpty else {
+            return text + VerdictLabel.inconclusive.text(style)
+                + ": the history contains nothing to check\n"
+        }
+        var table = ReportTable(headings: [
+            "check", "verdict", "checked", "", "violations", "details",
+        ])
+        for result in self.report.results { table.row(self.row(result)) }
+        text += table.rendered(style)
+        for result in self.report.results { text += self.details(result, style) }
+        return text + self.conclusion(style)
+    }
+
+    private func heading(_ style: TextStyle) -> String {
+        let header = self.files.header
+        let seed = header.seed.map { ", seed \($0)" } ?? ""
+        let topology = header.topology.map { ", \($0)" } ?? ""
+        let evidence = self.files.sink
+        let pages =
+            evidence.pageCount > 0 ? " and " + Figures.count(evidence.pageCount, "page") : ""
+        let source = header.host == .gateway ? "cluster" : "simulation"
+        return style.bold("history") + " of a \(source)\(topology)\(seed): "
+            + Figures.count(evidence.operations.count, "operation") + pages + " on "
+            + Figures.count(self.files.names.keyCount, "key") + ", "
+            + Figures.count(evidence.applied.count, "replica event") + ", "
+            + Figures.count(evidence.finals.count, "final state") + "\n"
+    }
+
+    private func row(_ result: CheckResult) -> [TableCell] {
+        [
+            .plain(result.check.rawValue), Self.label(result.verdict).cell,
+            .number("\(result.judged)"), .dim(result.check.subject),
+            .number(result.violations == 0 ? "" : "\(result.violations)"),
+            .plain(Self.figures(result)),
+        ]
+    }
+
+    private static func label(_ verdict: Verdict) -> VerdictLabel {
+        VerdictLabel(json: self.word(verdict))
+    }
+
+    /// Printed names of the metrics whose JSON keys do not explain themselves.
+    private static let metricLabels = [
+        "by chains": "checked by version chain", "by search": "checked by search",
+        "not judged, written elsewhere": "skipped (written in another region)",
+        "true conflicts": "concurrent conflicts", "of unknown origin": "versions of unknown origin",
+        "acknowledged without a stamp": "acknowledged without a timestamp",
+        "where nothing is promised": "anomalies that DynamoDB allows",
+    ]
+
+    /// Figures that are not zero; a distribution as one.
+    private static func figures(_ result: CheckResult) -> String {
+        if result.check == .staleness { return self.staleness(result) }
+        return result.figures.filter { $0.value > 0 }
+            .map { "\(Self.metricLabels[$0.name] ?? $0.name) \(self.text($0))" }.joined(
+                separator: ", "
+            )
+    }
+
+    private static func staleness(_ result: CheckResult) -> String {
+        let parts = ["strong", "eventual"].compactMap { name -> String? in
+            guard let reads = result.figure("\(name) reads"),
+                let stale = result.figure("\(name) stale")
+            else { return nil }
+            guard stale > 0 else { return "\(name): none of \(reads) stale" }
+            let spans = ["p50", "p90", "p99", "max"].compactMap { share in
+                result.figure("\(name) \(share)").map { "\(share) \(Figures.duration($0))" }
+            }
+            let versions = ["p50", "p90", "p99", "max"].compactMap { share in
+                result.figure("\(name) versions \(share)").map { "\(share) \($0)" }
+            }
+            return "\(name): \(stale) of \(reads) stale, \(spans.joined(separator: " ")), "
+                + "versions behind \(versions.joined(separator: " "))"
+        }
+        return parts.joined(separator: "; ")
+    }
+
+    private static func text(_ figure: Figure) -> String {
+        switch figure.unit {
+        case .count: "\(figure.value)"
+        case .nanoseconds: Figures.duration(figure.value)
+        }
+    }
+
+    private func details(_ result: CheckResult, _ style: TextStyle) -> String {
+        var text = ""
+        switch result.verdict {
+        case .valid: break
+        case .invalid(let counterexample):
+            text += "\n" + style.red(result.check.rawValue) + ": \(result.check.question)\n"
+            text += "  \(counterexample.summary)\n"
+            for line in counterexample.lines { text += "    \(line)\n" }
+        case .unknown(let why):
+            // Those that lack the same are told at once.
+            let alike = self.report.results.filter { $0.verdict == result.verdict }
+            if alike.first?.check == result.check {
+                let names = alike.map(\.check.rawValue).joined(separator: ", ")
+                let word = VerdictLabel.inconclusive.rawValue
+                text += "\n" + style.yellow(names) + ": \(word), \(why)\n"
+            }
+        }
+        guard !result.listed.isEmpty else { return text }
+        text += "\n\(result.check.rawValue):\n"
+        for line in result.listed { text += "  \(line)\n" }
+        if result.isCut { text += "  …\n" }
+        return text
+    }
+
+    private func conclusion(_ style: TextStyle) -> String {
+        "\n\(Self.label(self.report.verdict).text(style)): \(self.report.conclusion)\n"
+            + self.report.conflictSummary + "\n"
+    }
+
+    // MARK: For programs
+
+    var json: JSONValue {
+        [
+            "verdict": .string(Self.word(self.report.verdict)),
+            "operations": .integer(self.files.sink.operations.count),
+            "keys": .integer(self.files.names.keyCount),
+            "decisions": .integer(self.files.sink.applied.count),
+            "finals": .integer(self.files.sink.finals.count),
+            "checks": .array(self.report.results.map { self.json($0) }),
+            "withoutFinals": .array(self.report.leftOut.map { .string($0.rawValue) }),
+        ]
+    }
+
+    private static func word(_ verdict: Verdict) -> String {
+        switch verdict {
+        case .valid: "good"
+        case .invalid: "wrong"
+        case .unknown: "unknown"
+        }
+    }
+
+    private func json(_ result: CheckResult) -> JSONValue {
+        var members: [JSONValue.Member] = [
+            .init("check", .string(result.check.rawValue)),
+            .init("verdict", .string(Self.word(result.verdict))),
+            .init("judged", .integer(result.judged)),
+            .init("subject", .string(result.check.subject)),
+            .init("wrong", .integer(result.violations)),
+            .init("figures", self.figures(result.figures)),
+        ]
+        switch result.verdict {
+        case .valid: break
+        case .invalid(let counterexample):
+            let lines = counterexample.lines.map { JSONValue.string($0) }
+            members.append(.init("summary", .string(counterexample.summary)))
+            members.append(.init("counterexample", .array(lines)))
+        case .unknown(let why): members.append(.init("reason", .string(why)))
+        }
+        if !result.listed.isEmpty {
+            members.append(.init("listed", .array(result.listed.map { .string($0) })))
+        }
+        return .object(members)
+    }
+
+    /// Durations in nanoseconds.
+    private func figures(_ figures: [Figure]) -> JSONValue {
+        .object(
+            figures.map { figure in
+                let unit = figure.unit == .nanoseconds ? " ns" : ""
+                return .init(figure.name + unit, .integer(figure.value))
+            }
+        )
+    }
+}

@@ -1,0 +1,42 @@
+public import CommandKit
+import JSON
+public import Primitives
+public import Simulation
+
+/// A scenario in a file, as `atoll sim --shrink` and simulated experiments leave it.
+public struct KeptScenario {
+    public var scenario: Scenario
+    /// The mistake of the core that it was found with.
+    public var bug: Bug?
+
+    public init(scenario: Scenario, bug: Bug? = nil) {
+        self.scenario = scenario
+        self.bug = bug
+    }
+
+    public static func read(_ file: String) throws(ClusterError) -> KeptScenario {
+        guard let bytes = try? Files.read(file) else {
+            throw ClusterError(
+                "cannot read \(file)",
+                hint: "Create a scenario file with atoll sim --shrink."
+            )
+        }
+        do {
+            let json = try JSONValue(parsing: bytes)
+            return KeptScenario(
+                scenario: try Scenario(json: json),
+                bug: json["bug"]?.string.flatMap { Bug(name: $0) }
+            )
+        } catch let error as ScenarioError {
+            throw ClusterError("\(file): \(error.message)", hint: "")
+        } catch {
+            throw ClusterError("\(file) is not JSON: \(error)", hint: "")
+        }
+    }
+
+    public func write(to file: String) throws(FileError) {
+        var json = self.scenario.json
+        if let bug = self.bug { json["bug"] = .string(bug.name) }
+        try Files.write(Array((json.pretty() + "\n").utf8), to: file)
+    }
+}

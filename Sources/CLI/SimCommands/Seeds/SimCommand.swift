@@ -1,0 +1,154 @@
+public import CommandKit
+import EventLoop
+import Glibc
+import History
+import JSON
+import Primitives
+import Simulation
+
+/// `atoll sim`: whole clusters in virtual time, from seeds.
+public enum SimCommand {
+    public static let all = CommandSpec.all(
+        in: """
+            sim: run deterministic simulations of whole clusters under faults
+            [TOPOLOGY]: a file, or a name under topologies/ (default: random)
+            --seed N: run this seed (default 1)
+            --seeds A..B: run these seeds; stop at the first failure
+            --jobs N: run N processes in parallel
+            \(SimOptions.scenarioHelp)
+            --keep-going: continue after a seed fails
+            --check WHAT: all (default), history (no invariants), none
+            --json: print one JSON object per seed
+            --trace: print a line for every event
+            --draw: draw a sequence diagram of the run's last messages
+            --record FOLDER: record client and replica events for "atoll history check"
+            --shrink: reduce a failing seed to a minimal scenario and explain it
+            --output FILE: where --shrink writes (default seed-N.json)
+            --replay FILE: run a scenario that --shrink wrote
+            --bug NAME: inject this bug into the database core
+            --zoo: run mutation tests: inject each bug and show which check finds it
+            --placement NODES: compare a hash ring's balance and rebalancing with theory
+            --scale RxN: measure messages and memory for R regions of N nodes
+            --replicas N: with --scale: number of regions that hold the table (default: all)
+            --idle N: with --scale: add N idle tables in the first region
+            (--history FILE): deprecated; use --record FOLDER
+            (--stride N): run only every Nth seed
+            (--worker): print records for a parent process
+            $ atoll sim --seeds 1..100 --jobs 2 # 100 clusters, two at a time
+            $ atoll sim three-regions --for 10m --rate 100 # simulate a given topology
+            $ atoll sim --seed 17 --trace # every event of one seed
+            $ atoll sim --seed 17 --faults crash,freeze # only these faults
+            $ atoll sim --seed 17 --shrink --jobs 2 # minimize a failure
+            $ atoll sim --zoo # check that injected bugs are found
+            """
+    )
+
+    /// - Returns: 0 when all is well, 1 when something is wrong, 2 when that is not known.
+    public static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError)
+        -> Int32
+    {
+        let options = try SimOptions(command)
+        do throws(ClusterError) {
+            try options.recording?.checkIsFree()
+        } catch {
+            throw UsageError(error.message, hint: error.hint)
+        }
+        if options.isWorker { ParentWatch.dieWithParent() }
+        switch options.mode {
+        case .seeds:
+            if options.jobs > 1, options.last > options.first {
+                return SimJobs(options: options, console: console).run()
+            }
+            return self.runSeeds(options, console)
+        case .shrink: return SimShrink.run(options, console)
+        case .replay(let file): return try self.replay(file, options, console)
+        case .placement(let nodes): return SimPlacement.run(nodes: nodes, options, console)
+        case .scale(let size): return SimScale.run(size, options, console)
+        case .zoo: return SimZoo.run(options, console)
+        }
+    }
+
+    // MARK: Seeds
+
+    private static func runSeeds(_ options: SimOptions, _ console: Console) -> Int32 {
+        var tally = SimTally()
+        var seed = options.first
+        if !options.isWorker, !options.isJSON, !options.isTraced {
+            console.print(SimOutcome.header + "\n")
+        }
+        while seed <= options.last {
+            let scenario = Swarm.scenario(seed: seed, options.given)
+            let outcome = self.runOne(scenario, options, console)
+            if options.isJSON {
+                console.print(outcome.json)
+            } else {
+                console.print(outcome.lines(options).joined(separator: "\n") + "\n")
+            }
+            if options.isWorker { console.print("\u{1e}\n") }
+            tally.add(outcome)
+            if outcome.verdict == .wrong, !options.keepsGoing { break }
+            guard seed <= .max - options.stride else { break }
+            seed += options.stride
+        }
+        if !options.isWorker, !options.isJSON, options.first != options.last {
+            console.print(tally.summary + "\n")
+        }
+        return tally.exitCode
+    }
+
+    static func runOne(
+        _ scenario: Scenario,
+        _ options: SimOptions,
+        _ console: Console
+    ) -> SimOutcome {
+        var simulation = options.simulation
+        if options.isTraced {
+            console.print(TraceLine.header + "\n")
+            let names = scenario.plan.nodeNames
+            // Through the C library's buffer: a trace has a hundred thousand lines a second.
+            simulation.trace = { puts($0.rendered(names)) }
+        }
+        // Safe because a simulation calls its trace only on the thread that runs it.
+        nonisolated(unsafe) var diagram = SpaceTime(names: scenario.plan.nodeNames)
+        if options.isDrawn { simulation.trace = { diagram.take($0) } }
+        let began = processorSeconds()
+        // A progress line would garble the trace.
+        var report =
+            options.isTraced
+            ? Simulator.run(scenario, simulation) : SimProgress.run(scenario, simulation)
+        let took = processorSeconds() - began
+        fflush(nil)
+        if options.isDrawn { console.print(diagram.rendered().joined(separator: "\n") + "\n\n") }
+        if let recording = options.recording, let history = report.history {
+            do throws(FileError) {
+                try Files.createDirectory(recording.folder)
+                try Files.write(history.encoded(), to: recording.simulation)
+            } catch {
+                console.error(error.description, hint: "Name another folder: --record FOLDER")
+                report.doubts.append("the history could not be written")
+            }
+        }
+        report.history = nil
+        return SimOutcome(scenario: scenario, report: report, seconds: took)
+    }
+
+    // MARK: Replay
+
+    private static func replay(_ file: String, _ options: SimOptions, _ console: Console)
+        throws(UsageError) -> Int32
+    {
+        let kept: KeptScenario
+        do throws(ClusterError) {
+            kept = try KeptScenario.read(file)
+        } catch {
+            throw UsageError(error.message, hint: error.hint)
+        }
+        var replayed = options
+        replayed.bug = replayed.bug ?? kept.bug
+        let outcome = self.runOne(kept.scenario, replayed, console)
+        console.print(
+            SimOutcome.header + "\n" + outcome.lines(replayed).joined(separator: "\n") + "\n"
+        )
+        return outcome.verdict.exitCode
+    }
+}

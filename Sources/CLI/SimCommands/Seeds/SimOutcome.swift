@@ -1,0 +1,173 @@
+import CommandKit
+import EventLoop
+import JSON
+import Primitives
+import Simulation
+
+/// Whether a run was good.
+enum SimVerdict {
+    case good, wrong, unknown
+
+    /// As programs are told.
+    var name: String { "\(self)" }
+
+    var exitCode: Int32 {
+        switch self {
+        case .good: ExitCode.done
+        case .wrong: ExitCode.failed
+        case .unknown: ExitCode.notUnderstood
+        }
+    }
+}
+
+/// One run and what it cost.
+struct SimOutcome {
+    var scenario: Scenario
+    var report: Report
+    /// Of the processor.
+    var seconds: Double
+
+    var verdict: SimVerdict {
+        if !self.report.failures.isEmpty { return .wrong }
+        return self.report.doubts.isEmpty ? .good : .unknown
+    }
+
+    /// The run for programs.
+    var json: JSONValue {
+        [
+            "seed": .integer(self.report.seed), "verdict": .string(self.verdict.name),
+            "nodes": .integer(self.scenario.plan.nodeCount),
+            "virtualNanoseconds": .integer(self.report.virtual),
+            "setupNanoseconds": .integer(self.report.clientsBegan.since(.zero)),
+            "processorNanoseconds": .integer(UInt64(self.seconds * 1e9)),
+            "events": .integer(self.report.events), "frames": .integer(self.report.frames),
+            "turns": .integer(self.report.turns),
+            "operations": .integer(self.report.operations),
+            "succeeded": .integer(self.report.succeeded),
+            "unknown": .integer(self.report.unknown),
+            "dropped": .integer(self.report.dropped),
+            "throttled": .integer(self.report.throttled),
+            "faults": .integer(self.report.faults),
+            "conflicts": .integer(self.report.conflicts),
+            "transfers": .integer(self.report.transfers), "audits": .integer(self.report.audits),
+            "splits": .integer(self.report.splits), "merges": .integer(self.report.merges),
+            "moments": .integer(self.report.moments),
+            "restores": .integer(self.report.restores.count),
+            "cacheHits": .integer(self.report.cacheHits.count),
+            "cacheMisses": .integer(self.report.cacheMisses),
+            "residentBytes": .integer(ProcessUsage.current().residentBytes),
+            "traceHash": .string(TraceLine.hex(self.report.traceHash)),
+            "failures": .array(self.report.failures.map { .string($0.text) }),
+        ]
+    }
+
+    /// One line for the run; more when it is not good.
+    func lines(_ options: SimOptions) -> [String] {
+        let plan = self.scenario.plan
+        let nodes = plan.regions.map { "\($0.nodes)" }
+        let shape =
+            Set(nodes).count == 1 ? "\(nodes.count)x\(nodes[0])" : nodes.joined(separator: "+")
+        let report = self.report
+        let virtual = Double(report.virtual) / 1e9
+        let speed = self.seconds > 0 ? virtual / self.seconds : 0
+        let verdict = VerdictLabel(json: self.verdict.name).rawValue
+        var lines = [
+            Self.row([
+                "seed \(report.seed)",
+                "\(shape) \(plan.durability.rawValue) \(plan.isHybrid ? "hybrid" : "wall")",
+                Self.decimal(virtual, 1) + " s", Figures.grouped(report.events),
+                Figures.grouped(report.operations), "\(report.faults)",
+                Figures.grouped(report.conflicts), Self.decimal(speed, 0) + "x",
+                TraceLine.hex(report.traceHash), verdict,
+            ])
+        ]
+        for failure in report.failures.prefix(3) {
+            let when =
+                failure.at.nanoseconds > 0
+                ? " after \(Self.decimal(Double(failure.after) / 1e9, 6)) s" : ""
+            lines.append("  \(failure.source.rawValue)\(when): " + Self.indented(failure.text))
+        }
+        if options.isTraced { lines += report.state.map { "    " + $0 } }
+        for doubt in report.doubts { lines.append("  inconclusive: " + Self.indented(doubt)) }
+        if self.verdict == .wrong, options.mode == .seeds {
+            lines += options.replayLines(report.seed)
+        }
+        return lines
+    }
+
+    static func indented(_ text: String) -> String {
+        text.split(separator: "\n", omittingEmptySubsequences: false).joined(separator: "\n    ")
+    }
+
+    /// Over the lines of runs.
+    static let header = Self.row([
+        "run", "cluster", "virtual", "events", "operations", "faults", "conflicts", "speed",
+        "trace", "verdict",
+    ])
+
+    /// Texts begin where their column does, figures end there.
+    private static func row(_ cells: [String]) -> String {
+        self.left(cells[0], 11) + self.left(cells[1], 19)
+            + zip(cells[2..<8], [9, 13, 12, 8, 11, 8]).map { self.right($0, $1) }.joined()
+            + "  " + self.left(cells[8], 18) + cells[9]
+    }
+
+    static func left(_ text: String, _ width: Int) -> String {
+        text + String(repeating: " ", count: max(1, width - text.count))
+    }
+
+    static func right(_ text: String, _ width: Int) -> String {
+        String(repeating: " ", count: max(1, width - text.count)) + text
+    }
+
+    static func decimal(_ number: Double, _ places: Int) -> String {
+        var scale = 1.0
+        for _ in 0..<places { scale *= 10 }
+        let whole = UInt64(max(0, number) * scale + 0.5)
+        guard places > 0 else { return Figures.grouped(whole) }
+        let (units, fraction) = whole.quotientAndRemainder(dividingBy: UInt64(scale))
+        return Figures.grouped(units) + "." + String(fraction + UInt64(scale)).dropFirst()
+    }
+}
+
+extension SimOptions {
+    /// How to see a seed's failure again.
+    func replayLines(_ seed: UInt64) -> [String] {
+        let words = self.words.map { $0.contains(" ") ? "'\($0)'" : $0 }.joined(separator: " ")
+        let rest = (words.isEmpty ? "" : " " + words) + " --seed \(seed)"
+        return [
+            "  watch:  atoll replay\(rest)", "  trace:  atoll sim\(rest) --trace",
+            "  shrink: atoll sim\(rest) --shrink",
+        ]
+    }
+}
+
+/// What came of many runs.
+struct SimTally {
+    var runs = 0
+    var wrong = 0
+    var unknown = 0
+    var virtual: Double = 0
+    var seconds: Double = 0
+
+    mutating func add(_ outcome: SimOutcome) {
+        self.runs += 1
+        if outcome.verdict == .wrong { self.wrong += 1 }
+        if outcome.verdict == .unknown { self.unknown += 1 }
+        self.virtual += Double(outcome.report.virtual) / 1e9
+        self.seconds += outcome.seconds
+    }
+
+    var summary: String {
+        var text = "\(self.runs) seeds: \(self.runs - self.wrong - self.unknown) passed"
+        if self.wrong > 0 { text += ", \(self.wrong) failed" }
+        if self.unknown > 0 { text += ", \(self.unknown) inconclusive" }
+        guard self.seconds > 0 else { return text }
+        return text + "; \(SimOutcome.decimal(self.virtual, 0)) s of virtual time at "
+            + "\(SimOutcome.decimal(self.virtual / self.seconds, 0))x per core"
+    }
+
+    var exitCode: Int32 {
+        (self.wrong > 0 ? SimVerdict.wrong : self.unknown > 0 ? .unknown : .good).exitCode
+    }
+}

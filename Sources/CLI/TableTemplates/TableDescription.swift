@@ -1,0 +1,90 @@
+import CommandKit
+public import JSON
+
+/// A table to make: what `CreateTable` takes, where it is to have replicas, and what comes after.
+public struct TableDescription: Equatable, Sendable {
+    public var name: String
+    /// The first one makes it.
+    public var regions: [String]
+    public var request: JSONValue
+    /// The attribute that says when an item expires.
+    public var expiry: String?
+    /// Where nobody may delete it.
+    public var protected: [String] = []
+    /// Members of the file that do nothing here.
+    public var leftOut: [String] = []
+    /// Its regions, and the witness if there is one, are three that agree on each write.
+    public var isStrong = false
+    public var witness: String?
+}
+
+extension TableDescription {
+    /// A table on demand whose key is one text.
+    public init(_ name: String, key: String, in regions: [String]) {
+        let request: JSONValue = [
+            "TableName": .string(name), "BillingMode": "PAY_PER_REQUEST",
+            "KeySchema": [["AttributeName": .string(key), "KeyType": "HASH"]],
+            "AttributeDefinitions": [["AttributeName": .string(key), "AttributeType": "S"]],
+        ]
+        self.init(name: name, regions: regions, request: request)
+    }
+}
+
+/// What two tables must have in common to be the same one, as texts for people.
+///
+/// Capacity, protection, tags and classes are not among it: programs work the same with either.
+struct TableTraits: Sendable {
+    private static let stream = "the stream"
+
+    /// By what they are called, in the order in which people look.
+    private(set) var all: [(name: String, text: String)] = []
+
+    /// - Parameters:
+    ///   - table: a request to make a table, or what `DescribeTable` says of one.
+    ///   - expiry: the attribute that says when an item expires.
+    init(_ table: JSONValue, expiry: String?) {
+        let definitions = table.list("AttributeDefinitions")
+        self.all = [("the key", Self.key(table, definitions))]
+        for kind in ["LocalSecondaryIndexes", "GlobalSecondaryIndexes"] {
+            for index in table.list(kind) {
+                let name = index["IndexName"]?.string ?? "?"
+                let projection = index["Projection"]
+                let attributes = (projection?.texts("NonKeyAttributes") ?? []).sorted()
+                let words =
+                    [kind == "LocalSecondaryIndexes" ? "local," : "", Self.key(index, definitions)]
+                    + ["with", projection?["ProjectionType"]?.string ?? "ALL"] + attributes
+                self.all.append(
+                    ("index \(name)", words.filter { !$0.isEmpty }.joined(separator: " "))
+                )
+            }
+        }
+        if let view = table["StreamSpecification"]?["StreamViewType"]?.string {
+            self.all.append((Self.stream, view))
+        }
+        if let expiry { self.all.append(("time to live", expiry)) }
+    }
+
+    /// `pk (S), sk (N)`.
+    private static func key(_ schema: JSONValue, _ definitions: [JSONValue]) -> String {
+        schema.list("KeySchema").map { element in
+            let name = element["AttributeName"]?.string
+            let definition = definitions.first { $0["AttributeName"]?.string == name }
+            return "\(name ?? "?") (\(definition?["AttributeType"]?.string ?? "?"))"
+        }.joined(separator: ", ")
+    }
+
+    /// The first thing in which a table that is there differs from this one; nil when nothing does.
+    func difference(to other: TableTraits) -> String? {
+        for trait in self.all {
+            let found = other.all.first { $0.name == trait.name }?.text
+            if let found, found != trait.text {
+                return "\(trait.name) is \(found) in the cluster, but \(trait.text) in the file"
+            }
+            if found == nil { return "\(trait.name) is in the file, but not in the cluster" }
+        }
+        // The first replica switched a stream on, and whoever does not read it is not concerned.
+        return other.all.first { trait in
+            trait.name != Self.stream && !self.all.contains { $0.name == trait.name }
+        }.map { "\($0.name) is in the cluster, but not in the file" }
+    }
+}

@@ -1,0 +1,79 @@
+import Dashboard
+
+/// A part of the screen.
+struct Area: Equatable, Sendable {
+    var rows: Range<Int>
+    var columns: Range<Int>
+
+    var width: Int { self.columns.count }
+    var isEmpty: Bool { self.rows.isEmpty }
+
+    func dropping(_ rows: Int) -> Area {
+        Area(
+            rows: min(self.rows.lowerBound + rows, self.rows.upperBound)..<self.rows.upperBound,
+            columns: self.columns
+        )
+    }
+}
+
+/// Where each list stands: it depends on the cluster's shape alone, so that nothing moves when
+/// something happens.
+struct Layout: Equatable, Sendable {
+    var regions: Area
+    /// Empty without DAX.
+    var caches: Area
+    /// Empty without a global endpoint or a strong table.
+    var standings: Area
+    var ways: Area
+    /// Of one way's lag, large; empty where there is no room.
+    var chart: Area
+    /// Of faults and events.
+    var rest: Area
+
+    /// A heading and some lines, for faults and events together.
+    private static let restMin = 6
+    private static let linesMin = 4
+    private static let restWithChart = 10
+
+    init(_ screen: TopScreen, rows: Range<Int>) {
+        let columns = screen.size.columns
+        let isWide = columns >= TopScreen.columnsWide
+        let left = 0..<(isWide ? columns * 3 / 5 : columns)
+        let cacheCount = screen.film.last?.caches.count ?? 0
+        let regionLines = 1 + screen.film.regions.count
+        let cacheLines = cacheCount > 0 ? 1 + cacheCount : 0
+        let regionsWanted = regionLines + cacheLines + (screen.film.last?.standingLines ?? 0)
+        let waysWanted = 1 + screen.film.ways.count
+        let restMin = isWide ? 0 : Self.restMin
+        // Blank lines go first where there is little room.
+        let needed = regionsWanted + min(waysWanted, Self.linesMin) + restMin + 2
+        let gap = needed <= rows.count ? 1 : 0
+        let regionsEnd = min(
+            rows.lowerBound + regionsWanted,
+            rows.upperBound - (isWide ? 0 : Self.linesMin) - Self.linesMin
+        )
+        let cachesStart = min(rows.lowerBound + regionLines, regionsEnd)
+        self.regions = Area(rows: rows.lowerBound..<cachesStart, columns: left)
+        let cachesEnd = min(cachesStart + cacheLines, regionsEnd)
+        self.caches = Area(rows: cachesStart..<cachesEnd, columns: left)
+        self.standings = Area(rows: cachesEnd..<regionsEnd, columns: left)
+        let waysStart = regionsEnd + gap
+        let room = rows.upperBound - waysStart
+        let waysCount = min(
+            waysWanted,
+            isWide ? room : max(min(room, Self.linesMin), room - gap - Self.restMin)
+        )
+        self.ways = Area(rows: waysStart..<waysStart + waysCount, columns: left)
+        let below = waysStart + waysCount + gap
+        let hasChart =
+            !screen.isStill && !screen.film.ways.isEmpty
+            && rows.upperBound - below
+                >= TopScreen.chartHeight + (isWide ? 0 : gap + Self.restWithChart)
+        let chartEnd = hasChart ? below + TopScreen.chartHeight : below
+        self.chart = Area(rows: below..<chartEnd, columns: left)
+        self.rest =
+            isWide
+            ? Area(rows: rows, columns: left.upperBound + 2..<columns)
+            : Area(rows: chartEnd + (hasChart ? gap : 0)..<rows.upperBound, columns: left)
+    }
+}

@@ -1,0 +1,91 @@
+import CommandKit
+import Dashboard
+import JSON
+
+/// Numbers that change several times a second: short, and with as few digits as still tell.
+enum TopFigures {
+    /// `0`, `1,204`, `1.2M`.
+    static func count(_ value: UInt64) -> String {
+        guard value < 1_000_000 else { return "\(value / 1_000_000).\(value / 100_000 % 10)M" }
+        return Figures.grouped(value)
+    }
+
+    /// `0.4 ms`, `81 ms`, `1.2 s`, `41 s`, `2:05`; of microseconds.
+    static func lag(_ value: UInt64) -> String {
+        switch value {
+        case ..<1_000: "0.\(value / 100) ms"
+        case ..<1_000_000: "\((value + 500) / 1_000) ms"
+        case ..<10_000_000: "\(value / 1_000_000).\(value / 100_000 % 10) s"
+        case ..<100_000_000: "\(value / 1_000_000) s"
+        default: self.span(value)
+        }
+    }
+
+    /// `+0.1 ± 0.4 ms`, `-3000 ± 11 ms`, `+40 ± 1 s`; what rounding loses is within the error.
+    static func offset(_ offset: Moment.Clocks.Offset) -> String {
+        let size = abs(offset.ahead)
+        let most = max(size, offset.error)
+        let step = most < 10_000 ? 100 : most < 10_000_000 ? 1_000 : 1_000_000
+        let steps = (size + step / 2) / step
+        let error = (offset.error + abs(size - steps * step) + step - 1) / step
+        let digits = [steps, error].map { step == 100 ? "\($0 / 10).\($0 % 10)" : "\($0)" }
+        let sign = steps == 0 ? "" : offset.ahead < 0 ? "-" : "+"
+        return "\(sign)\(digits[0]) ± \(digits[1]) \(step == 1_000_000 ? "s" : "ms")"
+    }
+
+    /// `0:41`, `12:05`, `1:02:03`; of microseconds.
+    static func span(_ value: UInt64) -> String {
+        let seconds = value / 1_000_000
+        func padded(_ number: UInt64) -> String { number < 10 ? "0\(number)" : "\(number)" }
+        let rest = padded(seconds % 60)
+        guard seconds >= 3_600 else { return "\(seconds / 60):\(rest)" }
+        return "\(seconds / 3_600):\(padded(seconds / 60 % 60)):\(rest)"
+    }
+
+    static func list(_ words: [String]) -> String {
+        guard words.count > 1, let last = words.last else { return words.first ?? "" }
+        return words.dropLast().joined(separator: ", ") + " and " + last
+    }
+}
+
+extension Measured {
+    /// Reads a film's figure: a number, `"≥12"`, `"≤3"` or null.
+    init(film value: JSONValue) {
+        if let number = value.uint64 {
+            self = .exact(number)
+            return
+        }
+        let text = value.string ?? ""
+        guard let number = UInt64(text.dropFirst()) else {
+            self = .unknown
+            return
+        }
+        switch text.first {
+        case "≥": self = .atLeast(number)
+        case "≤": self = .atMost(number)
+        default: self = .unknown
+        }
+    }
+
+    /// The figure, whatever is known of it.
+    var number: UInt64? {
+        switch self {
+        case .exact(let value), .atLeast(let value), .atMost(let value): value
+        case .unknown: nil
+        }
+    }
+
+    /// Whether something is known to be there.
+    var isSome: Bool { (self.number ?? 0) > 0 }
+
+    /// `12`, `≥12`, `≤3` or a dash.
+    func short(_ format: (UInt64) -> String = TopFigures.count) -> String {
+        switch self {
+        case .exact(let value): format(value)
+        case .atLeast(0): "–"
+        case .atLeast(let value): "≥" + format(value)
+        case .atMost(let value): "≤" + format(value)
+        case .unknown: "–"
+        }
+    }
+}

@@ -1,0 +1,63 @@
+import CommandKit
+import Dashboard
+
+// Clusters of DAX: their nodes, how often they hit, and for how long they serve what is stale.
+
+extension TopScreen {
+    func drawCaches(in area: Area, _ frame: inout Frame) {
+        guard area.rows.count > 1, let all = self.film.last?.caches else { return }
+        let grid = Grid(self.film, area)
+        let (head, end) = (area.rows.lowerBound, area.columns.upperBound)
+        let staleAt = min(grid.state + 40, end - Self.staleWidth)
+        let nodesEnd = staleAt - 8
+        frame.put("DAX", .dim, row: head, at: grid.name)
+        frame.put("nodes, * primary", .dim, row: head, at: grid.state)
+        frame.put("hits", .dim, row: head, at: nodesEnd + 1, width: 5, .right)
+        frame.put("stale, of recently used", .dim, row: head, at: staleAt, width: end - staleAt)
+        // Where not all have room, those that are stale come first.
+        let caches =
+            all.count < area.rows.count ? all : all.filter(\.isStale) + all.filter { !$0.isStale }
+        for (row, cache) in zip(area.rows.dropFirst(), caches) {
+            let region = self.film.regions[cache.region].name
+            frame.put(region, row: row, at: grid.name)
+            var column = grid.state
+            for node in cache.nodes where column < nodesEnd {
+                let mark = node.state == "primary" ? "*" : node.serves ? "" : " " + node.state
+                let text = node.name.dropFirst("\(region)-dax-".count) + mark
+                let look: Look = node.serves ? .plain : .bad
+                column =
+                    frame.put(String(text), look, row: row, at: column, width: nodesEnd - column)
+                    + 2
+            }
+            let rate = Figures.hitRate(cache.hits ?? 0, cache.misses ?? 0)
+            let text = rate ?? (cache.hits == nil ? "–" : "idle")
+            frame.put(
+                text,
+                rate == nil ? .dim : .plain,
+                row: row,
+                at: nodesEnd + 1,
+                width: 5,
+                .right
+            )
+            let look: Look = cache.isStale ? .warning : .dim
+            frame.put(cache.staleText, look, row: row, at: staleAt, width: end - staleAt)
+        }
+    }
+
+    private static let staleWidth = 30
+}
+
+extension Moment.Cache {
+    var isStale: Bool { self.stale ?? 0 > 0 }
+
+    /// `for another 4:12`.
+    var leftText: String {
+        self.left.map { "for another " + TopFigures.span($0) } ?? "until evicted"
+    }
+
+    fileprivate var staleText: String {
+        guard let stale = self.stale, let compared = self.compared else { return "–" }
+        guard compared > 0 else { return "empty" }
+        return "\(stale) of \(compared)" + (stale > 0 ? ", " + self.leftText : "")
+    }
+}

@@ -1,0 +1,75 @@
+import Dashboard
+
+// What can be done: to the thing that is selected, and what came of the last deed.
+
+extension TopScreen {
+    func drawFoot(_ frame: inout Frame) {
+        let row = self.size.rows - 2
+        let isThere = self.selection.exists(in: self.film)
+        if let (text, look) = self.deed?.line(now: self.now) {
+            frame.put(text, look, row: row, at: 1, width: self.size.columns - 2)
+        } else if isThere, self.contact == .live {
+            let name = self.selection.name(in: self.film)
+            frame.put("Actions for \(name):", .dim, row: row, at: 1)
+        }
+        guard isThere, self.contact == .live else { return }
+        let keys = self.keys
+        let wanted = keys.reduce(0) { $0 + $1.key.count + $1.word.count + 1 }
+        let isRoomy = wanted + (keys.count - 1) * 2 <= self.size.columns - 2
+        var column = 1
+        for (key, word) in keys {
+            column = frame.put(key, Look(tone: .accent, isBold: true), row: row + 1, at: column)
+            column = frame.put(word, row: row + 1, at: column + 1) + (isRoomy ? 2 : 1)
+        }
+    }
+
+    private var keys: [(key: String, word: String)] {
+        var keys = FaultKey.allCases
+            .filter { $0.request(for: self.selection, in: self.film) != nil }
+            .map { (key: String($0.rawValue), word: $0.word) }
+        if let fault = self.selection.fault(in: self.film) {
+            keys.append(("h", "heal \(fault.id)"))
+        }
+        if !self.film.inForce.isEmpty { keys.append(("H", "all")) }
+        return keys
+    }
+
+    // MARK: Help
+
+    func drawHelp(_ frame: inout Frame) {
+        var row = 2
+        func line(_ key: String, _ text: String, _ frame: inout Frame) {
+            frame.put(key, Look(tone: .accent, isBold: true), row: row, at: 3, width: 8)
+            frame.put(text, row: row, at: 12, width: self.size.columns - 13)
+            row += 1
+        }
+        line("↑ ↓", "select a region, a link or a fault; Tab moves to the next list", &frame)
+        line("← →", "select one of a region's nodes", &frame)
+        row += 1
+        for key in FaultKey.allCases { line(String(key.rawValue), key.explanation, &frame) }
+        row += 1
+        line("h", "heal the latest fault that affects the selection", &frame)
+        line("H", "heal all faults", &frame)
+        line("q", "quit (also Esc or Ctrl-C); the cluster keeps running", &frame)
+        row += 1
+        var notes = [
+            "Faults last until they are healed. A probe verifies each one.",
+            "lag     replication lag, or age of the oldest pending change   – unknown",
+            "behind  changes not yet replicated",
+            "waits   requests without a response for more than a second",
+            "bars    " + self.legend,
+        ]
+        if !self.film.hosts.isEmpty {
+            notes.insert("clocks  error in the lag from the clock offset between two hosts", at: 3)
+        }
+        for note in notes {
+            frame.put(note, .dim, row: row, at: 3, width: self.size.columns - 4)
+            row += 1
+        }
+    }
+
+    private var legend: String {
+        let bars = self.charset.bars
+        return "\(bars[0]) under 60 ms  \(bars[2]) 120 ms  \(bars[4]) 1 s  \(bars[7]) 30 s and more"
+    }
+}

@@ -1,0 +1,89 @@
+public import CommandKit
+import Dashboard
+import EventLoop
+import Glibc
+import JSON
+
+/// `atoll top`: a cluster in a terminal, live, or once as text.
+public enum TopCommand {
+    public static let all = CommandSpec.all(
+        in: """
+            top: monitor the cluster in the terminal, and inject faults with single keys
+            --once: print one screen as text and exit (the default without a terminal)
+            \(CommonOptions.cluster)
+            $ atoll top # regions, replication, faults and events; ? shows the keys
+            $ atoll top --once # plain text, for a bug report
+
+            (terminal-guardian): restore the terminal after "atoll top" was killed
+            --modes DIGITS: the original terminal modes
+            $ atoll terminal-guardian --modes 00 # "atoll top" starts one
+            """
+    )
+
+    public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
+        if command.spec.name == Guardian.command { return Guardian.run(command) }
+        let cluster = try ClusterDirectory.running(named: command.value("--cluster"))
+        if !command.has("--once"), let size = TerminalDevice.size, !Self.isDumb,
+            isatty(STDIN_FILENO) == 1, let modes = TerminalModes(of: STDIN_FILENO)
+        {
+            return try Self.show(cluster, modes, size, isColored: console.style.isColored)
+        }
+        console.print(try Self.text(of: cluster, width: console.style.width))
+        return ExitCode.done
+    }
+
+    private static func show(
+        _ cluster: ClusterState,
+        _ modes: TerminalModes,
+        _ size: ScreenSize,
+        isColored: Bool
+    ) throws(ClusterError) -> Int32 {
+        let failure = try MainLoop.run { loop -> ClusterError? in
+            var film = FilmCopy()
+            film.title = cluster.name
+            var screen = TopScreen(film: film, size: size, now: 0)
+            screen.charset = Self.charset
+            let terminal = TerminalDevice(modes, isColored: isColored, on: loop)
+            let view = TopView(TopState(screen), cluster, terminal, on: loop)
+            do throws(LoopError) {
+                try await view.run()
+                return nil
+            } catch {
+                return ClusterError(error.description, hint: "As text: atoll top --once")
+            }
+        }
+        if let failure { throw failure }
+        return ExitCode.done
+    }
+
+    /// All that there is to see, once.
+    private static func text(
+        of cluster: ClusterState,
+        width: Int?
+    ) throws(ClusterError) -> String {
+        let json = try ControlClient(cluster: cluster).ask("GET", "/v1/film?last=600")
+        guard let film = FilmCopy(json) else {
+            throw ClusterError(
+                "the supervisor returned no valid timeline",
+                hint: "Restart the cluster."
+            )
+        }
+        let columns = min(max(width ?? 100, TopScreen.sizeMin.columns), TopScreen.columnsWide - 1)
+        return TopScreen.still(film, columns: columns, charset: Self.charset).frame.text
+    }
+
+    // MARK: The terminal's kind
+
+    private static func variable(_ name: String) -> String? {
+        getenv(name).map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    /// It cannot draw one text over another.
+    private static var isDumb: Bool { ["dumb", nil].contains(Self.variable("TERM")) }
+
+    private static var charset: Charset {
+        let locale = ["LC_ALL", "LC_CTYPE", "LANG"].lazy.compactMap(Self.variable).first ?? "C"
+        let name = locale.lowercased()
+        return name.contains("utf-8") || name.contains("utf8") ? .unicode : .ascii
+    }
+}

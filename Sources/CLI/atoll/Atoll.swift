@@ -1,0 +1,145 @@
+import Agent
+import ClusterCommands
+import CommandKit
+import DataCommands
+import Demos
+import DeployManifests
+import Experiments
+import Glibc
+import Migration
+import NodeHost
+import Replays
+import SQLShell
+import SecurityCommands
+import SimCommands
+import SnapshotCommands
+import Supervisor
+import TableJobs
+import TableTemplates
+import TopUI
+
+/// The one binary: commands for people and programs, and the processes of a cluster.
+@main enum Atoll {
+    static let version = "0.1.0"
+
+    private typealias Run = (ParsedCommand, Console) throws -> Int32
+
+    /// Every command, beside what carries it out.
+    private static var doors: [(commands: [CommandSpec], run: Run)] {
+        [
+            (
+                CommandCatalog.all,
+                { try FleetCommands.run(SnapshotCommands.prepare($0, $1, .stores), $1, .stores) }
+            ),
+            (LocalCommand.all, LocalCommand.run),
+            (TopCommand.all, TopCommand.run),
+            (SQLCommand.all, SQLCommand.run),
+            (ExperimentCommands.all, { try ExperimentCommands.run($0, $1, version: self.version) }),
+            (CostCommand.all, CostCommand.run),
+            (DemoCommand.all, DemoCommand.run),
+            (TablesCommand.all, TablesCommand.run),
+            (SimCommand.all, SimCommand.run),
+            (ReplayCommand.all, ReplayCommand.run),
+            (CheckCommand.all, CheckCommand.run),
+            (SnapshotCommands.all, { try SnapshotCommands.run($0, $1, .stores) }),
+            (PorterCommands.all, PorterCommands.run),
+            (LocksmithCommands.all, LocksmithCommands.run),
+            (ManifestCommands.all, ManifestCommands.run),
+            (AgentCommand.all, { command, _ in try AgentCommand.run(command) }),
+            (OwnCommands.all, OwnCommands.run),
+            (NodeCommand.all, NodeCommand.run),
+            (GatewayCommand.all, GatewayCommand.run),
+            (DaxNodeCommand.all, DaxNodeCommand.run),
+            (JobCommand.all, { command, _ in JobCommand.run(command) }),
+        ]
+    }
+
+    static var commands: [CommandSpec] { self.doors.flatMap(\.commands) }
+
+    static func main() {
+        Inheritance.openStandardStreams()
+        self.findHome()
+        let console = Console()
+        exit(console.exitCode(after: self.run(Inheritance.words, console)))
+    }
+
+    /// An installed program has its topologies and experiments in `../share/atoll`.
+    private static func findHome() {
+        let home = Files.directory(of: Files.withoutLinks("/proc/self/exe")) + "/../share/atoll"
+        if Files.isDirectory(home) { setenv("ATOLL_HOME", Files.withoutLinks(home), 0) }
+    }
+
+    /// The one place where errors become words and exit statuses.
+    private static func run(_ words: [String], _ console: Console) -> Int32 {
+        do {
+            let help = HelpText(commands: self.commands, style: console.style)
+            let parser = ArgumentParser(commands: self.commands)
+            switch try parser.parse(LocalCommand.normalized(words), warn: { console.error($0) }) {
+            case .help(let path): console.print(try help.text(for: path))
+            case .manual(let path): console.print(try help.text(for: path, isWhole: true))
+            case .run(let command):
+                ClusterSearch.follow(command, console)
+                let door = self.doors.first {
+                    $0.commands.contains { $0.path == command.spec.path }
+                }
+                return try door!.run(command, console)
+            }
+            return ExitCode.done
+        } catch let error as UsageError {
+            console.error(error.message, hint: error.hint)
+            return ExitCode.notUnderstood
+        } catch let error as ClusterError {
+            // Nobody reads, as behind `| head`: then there is nothing to say.
+            if !error.message.isEmpty { console.error(error.message, hint: error.hint) }
+            return ExitCode.failed
+        } catch {
+            preconditionFailure("a command throws \(error)")
+        }
+    }
+}
+
+extension DataReader {
+    /// Reads the stores of this program's nodes.
+    static let stores = DataReader(
+        charter: { StoppedNode.charter(in: $0) },
+        catalog: { (directory, keysFile) throws(ClusterError) in
+            do throws(NodeHostError) {
+                let found = try StoppedNode.catalog(in: directory, keysFile: keysFile)
+                return (
+                    found.version,
+                    found.tables.map {
+                        Table(name: $0.name, regions: $0.regions, isStrong: $0.isStrong)
+                    }
+                )
+            } catch {
+                throw ClusterError(error.description, hint: "")
+            }
+        },
+        migrate: DataMigration.run
+    )
+}
+
+extension ParsedCommand {
+    /// The value of an option that the command cannot do without.
+    func required(_ name: String) throws(UsageError) -> String {
+        guard let value = self.value(name) else {
+            throw UsageError(
+                "\"atoll \(self.spec.name)\" needs \(name)",
+                hint: "Usage: \(self.spec.usage)"
+            )
+        }
+        return value
+    }
+
+    /// `--port-offset`, or zero.
+    func portOffset() throws(UsageError) -> Int {
+        guard let text = self.value("--port-offset") else { return 0 }
+        guard let offset = Int(text) else {
+            throw UsageError(
+                "--port-offset \(text) is not a number",
+                hint: "For example: --port-offset 1000"
+            )
+        }
+        return offset
+    }
+}

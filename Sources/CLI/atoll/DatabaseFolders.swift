@@ -1,0 +1,82 @@
+import CommandKit
+import EventLoop
+import Gateway
+import Glibc
+import Supervisor
+
+/// The databases of `atoll local` without `-sharedDb`: the main cluster and its `databases/db-N`.
+///
+/// In each, the file `owner` holds `KEY/REGION`. No path contains text from a request.
+struct DatabaseFolders: DatabaseStore {
+    /// Includes the main cluster; each running database takes three processes.
+    static let countMax = 32
+
+    let main: ClusterDirectory
+    let delaysStatuses: Bool
+
+    private var root: String { self.main.path + "/databases" }
+
+    /// The directory of every possible database, whether it exists or not.
+    var all: [ClusterDirectory] { (0..<Self.countMax).map(self.directory) }
+
+    private func directory(_ number: Int) -> ClusterDirectory {
+        number == 0 ? self.main : ClusterDirectory(path: self.root + "/db-\(number)")
+    }
+
+    func number(of identity: [UInt8]) throws(DatabaseError) -> Int {
+        let owners = self.all.map { $0.path + "/owner" }
+        do throws(FileError) {
+            for (number, file) in owners.enumerated() where !Files.isGone(file) {
+                if try Files.read(file) == identity { return number }
+            }
+            // Only the main cluster passes data without an owner, from -sharedDb, to a new pair.
+            for (number, directory) in self.all.enumerated()
+            where Files.isGone(owners[number])
+                && (number == 0 || Files.isGone(directory.nodesDirectory))
+            {
+                try Files.createDirectory(directory.path)
+                try Files.keep(identity, in: owners[number])
+                return number
+            }
+        } catch {
+            throw Self.failure(error.description)
+        }
+        throw .limitReached(
+            "atoll local keeps at most \(Self.countMax) databases, one for each pair of access key "
+                + "and region. Reuse a pair, restart with -sharedDb, or stop it and delete unused "
+                + "folders in \(self.root)."
+        )
+    }
+
+    func start(
+        _ number: Int,
+        on loop: EventLoop,
+        onExit: @escaping (DatabaseError) -> Void
+    ) throws(DatabaseError) -> ChildProcess {
+        let directory = self.directory(number)
+        let path = directory.supervisorLog
+        var words = ["local", "-sharedDb", "--database", directory.path]
+        if self.delaysStatuses { words.append("-delayTransientStatuses") }
+        do throws(LoopError) {
+            let log = try Files.openLog(path)
+            defer { close(log) }
+            return try loop.spawn(ChildProcess.Command(UpCommand.program, words, output: log)) {
+                onExit(Self.failure("\(ChildProcess.end(status: $0, signal: $1)); see \(path)"))
+            }
+        } catch {
+            throw Self.failure(error.description)
+        }
+    }
+
+    func ports(of number: Int, pid: Int32) -> (node: UInt16, services: UInt16)? {
+        // In a container the state of an earlier run may name the same process ID.
+        guard let state = ClusterState.read(from: self.directory(number)), state.pid == pid,
+            state.phase == .ready, state.isRunning, let node = state.nodes.first
+        else { return nil }
+        return (node.port, state.controlPort)
+    }
+
+    private static func failure(_ cause: String) -> DatabaseError {
+        .unavailable("Cannot open the database of this access key and region: \(cause)")
+    }
+}

@@ -1,0 +1,34 @@
+import CommandKit
+import DaxHost
+
+/// `atoll dax-node`: one node of a cache, until it is told to stop.
+enum DaxNodeCommand {
+    static let all = CommandSpec.all(
+        in: """
+            (dax-node): run one node of a DAX cluster ("atoll up" starts these)
+            FILE: the cluster's nodes, ports and TTLs, as JSON
+            --place N: index of the node to run (required)
+            --die-with-parent: exit when standard input closes
+            $ atoll dax-node cache.json --place 0 # one node by hand
+            """
+    )
+
+    static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
+        guard let place = Int(try command.required("--place")) else {
+            throw UsageError("--place takes a number", hint: "For example: --place 0")
+        }
+        do throws(CacheHostError) {
+            try CacheProcess.run(
+                file: command.positionals[0],
+                place: place,
+                diesWithParent: command.has("--die-with-parent")
+            )
+            return ExitCode.done
+        } catch {
+            throw ClusterError(
+                error.message,
+                hint: "\"atoll up\" starts DAX nodes if the topology has dax: {nodes: 3}."
+            )
+        }
+    }
+}

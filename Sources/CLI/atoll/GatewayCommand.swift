@@ -1,0 +1,190 @@
+import CommandKit
+import DynamoAPI
+import EventLoop
+import Gateway
+import GatewayAuth
+import Primitives
+import Recorder
+import Supervisor
+import Topology
+
+/// `atoll gateway`: the endpoints of all regions, until it is told to stop.
+enum GatewayCommand {
+    static let all = CommandSpec.all(
+        in: """
+            (gateway): run the gateway ("atoll up" starts it)
+            --topology FILE: the topology (required)
+            --record FOLDER: append to the recording in FOLDER
+            (--history FILE): like --record, in the file layout of "atoll up --history"
+            --recording ID: the ID in the header of each file of the recording
+            --listen ADDRESS: as for "atoll up"
+            --traces ADDRESS: as for "atoll up"
+            --trace-share PERCENT: as for "atoll up"
+            --global-endpoint VALUE: as for "atoll up"
+            (--local ORIGINS): as for "atoll up"
+            (--separate-databases): as for "atoll up"
+            --routes JSON: which regions are switched off, and whether health checks run
+            --endpoints JSON: endpoint faults that are active at startup
+            --keys FILE: users, roles and access keys, if signatures are checked
+            --audit FILE: the audit log, if the topology enables it
+            --certificates FOLDER: where TLS certificates are stored or created
+            --charter FILE: the membership file, with the IDs of regions and nodes
+            --die-with-parent: exit when standard input closes
+            \(CommonOptions.offset)
+            $ atoll gateway --topology t.yaml # the gateway by hand
+            """
+    )
+
+    static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
+        let files = Source(
+            topology: try command.required("--topology"),
+            charter: command.value("--charter"),
+            portOffset: try command.portOffset(),
+            routing: command.value("--global-endpoint")
+        )
+        let traces = try command.traces()
+        let (topology, first) = try files.read()
+        var configuration = first
+        configuration.traces = traces
+        configuration.local = LocalCommand.endpoint(for: command, topology)
+        configuration.servesAnyRegion = topology.servesAnyRegion
+        if topology.servesAnyRegion, topology.nodes.count == 1 {
+            // Tools for DynamoDB Local take an open port to mean that the server is ready.
+            configuration.limits.startupGrace = .seconds(10)
+        }
+        configuration.hosts = topology.hosts(portOffset: files.portOffset)
+        configuration.isClosedInside = topology.security.inside == .closed
+        if topology.security.tls != .off {
+            configuration.certificates = command.value("--certificates") ?? "tls"
+        }
+        configuration.reload = { () throws(GatewayError) in
+            do throws(ClusterError) {
+                return try files.read().configuration
+            } catch {
+                throw .malformed(error.message)
+            }
+        }
+        let history = Recording(for: command).map { recording in
+            HistorySettings(
+                file: recording.clients,
+                recording: command.value("--recording"),
+                topology: topology.name,
+                regions: topology.regions.map(\.name)
+            )
+        }
+        if let address = command.value("--listen").flatMap({ ListenAddress($0) }) {
+            configuration.address = address
+        }
+        try self.serve(configuration, history, topology.security, command)
+        return ExitCode.done
+    }
+
+    /// The files that say whom the gateway serves.
+    private struct Source {
+        var topology: String
+        var charter: String?
+        var portOffset: Int
+        var routing: String?
+
+        /// The topology is in the numbers of the data, by which stamps name regions.
+        func read() throws(ClusterError) -> (
+            topology: Topology, configuration: GatewayConfiguration
+        ) {
+            let topology: Topology
+            let charter: Charter
+            do throws(TopologyError) {
+                // A cluster keeps its topology's file in a folder of the cluster's name.
+                let folder = self.topology.split(separator: "/").dropLast().last.map { String($0) }
+                var file = try Topology.load(nameOrPath: self.topology, defaultName: folder)
+                if let routing { file = try file.routing(by: routing, checksRegions: false) }
+                let told = try self.charter.map { (path) throws(TopologyError) in
+                    try Charter.load(path: path)
+                }
+                charter = told ?? Charter(founding: file, cluster: file.name)
+                topology = file.numbered(by: charter)
+            } catch {
+                throw ClusterError(
+                    error.description,
+                    hint: "Check a file: atoll topology check FILE"
+                )
+            }
+            let ports = try ClusterPorts.checked(topology, offset: self.portOffset)
+            return (topology, GatewayCommand.configuration(topology, charter, ports))
+        }
+    }
+
+    private static func serve(
+        _ configuration: GatewayConfiguration,
+        _ history: HistorySettings?,
+        _ security: SecuritySettings,
+        _ command: ParsedCommand
+    ) throws(ClusterError) {
+        do throws(GatewayError) {
+            var configuration = configuration
+            if let faults = command.value("--endpoints") { try configuration.setFaults(faults) }
+            if let orders = command.value("--routes") {
+                try configuration.routes?.setOrders(orders)
+            }
+            try GatewayProcess.run(
+                configuration,
+                recorder: { (loop) throws(LoopError) in
+                    guard let history else { return nil }
+                    return try HistoryRecorder(history, on: loop)
+                },
+                door: { (loop) throws(LoopError) in
+                    guard security.hasDoor else { return nil }
+                    return try Doorkeeper(
+                        security,
+                        keysFile: command.value("--keys") ?? "keys.json",
+                        auditFile: command.value("--audit") ?? "audit.jsonl",
+                        on: loop
+                    )
+                },
+                diesWithParent: command.has("--die-with-parent")
+            )
+        } catch {
+            throw ClusterError(error.message, hint: "Try other ports: --port-offset 1000")
+        }
+    }
+
+    /// The default region first, which also answers unsigned requests.
+    private static func configuration(
+        _ topology: Topology,
+        _ charter: Charter,
+        _ ports: ClusterPorts
+    ) -> GatewayConfiguration {
+        let others = topology.presentRegions.filter { $0.id != topology.defaultRegion }
+        let regions = [topology.region(topology.defaultRegion)] + others
+        var configuration = GatewayConfiguration(
+            port: ports.gateway,
+            regions: regions.map { region in
+                GatewayConfiguration.Region(
+                    name: region.name,
+                    port: ports.regions[Int(region.id.rank)],
+                    nodes: region.nodes.map { id in
+                        GatewayConfiguration.Node(
+                            name: topology.node(id).name,
+                            port: ports.clients[Int(id.index)],
+                            isLeaving: !charter.nodes[Int(id.index)].stays
+                        )
+                    }
+                )
+            }
+        )
+        configuration.servicesPort = ports.control
+        configuration.routes = topology.routing.map {
+            .init($0, regions: topology.routedRegions, port: ports.global, dnsPort: ports.dns)
+        }
+        func targets(where isMeant: (ServiceOperation) -> Bool) -> Set<[UInt8]> {
+            Set(Registry.all.filter(isMeant).map { Array($0.target.utf8) })
+        }
+        configuration.operations = OperationKinds(
+            reads: targets { $0.need == .read },
+            writes: targets { $0.need == .write },
+            statements: targets { $0.capacity == .statements }
+        )
+        configuration.operations.ofBackups = targets(where: Registry.ofBackups.contains)
+        configuration.operations.all = targets { _ in true }
+        return configuration
+    }
+}

@@ -1,0 +1,188 @@
+import CommandKit
+import EventLoop
+import Gateway
+import Glibc
+import NodeHost
+import Supervisor
+import Topology
+
+/// `atoll local`: translates DynamoDB Local's flags into a topology, then becomes `atoll up`.
+struct LocalCommand {
+    static let all = CommandSpec.all(
+        in: """
+            local: replace DynamoDB Local: one node in the foreground, with the same flags
+            -port PORT: the port for requests (default 8000)
+            -inMemory: discard the data on exit
+            -dbPath FOLDER: keep the data in FOLDER/.atoll (default: the current directory)
+            -sharedDb: all access keys and regions see the same tables
+            -cors ORIGINS: the web origins that may send requests, comma-separated (default *)
+            -delayTransientStatuses: keep tables and indexes in statuses such as CREATING for 2s
+            -optimizeDbBeforeStartup: compact the data first; needs -dbPath
+            -disableTelemetry: no effect; Atoll sends no telemetry
+            (--database FOLDER): serve one further database of another "atoll local"
+            (-help): the same as --help
+            (-version): print the version
+            --listen ADDRESS: listen on this address, such as 0.0.0.0 (default: loopback only)
+            $ atoll local -inMemory -sharedDb # an empty database on port 8000
+            $ atoll local -sharedDb -dbPath . -port 8001 # keep the data
+            """
+    )
+
+    private let options: LocalOptions
+    private let console: Console
+
+    /// Rewrites `--port` to `-port` and so on, because DynamoDB Local accepts both spellings.
+    static func normalized(_ words: [String]) -> [String] {
+        guard words.first == "local" else { return words }
+        let flags = Set(self.all.flatMap(\.options).map(\.name)).subtracting(["-help"])
+        return words.map { word in
+            let name = String(word.prefix { $0 != "=" }.dropFirst())
+            return word.hasPrefix("--") && flags.contains(name) ? String(word.dropFirst()) : word
+        }
+    }
+
+    static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
+        if command.has("-help") {
+            let help = HelpText(commands: self.all, style: console.style)
+            console.print(try help.text(for: command.spec.path, isWhole: true))
+        } else if command.has("-version") {
+            console.print("atoll \(Atoll.version)\n")
+        } else {
+            try LocalCommand(options: LocalOptions(command), console: console).start()
+        }
+        return ExitCode.done
+    }
+
+    /// The gateway's part of this mode; nil if `atoll local` did not start the gateway.
+    static func endpoint(for gateway: ParsedCommand, _ topology: Topology) -> LocalEndpoint? {
+        guard let cors = gateway.value("--local").flatMap({ CORSPolicy($0) }) else { return nil }
+        let folders = DatabaseFolders(
+            main: ClusterDirectory(path: Files.directory(of: topology.path)),
+            delaysStatuses: !topology.tables.isImmediate
+        )
+        let isSeparate = gateway.has("--separate-databases")
+        return LocalEndpoint(cors: cors, databases: isSeparate ? folders : nil)
+    }
+
+    private func start() throws(ClusterError) -> Never {
+        if let path = self.options.database { try self.waitForLock(ClusterDirectory(path: path)) }
+        let ports = try self.choosePorts()
+        try self.chooseRoot()
+        let directory = ClusterDirectory(cluster: self.options.cluster)
+        let lock = try DirectoryLock.take(directory) {
+            "atoll local -port \(self.options.port) -dbPath OTHER_FOLDER"
+        }
+        try self.waitForOrphans(in: directory)
+        if self.options.compacts { try self.compactDatabases(of: directory) }
+        let file = directory.path + "/local.yaml"
+        do throws(FileError) {
+            try Files.write(Array(self.options.topology(ports: ports).utf8), to: file)
+        } catch {
+            throw ClusterError(error)
+        }
+        var words = [UpCommand.program, "up", file, "--cluster", self.options.cluster]
+        if self.options.database == nil {
+            for note in self.options.notes { self.console.print("  \(note)\n") }
+            words += ["--local", self.options.origins, "--listen", self.options.address.text]
+            words += ["--local-command", self.options.commandLine]
+            if !self.options.isShared { words.append("--separate-databases") }
+        } else {
+            words.append("--die-with-parent")
+        }
+        lock.passOn()
+        execv(words[0], words.map { strdup($0) } + [nil])
+        throw ClusterError(FileError("run", words[0]))
+    }
+
+    /// Checks the public port, and has the kernel pick the others so that no fixed port clashes.
+    private func choosePorts() throws(ClusterError) -> [String] {
+        let (port, address) = (self.options.port, self.options.address)
+        let isPublic = self.options.database == nil
+        return try MainLoop.run { (loop) throws(ClusterError) in
+            let fixed = isPublic ? [(port: port, purpose: "-port")] : []
+            if let taken = await PortCheck(on: loop).taken(fixed, at: address).first {
+                let hint = "Free the port, or choose another with -port."
+                let check = " --listen must name an address of this machine."
+                let isUsual = ["127.0.0.1", "0.0.0.0"].contains(address.text)
+                throw ClusterError(taken.text, hint: isUsual ? hint : hint + check)
+            }
+            let keys = ["gateway", "regions", "control", "nodes", "peers"]
+            var listeners: [TCPListener] = []
+            defer { for listener in listeners { listener.close() } }
+            do throws(LoopError) {
+                // One spare, because the kernel may pick the public port.
+                for _ in 0...keys.count {
+                    listeners.append(try loop.listen(port: 0) { $0.abort() })
+                }
+            } catch {
+                throw ClusterError(error)
+            }
+            let ports = fixed.map(\.port) + listeners.map(\.port).filter { $0 != port }
+            return zip(keys, ports).map { "\($0): \($1)" }
+        }
+    }
+
+    /// Sets `ATOLL_DIR`, which is also how other commands find the cluster of this process.
+    private func chooseRoot() throws(ClusterError) {
+        if let database = self.options.database {
+            setenv("ATOLL_DIR", Files.directory(of: database), 1)
+            return
+        }
+        if self.options.isInMemory {
+            let root = try TemporaryRoot.create()
+            setenv("ATOLL_DIR", root.path, 1)
+            let place = root.isInMemory ? "in memory" : "on disk (/dev/shm has too little room)"
+            self.console.print("  the data is \(place) and is deleted on exit\n")
+            return
+        }
+        let folder = Files.withoutLinks(self.options.folder ?? ".")
+        if self.options.folder != nil { setenv("ATOLL_DIR", folder + "/.atoll", 1) }
+        let foreign = Files.names(in: folder).first {
+            $0 == "shared-local-instance.db" || $0.hasSuffix(".db") && $0.contains("_" as Character)
+        }
+        guard let foreign else { return }
+        self.console.error(
+            "warning: \(folder)/\(foreign) looks like a database of DynamoDB Local",
+            hint: "Atoll neither reads nor changes it. Load its tables through the DynamoDB API."
+        )
+    }
+
+    /// The node of a killed supervisor holds its store, and its port, until it has shut down.
+    private func waitForOrphans(in directory: ClusterDirectory) throws(ClusterError) {
+        guard let state = ClusterState.read(from: directory) else { return }
+        let ports = state.nodes.filter { $0.pid != nil }.map { (port: $0.port, purpose: $0.name) }
+        _ = try MainLoop.run { loop in await PortCheck(on: loop).taken(ports) }
+    }
+
+    /// After a kill, the cluster of a further database may still be shutting down.
+    private func waitForLock(_ directory: ClusterDirectory) throws(ClusterError) {
+        guard DirectoryLock.isHeld(directory) else { return }
+        _ = try MainLoop.poll(for: 10_000_000_000, every: 20) {
+            DirectoryLock.isHeld(directory) ? nil : true
+        }
+    }
+
+    private func compactDatabases(of main: ClusterDirectory) throws(ClusterError) {
+        let folders = DatabaseFolders(main: main, delaysStatuses: self.options.delaysStatuses)
+        for directory in folders.all {
+            if directory != main { try self.waitForLock(directory) }
+            try self.compact(directory)
+        }
+    }
+
+    private func compact(_ directory: ClusterDirectory) throws(ClusterError) {
+        for node in Files.names(in: directory.nodesDirectory) {
+            do throws(NodeHostError) {
+                guard let size = try StoppedNode.compact(in: directory.dataDirectory(node)) else {
+                    continue
+                }
+                self.console.print("  compacted from \(size.before) to \(size.after) bytes\n")
+            } catch {
+                throw ClusterError(
+                    "cannot compact the data: \(error.description)",
+                    hint: "Start without -optimizeDbBeforeStartup."
+                )
+            }
+        }
+    }
+}

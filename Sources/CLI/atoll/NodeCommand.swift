@@ -1,0 +1,92 @@
+import CommandKit
+import EventLoop
+import NodeHost
+import Primitives
+import Supervisor
+import Topology
+
+/// `atoll node`: one replica node, until it is told to stop.
+enum NodeCommand {
+    static let all = CommandSpec.all(
+        in: """
+            (node): run one replica node ("atoll up" starts these)
+            --topology FILE: the topology (required)
+            --node NAME: the node to run (required)
+            --data FOLDER: the data directory (required)
+            --bootstrap: first start of a new cluster, or of a node that joins one
+            --cluster NAME: the cluster's name (default atoll)
+            --charter FILE: the membership file, with the IDs of regions and nodes
+            --record FOLDER: append to the recording in FOLDER
+            (--history FILE): like --record, in the file layout of "atoll up --history"
+            (--apply-log FILE): deprecated; use --record FOLDER
+            --recording ID: the ID in the header of each file of the recording
+            --replication DELAY: as for "atoll up"
+            --immediate: as for "atoll up"
+            --time FACTOR: as for "atoll up"
+            --traces ADDRESS: as for "atoll up"
+            --functions FOLDER: the definitions of trigger functions
+            --together: all nodes are starting: elect at once, replicate only on command
+            --vault FOLDER: where archives and backups are kept
+            --cluster-key FILE: the key that authenticates nodes to each other
+            --storage-keys FILE: the keys for encryption at rest
+            --listen ADDRESS: the address that accepts connections from other hosts
+            --founding NAME: the cluster's identity; peers must have the same value
+            --clock-origin NS: offset that aligns the monotonic clocks of all hosts
+            --last-start N: reject data whose start and stop counter is below N
+            --die-with-parent: exit when standard input closes
+            \(CommonOptions.offset)
+            $ atoll node --topology t.yaml --node us-east-1-a --data /tmp/a --bootstrap # by hand
+            """
+    )
+
+    static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError) -> Int32 {
+        var options = NodeOptions(
+            topology: try command.required("--topology"),
+            node: try command.required("--node"),
+            data: try command.required("--data")
+        )
+        if let cluster = command.value("--cluster") { options.cluster = cluster }
+        options.build = Program.own.build
+        options.bootstraps = command.has("--bootstrap")
+        options.startsTogether = command.has("--together")
+        options.portOffset = try command.portOffset()
+        options.diesWithParent = command.has("--die-with-parent")
+        options.applyLog =
+            command.value("--apply-log") ?? Recording(for: command)?.part(of: options.node)
+        options.recording = command.value("--recording")
+        options.charter = command.value("--charter")
+        options.functions = command.value("--functions")
+        options.vault = command.value("--vault")
+        options.clusterKey = command.value("--cluster-key")
+        options.storageKeys = command.value("--storage-keys")
+        options.isImmediate = command.has("--immediate")
+        options.time = try command.timeScale()
+        options.traces = try command.traces()
+        options.lastStart = command.value("--last-start").flatMap { UInt32($0) } ?? 0
+        options.address = command.value("--listen").flatMap { ListenAddress($0) } ?? .every
+        options.founding = command.value("--founding") ?? ""
+        options.clockOrigin = command.value("--clock-origin").flatMap { UInt64($0) } ?? 0
+        if let text = command.value("--replication") {
+            do throws(QuantityError) {
+                options.replicationDelay = try ReplicationDelay(text: text)
+            } catch {
+                throw UsageError(
+                    "--replication \(text) is invalid",
+                    hint: "For example: --replication 400ms"
+                )
+            }
+        }
+        do throws(NodeHostError) {
+            try NodeHost.run(options)
+            return ExitCode.done
+        } catch {
+            console.error(
+                error.description,
+                hint: error.isDamage
+                    ? "Rebuild it from its peers: atoll fault restart \(options.node) --wipe"
+                    : "Nodes are started by: atoll up"
+            )
+            return error.isDamage ? ExitCode.damagedData : ExitCode.failed
+        }
+    }
+}

@@ -1,0 +1,273 @@
+// In C, because Swift takes a minute to compile these files as arrays of numbers.
+#include "embedded.h"
+
+#pragma clang diagnostic ignored "-Wc23-extensions"
+
+#define BEGIN(name) {name, (const unsigned char[]){
+#define END , 0}},
+
+static const struct {
+    const char *name;
+    const unsigned char *text;
+} files[] = {
+BEGIN("page/beginning.js")
+#embed "../../Platform/Dashboard/Page/beginning.js"
+END
+BEGIN("page/caches.js")
+#embed "../../Platform/Dashboard/Page/caches.js"
+END
+BEGIN("page/chart.js")
+#embed "../../Platform/Dashboard/Page/chart.js"
+END
+BEGIN("page/compare.js")
+#embed "../../Platform/Dashboard/Page/compare.js"
+END
+BEGIN("page/dots.js")
+#embed "../../Platform/Dashboard/Page/dots.js"
+END
+BEGIN("page/elements.js")
+#embed "../../Platform/Dashboard/Page/elements.js"
+END
+BEGIN("page/events.js")
+#embed "../../Platform/Dashboard/Page/events.js"
+END
+BEGIN("page/experiment.js")
+#embed "../../Platform/Dashboard/Page/experiment.js"
+END
+BEGIN("page/faults.js")
+#embed "../../Platform/Dashboard/Page/faults.js"
+END
+BEGIN("page/film.js")
+#embed "../../Platform/Dashboard/Page/film.js"
+END
+BEGIN("page/header.js")
+#embed "../../Platform/Dashboard/Page/header.js"
+END
+BEGIN("page/help.js")
+#embed "../../Platform/Dashboard/Page/help.js"
+END
+BEGIN("page/holdings.js")
+#embed "../../Platform/Dashboard/Page/holdings.js"
+END
+BEGIN("page/index.html")
+#embed "../../Platform/Dashboard/Page/index.html"
+END
+BEGIN("page/layout.js")
+#embed "../../Platform/Dashboard/Page/layout.js"
+END
+BEGIN("page/line.js")
+#embed "../../Platform/Dashboard/Page/line.js"
+END
+BEGIN("page/live.js")
+#embed "../../Platform/Dashboard/Page/live.js"
+END
+BEGIN("page/main.js")
+#embed "../../Platform/Dashboard/Page/main.js"
+END
+BEGIN("page/map.js")
+#embed "../../Platform/Dashboard/Page/map.js"
+END
+BEGIN("page/menu.js")
+#embed "../../Platform/Dashboard/Page/menu.js"
+END
+BEGIN("page/messages.js")
+#embed "../../Platform/Dashboard/Page/messages.js"
+END
+BEGIN("page/pace.js")
+#embed "../../Platform/Dashboard/Page/pace.js"
+END
+BEGIN("page/page.css")
+#embed "../../Platform/Dashboard/Page/page.css"
+END
+BEGIN("page/path.js")
+#embed "../../Platform/Dashboard/Page/path.js"
+END
+BEGIN("page/places.js")
+#embed "../../Platform/Dashboard/Page/places.js"
+END
+BEGIN("page/player.js")
+#embed "../../Platform/Dashboard/Page/player.js"
+END
+BEGIN("page/plot.js")
+#embed "../../Platform/Dashboard/Page/plot.js"
+END
+BEGIN("page/region.js")
+#embed "../../Platform/Dashboard/Page/region.js"
+END
+BEGIN("page/replay.css")
+#embed "../../Platform/Dashboard/Page/replay.css"
+END
+BEGIN("page/sample.js")
+#embed "../../Platform/Dashboard/Page/sample.js"
+END
+BEGIN("page/scales.js")
+#embed "../../Platform/Dashboard/Page/scales.js"
+END
+BEGIN("page/sentence.js")
+#embed "../../Platform/Dashboard/Page/sentence.js"
+END
+BEGIN("page/simulation.js")
+#embed "../../Platform/Dashboard/Page/simulation.js"
+END
+BEGIN("page/stage.js")
+#embed "../../Platform/Dashboard/Page/stage.js"
+END
+BEGIN("page/standings.js")
+#embed "../../Platform/Dashboard/Page/standings.js"
+END
+BEGIN("page/state.js")
+#embed "../../Platform/Dashboard/Page/state.js"
+END
+BEGIN("page/strip.js")
+#embed "../../Platform/Dashboard/Page/strip.js"
+END
+BEGIN("page/triggers.js")
+#embed "../../Platform/Dashboard/Page/triggers.js"
+END
+BEGIN("page/underway.js")
+#embed "../../Platform/Dashboard/Page/underway.js"
+END
+BEGIN("page/ways.js")
+#embed "../../Platform/Dashboard/Page/ways.js"
+END
+BEGIN("prices.json")
+#embed "../../AWS/Pricing/Data/prices.json"
+END
+BEGIN("aws-rtt.csv")
+#embed "../../Platform/Topology/Data/aws-rtt.csv"
+END
+BEGIN("report.html")
+#embed "../../CLI/Experiments/Reports/Data/report.html"
+END
+BEGIN("topologies/cached.yaml")
+#embed "../../../topologies/cached.yaml"
+END
+BEGIN("topologies/closed.yaml")
+#embed "../../../topologies/closed.yaml"
+END
+BEGIN("topologies/five-regions.yaml")
+#embed "../../../topologies/five-regions.yaml"
+END
+BEGIN("topologies/global-ten.yaml")
+#embed "../../../topologies/global-ten.yaml"
+END
+BEGIN("topologies/local.yaml")
+#embed "../../../topologies/local.yaml"
+END
+BEGIN("topologies/one-region.yaml")
+#embed "../../../topologies/one-region.yaml"
+END
+BEGIN("topologies/three-hosts.yaml")
+#embed "../../../topologies/three-hosts.yaml"
+END
+BEGIN("topologies/three-regions.yaml")
+#embed "../../../topologies/three-regions.yaml"
+END
+BEGIN("topologies/two-small.yaml")
+#embed "../../../topologies/two-small.yaml"
+END
+BEGIN("experiments/bad-deploy.yaml")
+#embed "../../../scripts/experiments/bad-deploy.yaml"
+END
+BEGIN("experiments/clock-skew.yaml")
+#embed "../../../scripts/experiments/clock-skew.yaml"
+END
+BEGIN("experiments/cut-and-heal.yaml")
+#embed "../../../scripts/experiments/cut-and-heal.yaml"
+END
+BEGIN("experiments/double-email.yaml")
+#embed "../../../scripts/experiments/double-email.yaml"
+END
+BEGIN("experiments/empty-dns-2025.yaml")
+#embed "../../../scripts/experiments/empty-dns-2025.yaml"
+END
+BEGIN("experiments/failover-by-checks.yaml")
+#embed "../../../scripts/experiments/failover-by-checks.yaml"
+END
+BEGIN("experiments/failover-by-hand.yaml")
+#embed "../../../scripts/experiments/failover-by-hand.yaml"
+END
+BEGIN("experiments/github-2018.yaml")
+#embed "../../../scripts/experiments/github-2018.yaml"
+END
+BEGIN("experiments/gray-link.yaml")
+#embed "../../../scripts/experiments/gray-link.yaml"
+END
+BEGIN("experiments/late-consumer.yaml")
+#embed "../../../scripts/experiments/late-consumer.yaml"
+END
+BEGIN("experiments/leader-killed.yaml")
+#embed "../../../scripts/experiments/leader-killed.yaml"
+END
+BEGIN("experiments/lose-a-region.yaml")
+#embed "../../../scripts/experiments/lose-a-region.yaml"
+END
+BEGIN("experiments/migration.yaml")
+#embed "../../../scripts/experiments/migration.yaml"
+END
+BEGIN("experiments/one-way-cut.yaml")
+#embed "../../../scripts/experiments/one-way-cut.yaml"
+END
+BEGIN("experiments/raw-clocks.yaml")
+#embed "../../../scripts/experiments/raw-clocks.yaml"
+END
+BEGIN("experiments/recovery-window.yaml")
+#embed "../../../scripts/experiments/recovery-window.yaml"
+END
+BEGIN("experiments/region-dead.yaml")
+#embed "../../../scripts/experiments/region-dead.yaml"
+END
+BEGIN("experiments/region-errors.yaml")
+#embed "../../../scripts/experiments/region-errors.yaml"
+END
+BEGIN("experiments/region-refuses.yaml")
+#embed "../../../scripts/experiments/region-refuses.yaml"
+END
+BEGIN("experiments/region-slow.yaml")
+#embed "../../../scripts/experiments/region-slow.yaml"
+END
+BEGIN("experiments/replica-denied.yaml")
+#embed "../../../scripts/experiments/replica-denied.yaml"
+END
+BEGIN("experiments/rolling-restart.yaml")
+#embed "../../../scripts/experiments/rolling-restart.yaml"
+END
+BEGIN("experiments/silent-alarm.yaml")
+#embed "../../../scripts/experiments/silent-alarm.yaml"
+END
+BEGIN("experiments/slow-expiry.yaml")
+#embed "../../../scripts/experiments/slow-expiry.yaml"
+END
+BEGIN("experiments/stale-cache.yaml")
+#embed "../../../scripts/experiments/stale-cache.yaml"
+END
+BEGIN("experiments/step-in-load.yaml")
+#embed "../../../scripts/experiments/step-in-load.yaml"
+END
+BEGIN("experiments/strong-or-fast.yaml")
+#embed "../../../scripts/experiments/strong-or-fast.yaml"
+END
+BEGIN("experiments/strong-replica-lost.yaml")
+#embed "../../../scripts/experiments/strong-replica-lost.yaml"
+END
+BEGIN("experiments/tombstones.yaml")
+#embed "../../../scripts/experiments/tombstones.yaml"
+END
+BEGIN("experiments/two-failures.yaml")
+#embed "../../../scripts/experiments/two-failures.yaml"
+END
+BEGIN("experiments/agreement/paused-replication.yaml")
+#embed "../../../scripts/experiments/agreement/paused-replication.yaml"
+END
+BEGIN("experiments/agreement/replica-under-load.yaml")
+#embed "../../../scripts/experiments/agreement/replica-under-load.yaml"
+END
+BEGIN("experiments/clusters/raw-clocks.yaml")
+#embed "../../../scripts/experiments/clusters/raw-clocks.yaml"
+END
+    {0, 0},
+};
+
+const char *atoll_embedded_name(int place) { return files[place].name; }
+
+const unsigned char *atoll_embedded_text(int place) { return files[place].text; }

@@ -1,0 +1,128 @@
+import DataModel
+public import DynamoAPI
+import Placement
+import Primitives
+
+/// What `DescribeTable` shows, but for the numbers of items, which the partitions know.
+extension ControlPlane {
+    public func description(of table: TableRecord) -> TableDescription {
+        var description = TableDescription(
+            table: table.name,
+            region: self.regionName,
+            status: table.status,
+            createdAt: table.createdAt,
+            schema: table.schema
+        )
+        description.id = table.resourceID(in: self.regionName)
+        description.restore = table.options.load?.restore
+        description.billingMode = table.settings.billingMode
+        description.payPerRequestSince = table.settings.payPerRequestSince
+        description.stream = table.settings.stream
+        description.formerStream = table.options.formerStreams.last?.stream
+        description.tableClass = table.settings.tableClass
+        description.isDeletionProtected = table.settings.isDeletionProtected
+        self.describeOptions(of: table, in: &description)
+        self.describeReplicas(of: table, in: &description)
+        return description
+    }
+
+    private func describeOptions(of table: TableRecord, in description: inout TableDescription) {
+        let options = table.options
+        description.attributes = table.keyAttributes
+        let capacity = self.capacity(of: table, .table)
+        var isChanging = capacity.isChanging
+        description.throughput = capacity.throughput
+        description.throughputDates = capacity.dates
+        description.onDemand = capacity.onDemand
+        description.encryption = options.encryption
+        description.classChangedAt = options.classChanges.last
+        // What is being made shows only what was asked for.
+        let isBeingMade = table.status == .creating
+        description.warm = isBeingMade ? options.warm : capacity.warm
+        description.isWarming = capacity.isWarming
+        description.locals = options.locals.map { IndexDescription($0) }
+        description.globals = options.globals.enumerated().map { place, index in
+            let capacity = self.capacity(of: table, .index(place))
+            var shown = IndexDescription(index.definition)
+            shown.status = index.status == .active && capacity.isChanging ? .updating : index.status
+            if capacity.isChanging { isChanging = true }
+            shown.throughput = capacity.throughput
+            shown.throughputDates = capacity.dates
+            shown.onDemand = capacity.onDemand
+            shown.warm = isBeingMade || index.status == .creating ? index.warm : capacity.warm
+            shown.isWarming = capacity.isWarming
+            if index.status == .creating, index.isAdded {
+                shown.isBackfilling = self.rounds.isAllocated(index, self.catalog)
+            }
+            return shown
+        }
+        // Until its partitions are there an index keeps other changes out.
+        let isAllocating = options.globals.contains { index in
+            index.isAdded && index.status == .creating
+                && !self.rounds.isAllocated(index, self.catalog)
+                || index.status == .deleting
+        }
+        if isAllocating || isChanging, description.status == .active {
+            description.status = .updating
+        }
+    }
+
+    private struct ShownCapacity {
+        var throughput: ProvisionedThroughput
+        var dates: ThroughputDates
+        var onDemand: OnDemandThroughput?
+        var warm: WarmThroughput
+        var isWarming: Bool
+        /// The old mode or units still serve, whichever region has asked for the new.
+        var isChanging: Bool
+    }
+
+    /// Bounds as they are asked for in this region; warm throughput as it is.
+    ///
+    /// While a table is updated the service shows its old units, unless the mode changes: findings
+    /// 60 and 452 of ack-api-quirks.
+    private func capacity(of table: TableRecord, _ holder: TableRecord.Holder) -> ShownCapacity {
+        let wanted = self.wanted(holder, of: table)
+        let serving = table[holder].state.former ?? wanted
+        var dates = table[holder].state.dates
+        dates.decreases = dates.decreases(on: self.wall)
+        return ShownCapacity(
+            throughput: serving.mode == wanted.mode ? serving.provisioned : wanted.provisioned,
+            dates: dates,
+            onDemand: wanted.maxima == OnDemandThroughput() ? nil : wanted.maxima,
+            warm: serving.warm,
+            isWarming: serving.warm != wanted.warm,
+            isChanging: serving.mode != wanted.mode || serving.provisioned != wanted.provisioned
+        )
+    }
+
+    private func describeReplicas(of table: TableRecord, in description: inout TableDescription) {
+        guard let global = table.global else { return }
+        // The last replica lists none, and may be coming or going all the same.
+        if table.isGlobal {
+            description.replicas = global.replicas.map {
+                var shown = ReplicaDescription(
+                    region: self.layout.name(of: $0.region),
+                    status: $0.status
+                )
+                shown.reads = self.reads(of: table, in: $0.region)
+                shown.deniedSince = $0.status == .active ? $0.deniedSince : nil
+                return shown
+            }
+        }
+        description.isDenied = global[self.catalog.region]?.deniedSince != nil
+        description.isStrong = table.isStrong
+        if let witness = global.strong?.witness.map(self.layout.name) {
+            description.witnesses = description.replicas.filter { $0.region == witness }
+            description.replicas.removeAll { $0.region == witness }
+        }
+        let isChanging =
+            global.replicas.contains { $0.status != .active } || table.isStrong && !table.isGlobal
+        if isChanging, description.status == .active { description.status = .updating }
+        switch global.status(of: self.catalog.region) {
+        case .creating: description.status = .creating
+        case .deleting: description.status = .deleting
+        case .active, .updating, .creationFailed, .regionDisabled, nil: break
+        }
+    }
+}

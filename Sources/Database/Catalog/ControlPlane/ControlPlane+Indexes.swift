@@ -1,0 +1,167 @@
+import DataModel
+import DynamoAPI
+import Primitives
+
+/// What UpdateTable does to a table's indexes and other options.
+extension ControlPlane {
+    /// Changes what an UpdateTable changes beside the settings, which `next` has by now.
+    func changeOptions(
+        of next: inout TableRecord,
+        from table: TableRecord,
+        by request: UpdateTableRequest
+    ) throws(ServiceError) {
+        try self.checkIndexes(of: table, switchedBy: request)
+        try self.changeIndexes(of: &next, from: table, by: request)
+        guard request.onDemand == nil || next.settings.billingMode == .payPerRequest else {
+            throw .boundsProvisioned
+        }
+        try self.changeCapacity(of: &next, from: table, by: request)
+        if (table.settings.tableClass ?? .standard) != (next.settings.tableClass ?? .standard) {
+            try next.options.noteClassChange(at: self.wall, self.rounds.time)
+        }
+        if let encryption = request.encryption {
+            guard encryption.isEnabled || table.options.encryption != nil else {
+                throw .invalid("Table is already encrypted by default")
+            }
+            next.options.encryption = encryption.isEnabled ? encryption : nil
+        }
+        if request.stream != nil { next.options.isStreamOpening = next.settings.stream != nil }
+        let isSwitched = next.settings.billingMode != table.settings.billingMode
+        // Warm throughput has a status of its own.
+        let isQuiet = request.isOfProtectionAlone || request.warm != nil
+        if isSwitched || self.rounds.delay > 0 && !isQuiet && next != table {
+            next.status = .updating
+        }
+    }
+
+    private func changeIndexes(
+        of next: inout TableRecord,
+        from table: TableRecord,
+        by request: UpdateTableRequest
+    ) throws(ServiceError) {
+        let mode = next.settings.billingMode
+        var online = table.options.globals.count {
+            $0.status == .creating || $0.status == .deleting
+        }
+        let changes = request.indexUpdates.count { update in
+            if case .update = update { false } else { true }
+        }
+        guard changes <= 1 else { throw .onlineIndexes }
+        for update in request.indexUpdates {
+            switch update {
+            case .create(var index):
+                online += 1
+                try self.check(index, of: table, mode, online)
+                index.isAdded = true
+                next.options.globals.append(index)
+            case .delete(let name):
+                online += 1
+                guard let place = next.options.globals.firstIndex(where: { $0.name == name }) else {
+                    throw Self.unknownIndex(name, of: table, "delete")
+                }
+                let isCreating = next.options.globals[place].status == .creating
+                guard online == 1 || online == 2 && isCreating else { throw .onlineIndexes }
+                next.options.globals[place].status = .deleting
+            case .update(let name, let throughput, let onDemand, let warm):
+                guard let index = table.options.global(named: name) else {
+                    throw Self.unknownIndex(name, of: table, "update")
+                }
+                let asked = CapacityChange(throughput: throughput, onDemand: onDemand, warm: warm)
+                try self.check(index, in: table, mode, asked)
+            }
+        }
+    }
+
+    private static func unknownIndex(
+        _ name: String,
+        of table: TableRecord,
+        _ verb: String
+    ) -> ServiceError {
+        table.options.local(named: name) == nil
+            ? .indexNotFound(name, table.name)
+            : .validation("Cannot \(verb) an index that is not a GlobalSecondaryIndex: \(name)")
+    }
+
+    private func check(
+        _ index: IndexRecord,
+        of table: TableRecord,
+        _ mode: BillingMode,
+        _ online: Int
+    ) throws(ServiceError) {
+        let options = table.options
+        guard options.global(named: index.name) == nil, options.local(named: index.name) == nil
+        else { throw .validation("Attempting to create an index which already exists") }
+        guard online == 1 else { throw .onlineIndexes }
+        guard options.globals.count < TableLimits.globalIndexesMax else {
+            throw ServiceError(
+                .limitExceeded,
+                "Subscriber limit exceeded: Number of global secondary indexes exceeds per-table "
+                    + "limit of \(TableLimits.globalIndexesMax)"
+            )
+        }
+        let known = table.schema.attributes + options.indexKeyAttributes
+        for attribute in index.definition.keys.attributes where known.clashes(with: attribute) {
+            throw .invalid(
+                "The type of attribute \(String(decoding: attribute.name, as: UTF8.self)) "
+                    + "differs from that of another key"
+            )
+        }
+        let isOnDemand = mode == .payPerRequest
+        guard isOnDemand == (index.throughput == .none) else {
+            let text =
+                isOnDemand
+                ? "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified for index: "
+                    + "\(index.name) when BillingMode is PAY_PER_REQUEST"
+                : "Both ReadCapacityUnits and WriteCapacityUnits must be specified for index: "
+                    + index.name
+            throw .invalid(text)
+        }
+        try AccountLimits().check(index.throughput, in: self.regionName, index: index.name)
+    }
+}
+
+extension [KeyAttribute] {
+    /// Whether the attribute is a key of another type here.
+    func clashes(with attribute: KeyAttribute) -> Bool {
+        self.contains { $0.name == attribute.name && $0.type != attribute.type }
+    }
+}
+
+extension TableOptions {
+    fileprivate var indexKeyAttributes: [KeyAttribute] {
+        (self.locals + self.globals.map(\.definition)).flatMap(\.keys.attributes)
+    }
+}
+
+extension TableRecord {
+    /// `AttributeDefinitions`: the key attributes of the table and of its indexes, each once and
+    /// by name, as the service lists them.
+    var keyAttributes: [KeyAttribute] {
+        var all = self.schema.attributes
+        for attribute in self.options.indexKeyAttributes
+        where !all.contains(where: { $0.name == attribute.name }) {
+            all.append(attribute)
+        }
+        return all.sorted { $0.name.lexicographicallyPrecedes($1.name) }
+    }
+}
+
+extension ServiceError {
+    static let boundsProvisioned = ServiceError.invalid(
+        "MaxReadRequestUnits for OnDemandThroughput cannot be specified when the table "
+            + "BillingMode is PROVISIONED"
+    )
+
+    static let onlineIndexes = ServiceError(
+        .limitExceeded,
+        "Subscriber limit exceeded: Only 1 online index can be created or deleted simultaneously "
+            + "per table"
+    )
+
+    static func indexNotFound(_ index: String, _ table: String) -> ServiceError {
+        ServiceError(
+            .resourceNotFound,
+            "Requested resource not found: Index \(index) for table \(table)"
+        )
+    }
+}

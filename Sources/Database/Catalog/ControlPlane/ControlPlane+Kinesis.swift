@@ -1,0 +1,94 @@
+public import DynamoAPI
+public import Primitives
+
+/// Kinesis data streams as destinations of a table's changes.
+extension ControlPlane {
+    /// Of those that were switched off before the latest; every change of a table carries them all.
+    private static let formerDestinationsMax = 19
+
+    /// Changes a table's destination, and says how it stands then.
+    func change(
+        _ table: inout TableRecord,
+        _ change: KinesisChange,
+        _ stream: String
+    ) throws(ServiceError) -> OperationResponse {
+        let place = table.options.kinesis.firstIndex { $0.stream == stream }
+        let known = place.map { table.options.kinesis[$0] }
+        switch change {
+        case .enable(let precision):
+            guard table.options.kinesis.allSatisfy({ !$0.isOn }) else {
+                throw .validation(
+                    "Table is not in a valid state to enable Kinesis Streaming Destination: "
+                        + "EnableKinesisStreamingDestination must be DISABLED or ENABLE_FAILED to "
+                        + "perform ENABLE operation."
+                )
+            }
+            guard self.hasKinesis else {
+                throw .validation(
+                    "This cluster has no Kinesis: name one in the topology, such as "
+                        + "'kinesis: http://localhost:4566'"
+                )
+            }
+            let destination = KinesisDestination(
+                stream,
+                precision ?? .millisecond,
+                number: self.nextReader(of: table),
+                enabledAt: self.wall
+            )
+            table.options.kinesis.removeAll { $0.stream == stream }
+            table.options.kinesis = table.options.kinesis.suffix(Self.formerDestinationsMax)
+            table.options.kinesis.append(destination)
+            return .kinesisChanged(destination, table: table.name, .enabling)
+        case .update(let precision):
+            guard let place, var destination = known, destination.isOn, let precision,
+                precision != destination.precision
+            else {
+                throw .validation(
+                    "Table is not in a valid state to update Kinesis Streaming Destination: it "
+                        + "must be ACTIVE, and the precision another one."
+                )
+            }
+            destination.precision = precision
+            table.options.kinesis[place] = destination
+            return .kinesisChanged(destination, table: table.name, .updating)
+        case .disable:
+            guard let place, let destination = known, destination.isOn else {
+                throw .validation(
+                    // The service's own slip.
+                    "Table is not in a valid state to enable Kinesis Streaming Destination: "
+                        + "KinesisStreamingDestination must be ACTIVE to perform DISABLE operation."
+                )
+            }
+            table.options.kinesis[place].status = .disabled
+            return .kinesisChanged(destination, table: table.name, .disabling)
+        }
+    }
+
+    /// Readers of a table's streams are told apart by numbers that rise.
+    func nextReader(of table: TableRecord) -> UInt64 {
+        let last = table.streamReaders.map(\.number).max() ?? 0
+        return max(self.catalog.version, last + 1)
+    }
+}
+
+extension TableRecord {
+    /// All that keep a place in the table's streams here.
+    public var streamReaders: [Trigger] {
+        self.options.triggers + self.options.kinesis.filter(\.isOn).map(\.reader)
+    }
+
+    /// Asked of thousands of tables, ten times a second.
+    public var hasStreamReaders: Bool {
+        !self.options.triggers.isEmpty || !self.options.kinesis.isEmpty
+    }
+
+    /// The destination that waits for the table's partitions.
+    public var beginningExport: KinesisDestination? {
+        self.options.kinesis.first { $0.status == .enabling }
+    }
+
+    /// Since when anything outside needs to know what items were, also where no stream shows it.
+    public var exportsSince: WallTime? {
+        self.options.kinesis.first { $0.isOn }?.enabledAt
+    }
+}

@@ -1,0 +1,295 @@
+import DataModel
+import DynamoAPI
+import Primitives
+
+/// Operations on tags, policies, times to live and insights, decided as all others on tables.
+extension ControlPlane {
+    func decide(_ operation: TableOptionOperation) throws(ServiceError) -> Decision {
+        if case .listInsights(let request) = operation {
+            return .answer(try self.insights(request))
+        }
+        let table = try self.table(of: operation)
+        switch operation {
+        case .listTags(let resource, let after):
+            return .answer(Self.page(of: table.options[keyPath: resource.tags], after: after))
+        case .getPolicy:
+            guard let policy = table.options.policy else {
+                throw .policyNotFound(table.arn(in: self.regionName))
+            }
+            return .answer(.policy(text: policy.text, revision: policy.revision))
+        case .describeTimeToLive:
+            return .answer(.timeToLive(table.options.timeToLive))
+        case .describeInsights(_, let index):
+            return .answer(
+                .insights(self.insights(of: table, table.holder(named: index) ?? .table))
+            )
+        case .describeAutoScaling:
+            return .answer(.autoScaling(self.description(of: table), table.autoScaling))
+        case .describeKinesis:
+            return .answer(.kinesisDestinations(table.options.kinesis, table: table.name))
+        case .deletePolicy(_, let expected) where table.options.policy == nil:
+            try Self.check(expected, table, "but table \(table.name) has no associated policy.")
+            return .answer(.policy(revision: nil))
+        default:
+            var next = table
+            let answer = try self.change(&next, operation)
+            return self.change(table, to: next, answer: answer)
+        }
+    }
+
+    private func table(of operation: TableOptionOperation) throws(ServiceError) -> TableRecord {
+        switch operation {
+        case .tag(let resource, _), .untag(let resource, _), .listTags(let resource, _):
+            return try self.taggedTable(resource)
+        case .putPolicy(let resource, _, _), .getPolicy(let resource),
+            .deletePolicy(let resource, _):
+            return try self.guardedTable(resource)
+        case .updateTimeToLive(let name, _, _), .changeKinesis(_, let name, _),
+            .describeKinesis(let name), .noteAutoScaling(let name, _):
+            return try self.table(named: name)
+        case .listInsights: preconditionFailure("a list is of no one table")
+        case .describeInsights(let name, let index), .updateInsights(let name, let index, _):
+            return try self.table(named: name, with: index)
+        case .describeAutoScaling(let name): return try self.globalTable(named: name)
+        case .describeTimeToLive(let name):
+            let table = try self.table(named: name)
+            let state: String
+            switch self.description(of: table).status {
+            case .active, .updating: return table
+            case .creating: state = "CREATING"
+            case .deleting: state = "DELETING"
+            }
+            throw .validation(
+                "Cannot describe time to live while table is in \(state) state: Current table "
+                    + "state is \(state)"
+            )
+        }
+    }
+
+    private func globalTable(named name: String) throws(ServiceError) -> TableRecord {
+        guard let table = self.catalog.table(named: name), table.isGlobal else {
+            throw ServiceError(
+                .resourceNotFound,
+                "Global table with name: '\(name)' does not exist."
+            )
+        }
+        return table
+    }
+
+    private func table(named name: String, with index: String?) throws(ServiceError) -> TableRecord
+    {
+        let table = try self.table(named: name)
+        if let index, table.options.global(named: index) == nil {
+            throw ServiceError(.resourceNotFound, "Index: \(index) not found for table: \(name)")
+        }
+        return table
+    }
+
+    /// Whether an ARN names something of this region.
+    private func isLocal(_ resource: ResourceName) -> Bool {
+        resource.region == self.regionName && resource.partition == "aws"
+    }
+
+    private func taggedTable(_ resource: ResourceName) throws(ServiceError) -> TableRecord {
+        guard resource.account == OwnAccount.id else {
+            throw ServiceError(.accessDenied, "Access is denied")
+        }
+        guard self.isLocal(resource) else {
+            throw .validation(
+                "Invalid TableArn: Invalid ResourceArn provided as input \(resource.arn)"
+            )
+        }
+        // Its present stream has tags of its own.
+        guard let table = self.catalog.table(named: resource.table),
+            resource.rest == nil || table.hasStream(resource)
+        else {
+            throw ServiceError(
+                .resourceNotFound,
+                "Requested resource not found: ResourceArn: \(resource.arn) not found"
+            )
+        }
+        return table
+    }
+
+    private func guardedTable(_ resource: ResourceName) throws(ServiceError) -> TableRecord {
+        guard resource.account == OwnAccount.id else {
+            throw .validation(
+                "This action is only supported by accounts that match the resource owner’s "
+                    + "account."
+            )
+        }
+        guard self.isLocal(resource) else {
+            throw .invalid("Invalid resource Arn: \(resource.arn)")
+        }
+        let table = try self.table(named: resource.table)
+        guard let rest = resource.rest else { return table }
+        let label = rest.dropFirst("stream/".count)
+        throw ServiceError(
+            .resourceNotFound,
+            "Requested resource not found: Stream: \(label) not found for Table: \(table.name)"
+        )
+    }
+
+    private static func page(of tags: [Tag], after: String?) -> OperationResponse {
+        let rest = after.map { key in Array(tags.drop { $0.key != key }.dropFirst()) } ?? tags
+        let page = Array(rest.prefix(TableLimits.tagsMax))
+        let next = page.count < rest.count ? page.last?.key : nil
+        return .tags(page, next: next)
+    }
+
+    /// Changes a table as a write of options wants it; returns the answer.
+    private func change(_ table: inout TableRecord, _ operation: TableOptionOperation)
+        throws(ServiceError) -> OperationResponse
+    {
+        let status = self.description(of: table).status
+        guard status != .deleting, status != .creating else {
+            throw .tableInUse(table.name, status)
+        }
+        switch operation {
+        case .tag(let resource, let added):
+            var tags = table.options[keyPath: resource.tags]
+            for tag in added {
+                if let known = tags.firstIndex(where: { $0.key == tag.key }) {
+                    tags[known] = tag
+                } else {
+                    tags.append(tag)
+                }
+            }
+            guard tags.count <= TableLimits.tagsMax else { throw .tooManyTags }
+            table.options[keyPath: resource.tags] = tags
+            return .done
+        case .untag(let resource, let keys):
+            table.options[keyPath: resource.tags].removeAll { keys.contains($0.key) }
+            return .done
+        case .putPolicy(_, let text, let expected):
+            try Self.check(expected, table)
+            if let present = table.options.policy, present.text == text {
+                return .policy(revision: present.revision)
+            }
+            let revision = max(
+                self.wall.nanoseconds / 1_000_000,
+                (table.options.policy?.revision ?? 0) + 1
+            )
+            table.options.policy = ResourcePolicy(text: text, revision: revision)
+            return .policy(revision: revision)
+        case .deletePolicy(_, let expected):
+            try Self.check(expected, table)
+            defer { table.options.policy = nil }
+            return .policy(revision: table.options.policy?.revision)
+        case .updateTimeToLive(_, let attribute, let isEnabled):
+            table.options.timeToLive = try self.timeToLive(attribute, isEnabled, table)
+            table.options.timeToLiveChangedAt = self.wall
+            return .timeToLiveChanged(attribute: attribute, isEnabled: isEnabled)
+        case .changeKinesis(let change, _, let stream):
+            return try self.change(&table, change, stream)
+        case .updateInsights(_, let index, let mode):
+            let holder = table.holder(named: index) ?? .table
+            return try self.changeInsights(of: &table, holder, to: mode)
+        case .noteAutoScaling(_, let notes):
+            table.autoScaling = notes
+            return .done
+        case .listTags, .getPolicy, .describeTimeToLive, .describeKinesis,
+            .describeInsights, .listInsights, .describeAutoScaling:
+            preconditionFailure("a read changes nothing")
+        }
+    }
+
+    /// Refuses a revision that is not the policy's; `NO_POLICY` stands for there being none.
+    ///
+    /// `absence` ends what is said where there is none.
+    private static func check(
+        _ expected: String?,
+        _ table: TableRecord,
+        _ absence: String? = nil
+    ) throws(ServiceError) {
+        guard let expected else { return }
+        switch (table.options.policy, expected) {
+        case (nil, "NO_POLICY"): return
+        case (let policy?, "NO_POLICY"):
+            throw .policyNotFound(
+                "Requested policy update expecting none to be present for table \(table.name), but "
+                    + "a policy exists with revision id \(policy.revision)."
+            )
+        case (let policy?, _):
+            guard expected != String(policy.revision) else { return }
+            throw .policyNotFound(
+                "Requested update for policy with revision id \(expected), but the policy "
+                    + "associated to target table \(table.name) has revision id "
+                    + "\(policy.revision)."
+            )
+        case (nil, _):
+            throw .policyNotFound(
+                "Requested update for policy with revision id \(expected), "
+                    + (absence ?? "but no policy is associated to target table \(table.name).")
+            )
+        }
+    }
+
+    private func timeToLive(
+        _ attribute: [UInt8],
+        _ isEnabled: Bool,
+        _ table: TableRecord
+    ) throws(ServiceError) -> TimeToLive {
+        guard !table.isStrong else { throw .strongTimeToLive }
+        let present = table.options.timeToLive
+        let since = table.options.timeToLiveChangedAt.map {
+            self.wall.nanoseconds &- $0.nanoseconds
+        }
+        let isRecent = since.map { $0 < self.rounds.time.span(of: .timeToLiveChanges) } ?? false
+        let isOff = present == nil || present?.status == .disabled
+        let isSwitched = isEnabled == isOff
+        let isUnderWay = present?.status == .enabling || present?.status == .disabling
+        guard !isUnderWay, !isRecent || !isSwitched else {
+            throw .validation(
+                "Time to live has been modified multiple times within a fixed interval"
+            )
+        }
+        switch present?.status {
+        case .enabled where present?.attribute != attribute:
+            let name = String(decoding: present?.attribute ?? [], as: UTF8.self)
+            throw .validation(
+                "TimeToLive is active on a different AttributeName: current AttributeName is "
+                    + name
+            )
+        case .enabled where isEnabled: throw .validation("TimeToLive is already enabled")
+        case .disabled where !isEnabled, nil where !isEnabled:
+            throw .validation("TimeToLive is already disabled")
+        case .enabled, .disabled, .enabling, .disabling, nil: break
+        }
+        guard isEnabled else { return TimeToLive(attribute: attribute, status: .disabling) }
+        // The service shows ENABLED to the very next request, and programs count on that.
+        return TimeToLive(
+            attribute: attribute,
+            status: self.rounds.delay > 0 ? .enabling : .enabled
+        )
+    }
+}
+
+extension ResourceName {
+    /// Where the tags of a table, or of its stream, are kept.
+    fileprivate var tags: WritableKeyPath<TableOptions, [Tag]> {
+        self.rest == nil ? \.tags : \.streamTags
+    }
+}
+
+extension TableRecord {
+    /// Whether an ARN names the stream that is switched on.
+    fileprivate func hasStream(_ name: ResourceName) -> Bool {
+        guard let stream = self.settings.stream else { return false }
+        return name.streamLabel == Timestamp.label(stream.enabledAt)
+    }
+
+    public func arn(in region: String) -> String {
+        "arn:aws:dynamodb:\(region):\(OwnAccount.id):table/\(self.name)"
+    }
+}
+
+extension ServiceError {
+    /// There is no policy, or not of the revision that the request expected.
+    fileprivate static func policyNotFound(_ what: String) -> ServiceError {
+        ServiceError(
+            .policyNotFound,
+            "Resource-based policy not found for the provided ResourceArn: " + what
+        )
+    }
+}

@@ -1,0 +1,124 @@
+import DynamoAPI
+import Primitives
+
+/// What UpdateTable does to billing modes and throughputs, and what it refuses.
+///
+/// Texts and rules are those of findings 128, 134, 152, 153, 164 and 170 of ack-api-quirks, run
+/// against the service in October 2026.
+extension ControlPlane {
+    /// Sets the billing mode of an update, if the table's throughput may be what is asked for.
+    func changeBilling(
+        of settings: inout TableSettings,
+        from table: TableRecord,
+        by request: UpdateTableRequest
+    ) throws(ServiceError) {
+        let mode = request.billingMode ?? table.settings.billingMode
+        if let throughput = request.throughput {
+            guard mode == .provisioned else { throw .throughputOnDemand }
+            guard throughput != self.wanted(.table, of: table).provisioned else {
+                throw .throughputUnchanged(throughput, of: "the table", by: "the table")
+            }
+            try AccountLimits().check(throughput, in: self.regionName)
+        }
+        guard mode != table.settings.billingMode else { return }
+        settings.billingMode = mode
+        if mode == .payPerRequest { settings.payPerRequestSince = self.wall }
+    }
+
+    /// A table that is to be provisioned needs the throughput of each index.
+    func checkIndexes(
+        of table: TableRecord,
+        switchedBy request: UpdateTableRequest
+    ) throws(ServiceError) {
+        guard request.billingMode == .provisioned, table.settings.billingMode == .payPerRequest
+        else { return }
+        let live = table.options.globals.filter { $0.status != .deleting }
+        let given = request.indexUpdates.compactMap { update in
+            if case .update(let name, _?, _, _) = update { name } else { nil }
+        }
+        let missing = live.map(\.name).filter { !given.contains($0) }
+        guard missing.isEmpty else {
+            throw .invalid(
+                "ProvisionedThroughput must be specified for index: "
+                    + missing.joined(separator: ",")
+            )
+        }
+    }
+
+    /// Refuses what an index's throughput may not become.
+    func check(
+        _ index: IndexRecord,
+        in table: TableRecord,
+        _ mode: BillingMode,
+        _ asked: CapacityChange
+    ) throws(ServiceError) {
+        let (throughput, onDemand, warm) = (asked.throughput, asked.onDemand, asked.warm)
+        if mode == .payPerRequest {
+            guard throughput == nil, onDemand != nil || warm != nil else {
+                throw .invalid(
+                    "The only Updates for index: \(index.name) when TableThroughputMode "
+                        + "is PAY_PER_REQUEST can be to OnDemandThroughput, WarmThroughput"
+                )
+            }
+        } else if onDemand != nil {
+            throw .invalid(
+                "MaxReadRequestUnits for OnDemandThroughput for index : \(index.name) "
+                    + "cannot be specified when the table BillingMode is PROVISIONED"
+            )
+        }
+        if let throughput {
+            let present = table.holder(named: index.name).map { self.wanted($0, of: table) }
+            guard throughput != present?.provisioned else {
+                throw .throughputUnchanged(
+                    throughput,
+                    of: "the index \(index.name)",
+                    by: "index \(index.name)"
+                )
+            }
+            try AccountLimits().check(throughput, in: self.regionName, index: index.name)
+        }
+    }
+}
+
+extension AccountLimits {
+    /// Refuses more than one table or index may have.
+    func check(
+        _ throughput: ProvisionedThroughput,
+        in region: String,
+        index: String? = nil
+    ) throws(ServiceError) {
+        for (name, units, max) in [
+            ("ReadCapacityUnits", throughput.readUnits, self.tableReadUnits),
+            ("WriteCapacityUnits", throughput.writeUnits, self.tableWriteUnits),
+        ] where units > max {
+            let subject = index.map { "\(name) for index \($0)" } ?? name
+            throw ServiceError(
+                .limitExceeded,
+                "The requested \(subject), \(units), is above the per "
+                    + "\(index == nil ? "table" : "index") maximum for the account in \(region). "
+                    + "Per table maximum: \(max). " + ServiceError.limitsAdvice
+            )
+        }
+    }
+}
+
+extension ServiceError {
+    static let limitsAdvice =
+        "Refer to the Amazon DynamoDB Developer Guide for current limits and how to request higher "
+        + "limits."
+
+    fileprivate static func throughputUnchanged(
+        _ throughput: ProvisionedThroughput,
+        of place: String,
+        by owner: String
+    ) -> ServiceError {
+        let units = { (name: String, value: UInt64) in
+            "Current \(name) provisioned for \(owner): \(value). Requested \(name): \(value). "
+        }
+        return .validation(
+            "The provisioned throughput for \(place) will not change. The requested value equals "
+                + "the current value. " + units("ReadCapacityUnits", throughput.readUnits)
+                + units("WriteCapacityUnits", throughput.writeUnits) + self.limitsAdvice
+        )
+    }
+}

@@ -1,0 +1,262 @@
+public import DynamoAPI
+public import Placement
+public import Primitives
+
+/// Decides what clients ask of tables, as the leader of a region's catalog does.
+///
+/// It looks at the catalog and changes nothing. What is to change comes out as one command, which
+/// the catalog carries out whole; if another change of the table comes first it does nothing, and
+/// the request is decided anew.
+public struct ControlPlane {
+    public enum Decision: Equatable {
+        case answer(OperationResponse)
+        /// The table as it is.
+        case describe(TableRecord)
+        /// A change; without an `answer` of its own the client is shown the table.
+        case propose(CatalogCommand, table: String, answer: OperationResponse? = nil)
+        /// A new replica, if its region says that the name is free there.
+        case inquire(RegionID)
+        /// A strong table is left to this region, if its shared log says so.
+        case dissolve(TableID)
+    }
+
+    let catalog: Catalog
+    let rounds: CatalogRounds
+    let layout: ClusterLayout
+    /// The number of partitions of tables that are made here.
+    let partitionsPerTable: Int
+    let wall: WallTime
+    /// There is a Kinesis that tables may be exported to.
+    let hasKinesis: Bool
+    /// Capacity runs out in this cluster, and so changes of it have the service's limits.
+    let limitsChanges: Bool
+
+    public init(
+        _ catalog: Catalog,
+        _ rounds: CatalogRounds,
+        _ layout: ClusterLayout,
+        partitionsPerTable: Int,
+        wall: WallTime,
+        hasKinesis: Bool = false,
+        limitsChanges: Bool = false
+    ) {
+        self.catalog = catalog
+        self.rounds = rounds
+        self.layout = layout
+        self.partitionsPerTable = partitionsPerTable
+        self.wall = wall
+        self.hasKinesis = hasKinesis
+        self.limitsChanges = limitsChanges
+    }
+
+    var regionName: String { self.layout.name(of: self.catalog.region) }
+
+    /// Decides an operation on tables.
+    ///
+    /// The regions in `free` have said that the name of a new replica is free there; `hasItems` is
+    /// what is known here of a table that is to be strong.
+    public func decide(_ operation: TableOperation, free: [RegionID] = [], hasItems: Bool = false)
+        throws(ServiceError) -> Decision
+    {
+        switch operation {
+        case .create(let request): return try self.create(request)
+        case .describe(let name): return .describe(try self.table(named: name))
+        case .list(let request): return .answer(self.tableNames(request))
+        case .delete(let name): return try self.delete(try self.table(named: name))
+        case .update(let request):
+            let table = try self.table(named: request.table)
+            return try self.update(table, request, free, hasItems: hasItems)
+        case .option(let option): return try self.decide(option)
+        case .trigger(let trigger): return try self.decide(trigger)
+        case .listStreams(let request): return .answer(self.streams(request))
+        case .archive(let operation): return try self.decide(operation)
+        }
+    }
+
+    func table(named name: String) throws(ServiceError) -> TableRecord {
+        guard let table = self.catalog.table(named: name) else { throw .tableNotFound(name) }
+        return table
+    }
+
+    /// Has the catalog make `next` of a table.
+    func change(
+        _ table: TableRecord,
+        to next: TableRecord,
+        answer: OperationResponse? = nil
+    ) -> Decision {
+        var next = next
+        if let stream = table.settings.stream, next.settings.stream != stream {
+            next.options.retire(stream, at: self.wall)
+        }
+        let stamped = next.stamped(asChangeOf: table, by: self.catalog.region, at: self.wall)
+        return .propose(.changeTable(stamped), table: table.name, answer: answer)
+    }
+
+    func create(_ request: CreateTableRequest, load: TableLoad? = nil) throws(ServiceError)
+        -> Decision
+    {
+        if let present = self.catalog.table(named: request.table) {
+            let status = self.description(of: present).status
+            throw status == .creating
+                ? .tableInUse(request.table, status) : .tableAlreadyExists(request.table)
+        }
+        guard self.catalog.tables.count < TableLimits.tablesMax else {
+            let text =
+                "Subscriber limit exceeded: There is a limit of \(TableLimits.tablesMax) tables"
+            throw ServiceError(.limitExceeded, text)
+        }
+        let limits = AccountLimits()
+        try limits.check(request.throughput, in: self.regionName)
+        for index in request.globals {
+            try limits.check(index.throughput, in: self.regionName, index: index.name)
+        }
+        let isOnDemand = request.billingMode == .payPerRequest
+        let settings = TableSettings(
+            billingMode: request.billingMode,
+            payPerRequestSince: isOnDemand ? self.wall : nil,
+            throughput: request.throughput,
+            stream: request.stream.map { self.newStream($0, of: request.table) },
+            tableClass: request.tableClass,
+            isDeletionProtected: request.isDeletionProtected
+        )
+        var record = TableRecord(
+            id: TableID(0),
+            name: request.table,
+            schema: request.schema,
+            partitionCount: self.partitionsPerTable,
+            settings: settings,
+            createdAt: self.wall,
+            status: .creating,
+            options: TableOptions(request)
+        )
+        record.options.load = load
+        try self.checkQuotas(of: record, from: nil)
+        return .propose(.createTable(record), table: request.table)
+    }
+
+    private func delete(_ table: TableRecord) throws(ServiceError) -> Decision {
+        guard !table.settings.isDeletionProtected else { throw .protectedTable }
+        let status = self.description(of: table).status
+        guard table.serves(in: self.catalog.region) else { throw .tableInUse(table.name, status) }
+        guard table.options.globals.allSatisfy({ $0.status == .active }) else {
+            throw .indexesInUse
+        }
+        guard status == .active else { throw .tableInUse(table.name, status) }
+        guard !table.isStrong else { throw .strongReplicaAlone }
+        var next = table
+        if table.isGlobal {
+            // Another region must know that this one leaves before the local copy goes.
+            next.global?.mark(self.catalog.region, .deleting)
+        } else if self.rounds.delay > 0 || table.options.archive?.isContinuous == true {
+            next.status = .deleting
+        } else {
+            return .propose(self.rounds.removal(of: table), table: table.name)
+        }
+        return self.change(table, to: next)
+    }
+
+    private func update(
+        _ table: TableRecord,
+        _ request: UpdateTableRequest,
+        _ free: [RegionID],
+        hasItems: Bool
+    ) throws(ServiceError) -> Decision {
+        let status = self.description(of: table).status
+        guard status == .active || status == .updating && self.mayChange(table, request) else {
+            throw self.inUse(table, status, request)
+        }
+        // Whoever is to delete it may have to lift its protection.
+        guard !table.isLost || request.isOfProtectionAlone else {
+            throw .replicationDenied(table.name)
+        }
+        var next = table
+        let update = request.replicas.first
+        // The ``KeyDesk`` has put the keys of the replicas there.
+        if update != nil, let keys = request.encryption { next.options.encryption = keys }
+        let isOfMembers = update.map { $0 != .update(region: $0.region) } == true
+        if request.isStrong || request.witness != nil || table.isStrong && isOfMembers {
+            let added = try self.changeStrongRegions(of: &next, request, hasItems: hasItems)
+            // Of two regions that delete each other only the shared log can say which one stays.
+            if table.isStrong, self.catalog.bug != .catalogDissolvesAlone {
+                return .dissolve(table.id)
+            }
+            if let region = added.first(where: { !free.contains($0) }) { return .inquire(region) }
+        } else if let update {
+            guard request.replicas.count == 1 else { throw .severalReplicas }
+            let added = try self.changeReplicas(of: &next, update)
+            try self.changeReads(of: &next, in: update, to: request.replicaReads)
+            if let added, !free.contains(added) { return .inquire(added) }
+        } else {
+            next.settings = try self.settings(of: table, changedBy: request)
+            try self.changeOptions(of: &next, from: table, by: request)
+        }
+        try self.checkQuotas(of: next, from: table)
+        if next.status == .updating || self.rounds.delay > 0 {
+            next.keepServing(as: table, in: self.catalog.region)
+        }
+        return self.change(table, to: next)
+    }
+
+    /// What may change while something else of the table does: its protection, and its indexes,
+    /// which have a limit of their own.
+    private func mayChange(_ table: TableRecord, _ request: UpdateTableRequest) -> Bool {
+        if request.isOfProtectionAlone { return true }
+        let isSettled = table.global?.replicas.allSatisfy { $0.status == .active } ?? true
+        return request.isOfIndexesAlone && table.status == .active && isSettled
+    }
+
+    private func inUse(
+        _ table: TableRecord,
+        _ status: TableStatus,
+        _ request: UpdateTableRequest
+    ) -> ServiceError {
+        guard status == .updating else { return .tableInUse(table.name, status) }
+        guard request.replicas.isEmpty else { return .resourceChanging }
+        guard request.throughput != nil, table.status == .updating else {
+            return .tableInUse(table.name, status)
+        }
+        return ServiceError(
+            .resourceInUse,
+            "Attempt to change a resource which is still in use: Table IOPS are currently being "
+                + "updated. Table: \(table.name)"
+        )
+    }
+
+    private func settings(
+        of table: TableRecord,
+        changedBy request: UpdateTableRequest
+    ) throws(ServiceError) -> TableSettings {
+        var settings = table.settings
+        try self.changeBilling(of: &settings, from: table, by: request)
+        if let tableClass = request.tableClass { settings.tableClass = tableClass }
+        if let isProtected = request.isDeletionProtected {
+            settings.isDeletionProtected = isProtected
+        }
+        switch request.stream {
+        case nil: break
+        case .enable(let view):
+            guard settings.stream == nil else {
+                throw .validation("Table already has an enabled stream: TableName: \(table.name)")
+            }
+            settings.stream = self.newStream(view, of: table.name)
+        case .disable:
+            guard settings.stream != nil else {
+                throw .validation("Table has no stream to disable: TableName: \(table.name)")
+            }
+            guard !table.isGlobal || table.isStrong else {
+                throw .invalid("Disabling Stream is not allowed for a Global Table replica.")
+            }
+            settings.stream = nil
+        }
+        return settings
+    }
+
+    private func tableNames(_ request: ListTablesRequest) -> OperationResponse {
+        let start = request.exclusiveStart
+        let all = self.catalog.visibleTables.map(\.name)
+            .filter { start?.utf8.lexicographicallyPrecedes($0.utf8) != false }
+            .sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+        let page = Array(all.prefix(request.limit))
+        return .tableNames(page, last: page.count < all.count ? page.last : nil)
+    }
+}

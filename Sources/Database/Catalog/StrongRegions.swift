@@ -1,0 +1,101 @@
+import DynamoAPI
+public import Primitives
+
+/// The three regions of a strong table; fixed when it becomes one, and the same in every copy.
+public struct StrongRegions: Equatable, Sendable {
+    /// The region in which it was made strong first, a witness last.
+    public let voters: [RegionID]
+    public let hasWitness: Bool
+
+    public init(voters: [RegionID], hasWitness: Bool) {
+        self.voters = voters
+        self.hasWitness = hasWitness
+    }
+
+    /// It votes and keeps the log, and has no table that anybody could ask for.
+    public var witness: RegionID? { self.hasWitness ? self.voters.last : nil }
+
+    func encode(into writer: inout ByteWriter) {
+        for voter in self.voters { writer.u8(voter.rank) }
+        writer.bool(self.hasWitness)
+    }
+}
+
+extension StrongRegions {
+    init(decoding reader: inout ByteReader) throws(DecodingError) {
+        self.voters = try reader.raw(3).map { RegionID($0) }
+        self.hasWitness = try reader.bool()
+        guard Set(self.voters).count == 3 else { throw DecodingError(offset: reader.offset) }
+    }
+}
+
+extension GlobalState {
+    /// Whether a region's partitions share a log with others.
+    ///
+    /// Not once the others are gone, nor when they go without ever having served.
+    public func sharesLog(in own: RegionID) -> Bool {
+        guard self.strong != nil else { return false }
+        return self.replicas.contains {
+            $0.region != own && ($0.isFilled || $0.status != .deleting)
+        }
+    }
+
+    /// Whether a region is to keep the table for itself.
+    public func isLast(_ own: RegionID) -> Bool {
+        self.replicas.allSatisfy { ($0.region == own) == ($0.status != .deleting) }
+    }
+
+    /// Whether a region has a strong table that all leave: the one that was to keep it is lost.
+    public func lacksSurvivor(in own: RegionID) -> Bool {
+        self.strong != nil && self[own]?.isFilled == true
+            && self.replicas.allSatisfy { $0.status == .deleting }
+    }
+
+    /// All other regions are to leave.
+    mutating func leave(to own: RegionID) {
+        for replica in self.replicas {
+            self.mark(replica.region, replica.region == own ? .active : .deleting)
+        }
+    }
+}
+
+extension TableRecord {
+    public var isStrong: Bool { self.global?.strong != nil }
+
+    /// Whether it has served as a strong table, and regions leave it.
+    public var isDissolving: Bool {
+        self.isStrong
+            && self.global?.replicas.contains { $0.isFilled && $0.status == .deleting } == true
+    }
+
+    public func isWitness(in region: RegionID) -> Bool { self.global?.strong?.witness == region }
+}
+
+extension Catalog {
+    /// The tables that people know of: the record of a witness is none.
+    public var visibleTables: [TableRecord] {
+        self.tables.filter { !$0.isWitness(in: self.region) }
+    }
+
+    /// What a table is found by here: a witness leaves its name free for others.
+    func key(of table: TableRecord) -> String {
+        guard let global = table.global, table.isWitness(in: self.region) else { return table.name }
+        return Self.witnessKey(global.id)
+    }
+
+    private static func witnessKey(_ id: GlobalTableID) -> String {
+        "witness of \(id.region.rank) \(id.table.number) \(id.createdAt.nanoseconds)"
+    }
+
+    /// This region's part of a global table, be it a witness.
+    public func position(named name: String, _ id: GlobalTableID) -> Int? {
+        if let position = self.position(named: name), self.tables[position].global?.id == id {
+            return position
+        }
+        return self.position(named: Self.witnessKey(id))
+    }
+
+    public func table(named name: String, _ id: GlobalTableID) -> TableRecord? {
+        self.position(named: name, id).map { self.tables[$0] }
+    }
+}

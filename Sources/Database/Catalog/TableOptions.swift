@@ -1,0 +1,96 @@
+public import DataModel
+public import DynamoAPI
+public import Primitives
+
+/// What a table has besides its key, its settings and its regions.
+public struct TableOptions: Equatable, Sendable {
+    public var locals: [IndexDefinition] = []
+    public var globals: [IndexRecord] = []
+    public var timeToLive: TimeToLive?
+    public var onDemand: OnDemandThroughput?
+    public var warm: WarmThroughput?
+    public var encryption: Encryption?
+    public var throughputDates = ThroughputDates()
+    public var capacity = CapacityState()
+    /// When the class was changed; those of the last 30 days and the last one.
+    public internal(set) var classChanges: [WallTime] = []
+    /// When time to live was last switched on or off.
+    public var timeToLiveChangedAt: WallTime?
+    /// Of this region alone, as is the policy.
+    public var tags: [Tag] = []
+    public var policy: ResourcePolicy?
+    /// A stream was switched on, and not every partition of this region is known to keep it yet.
+    public var isStreamOpening = false
+    /// Of the stream that is switched on.
+    public var streamTags: [Tag] = []
+    /// Functions that are called with what streams of this region tell, in the order of their
+    /// numbers.
+    public var triggers: [Trigger] = []
+    /// Of this region; one of them is active at most.
+    public var kinesis: [KinesisDestination] = []
+    /// Of this region.
+    public var archive: TableArchive?
+    /// Until it serves.
+    public var load: TableLoad?
+    /// Streams that were switched off in this region, the last at the end.
+    public internal(set) var formerStreams: [FormerStream] = []
+
+    public init() {}
+
+    init(_ request: CreateTableRequest) {
+        self.locals = request.locals
+        self.globals = request.globals
+        self.onDemand = request.onDemand
+        self.warm = request.warm
+        self.encryption = request.encryption
+        self.tags = request.tags
+        self.policy = request.policy.map { ResourcePolicy(text: $0, revision: 1) }
+    }
+
+    public func global(named name: String) -> IndexRecord? {
+        self.globals.first { $0.name == name }
+    }
+
+    /// The local index of this name and its number in the keys of its entries.
+    public func local(named name: String) -> (number: UInt8, definition: IndexDefinition)? {
+        for (position, local) in self.locals.enumerated() where local.name == name {
+            return (UInt8(position + 1), local)
+        }
+        return nil
+    }
+}
+
+/// A stream that shows no more changes, and can be read for a while.
+public struct FormerStream: Equatable, Sendable {
+    public var stream: StreamDescription
+    public var disabledAt: WallTime
+
+}
+
+extension TableOptions {
+    private static let formerStreamsMax = 20
+
+    /// Another stream, or none, takes the place of this one.
+    mutating func retire(_ stream: StreamDescription, at time: WallTime) {
+        self.streamTags = []
+        self.formerStreams.append(FormerStream(stream: stream, disabledAt: time))
+        // The last one is named by DescribeTable for good.
+        self.formerStreams.removeFirst(max(0, self.formerStreams.count - Self.formerStreamsMax))
+    }
+
+    private static let classChangesMax = 2
+
+    /// Another class of tables; the service takes few changes in 30 days.
+    mutating func noteClassChange(at time: WallTime, _ scale: TimeScale) throws(ServiceError) {
+        let period = scale.span(of: .classChanges)
+        self.classChanges.removeAll { $0.nanoseconds + period < time.nanoseconds }
+        guard self.classChanges.count < Self.classChangesMax else {
+            throw ServiceError(
+                .limitExceeded,
+                "Subscriber limit exceeded: Updates to TableClass are limited to "
+                    + "\(Self.classChangesMax) times in 30 day(s)."
+            )
+        }
+        self.classChanges.append(time)
+    }
+}

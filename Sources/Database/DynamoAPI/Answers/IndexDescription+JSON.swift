@@ -1,0 +1,94 @@
+import DataModel
+import JSON
+import Primitives
+
+/// What a table description says of indexes and throughput.
+extension JSONWriter {
+    mutating func writeIndexes(_ table: TableDescription, arn: String) {
+        for (name, indexes) in [
+            ("LocalSecondaryIndexes", table.locals), ("GlobalSecondaryIndexes", table.globals),
+        ] where !indexes.isEmpty {
+            self.name(name)
+            self.beginArray()
+            for index in indexes { self.write(index, arn: arn) }
+            self.endArray()
+        }
+    }
+
+    private mutating func write(_ index: IndexDescription, arn: String) {
+        self.beginObject()
+        self.member("IndexName", index.definition.name)
+        let keys = index.definition.keys
+        self.writeKeySchema(keys.attributes, partitionKeys: keys.partition.count)
+        self.write(index.definition.projection)
+        if let status = index.status {
+            self.member("IndexStatus", Choices.indexStatus.name(of: status))
+            if let isBackfilling = index.isBackfilling {
+                self.member("Backfilling", isBackfilling)
+            }
+            self.write(index.throughput, index.throughputDates)
+            if let onDemand = index.onDemand { self.write(onDemand) }
+            if let warm = index.warm {
+                self.write(warm, isSet: index.status != .creating && !index.isWarming)
+            }
+        }
+        self.member("IndexSizeBytes", index.sizeBytes)
+        self.member("ItemCount", index.itemCount)
+        self.member("IndexArn", "\(arn)/index/\(index.definition.name)")
+        self.endObject()
+    }
+
+    private mutating func write(_ projection: IndexProjection) {
+        self.beginObject("Projection")
+        self.name("ProjectionType")
+        switch projection {
+        case .all: self.string("ALL")
+        case .keysOnly: self.string("KEYS_ONLY")
+        case .include(let names):
+            self.string("INCLUDE")
+            self.array("NonKeyAttributes", names) { $0.string($1) }
+        }
+        self.endObject()
+    }
+
+    mutating func write(_ throughput: ProvisionedThroughput, _ dates: ThroughputDates) {
+        self.beginObject("ProvisionedThroughput")
+        if let time = dates.increasedAt {
+            self.member("LastIncreaseDateTime", number: Timestamp.seconds(time))
+        }
+        if let time = dates.decreasedAt {
+            self.member("LastDecreaseDateTime", number: Timestamp.seconds(time))
+        }
+        self.member("NumberOfDecreasesToday", dates.decreases)
+        self.member("ReadCapacityUnits", throughput.readUnits)
+        self.member("WriteCapacityUnits", throughput.writeUnits)
+        self.endObject()
+    }
+
+    mutating func write(_ onDemand: OnDemandThroughput) {
+        self.beginObject("OnDemandThroughput")
+        self.member("MaxReadRequestUnits", onDemand.readUnitsMax ?? -1)
+        self.member("MaxWriteRequestUnits", onDemand.writeUnitsMax ?? -1)
+        self.endObject()
+    }
+
+    mutating func write(_ warm: WarmThroughput, isSet: Bool) {
+        self.beginObject("WarmThroughput")
+        if warm.readUnits > 0 { self.member("ReadUnitsPerSecond", warm.readUnits) }
+        if warm.writeUnits > 0 { self.member("WriteUnitsPerSecond", warm.writeUnits) }
+        self.member("Status", isSet ? "ACTIVE" : "UPDATING")
+        self.endObject()
+    }
+
+    mutating func write(_ encryption: Encryption, _ table: TableDescription) {
+        guard encryption.isEnabled else { return }
+        self.beginObject("SSEDescription")
+        self.member("Status", "ENABLED")
+        self.member("SSEType", "KMS")
+        self.member("KMSMasterKeyArn", encryption.arn(in: table.region))
+        if let since = table.keylessSince {
+            self.member("InaccessibleEncryptionDateTime", number: Timestamp.seconds(since))
+        }
+        self.endObject()
+    }
+}

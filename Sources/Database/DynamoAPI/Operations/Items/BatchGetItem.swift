@@ -1,0 +1,222 @@
+public import DataModel
+public import JSON
+
+/// `BatchGetItem`: 1…100 keys, each table once, tables in the order of the request.
+public struct BatchGetItemRequest: Equatable, Sendable {
+    static let keysMax = 100
+
+    public var tables: [BatchGetTable]
+    public var returnConsumedCapacity: ReturnConsumedCapacity = .none
+
+    public init(tables: [BatchGetTable]) { self.tables = tables }
+}
+
+/// The keys that `BatchGetItem` reads of one table; also the form of `UnprocessedKeys`.
+public struct BatchGetTable: Equatable, Sendable {
+    public var table: String
+    public var keys: [Item]
+    /// Nil unless the request has it, which ``BatchGetItemResponse/unprocessed`` repeats.
+    public var consistentRead: Bool?
+    public var projection: [UInt8]?
+    /// `AttributesToGet`; never with an expression.
+    public var attributesToGet: [[UInt8]]?
+    /// Names only.
+    public var bindings = ExpressionBindings()
+
+    public init(table: String, keys: [Item]) {
+        self.table = table
+        self.keys = keys
+    }
+}
+
+/// The answer to `BatchGetItem`.
+public struct BatchGetItemResponse: Equatable, Sendable {
+    /// One entry for each table of the request.
+    public var results: [BatchGetResult]
+    /// What the request may be repeated with; tables without a key left are absent.
+    public var unprocessed: [BatchGetTable]
+    /// Empty when the request did not ask.
+    public var consumed: [ConsumedCapacity]
+
+    public init(
+        results: [BatchGetResult],
+        unprocessed: [BatchGetTable] = [],
+        consumed: [ConsumedCapacity] = []
+    ) {
+        self.results = results
+        self.unprocessed = unprocessed
+        self.consumed = consumed
+    }
+}
+
+/// The items that a `BatchGetItem` found in one table.
+public struct BatchGetResult: Equatable, Sendable {
+    public var table: String
+    public var items: [Item]
+
+    public init(table: String, items: [Item]) {
+        self.table = table
+        self.items = items
+    }
+}
+
+extension ServiceOperation {
+    public static let batchGetItem = ServiceOperation(
+        "BatchGetItem",
+        "up to 100 keys and 16 MB; the rest unprocessed",
+        .read,
+        .reads
+    ) { (reader) throws(ServiceError) in
+        var tables: [BatchGetParameters] = []
+        let members = try BatchMembers(
+            &reader,
+            "BatchGetItemInput",
+            JSONMismatch.namespace + "KeysAndAttributes",
+            ReturnOptions(ofWrites: false)
+        ) { (reader, table) throws(ServiceError) in
+            tables.append(try BatchGetParameters(&reader, table: table))
+        }
+        var constraints = Constraints()
+        let (consumed, _) = try members.check("BatchGetItem", &constraints)
+        for table in tables { table.check(&constraints) }
+        try constraints.check()
+        if tables.contains(where: { $0.projection != nil }),
+            tables.contains(where: { $0.attributesToGet != nil })
+        {
+            throw .validation(
+                "Can not use both expression and non-expression parameters in the same request: "
+                    + "Non-expression parameters: {AttributesToGet} "
+                    + "Expression parameters: {ProjectionExpression}"
+            )
+        }
+        var total = 0
+        var request = BatchGetItemRequest(tables: [])
+        request.returnConsumedCapacity = consumed
+        for table in tables {
+            request.tables.append(try table.checked())
+            total += table.keys.count
+            guard total <= BatchGetItemRequest.keysMax else {
+                throw .validation("Too many items requested for the BatchGetItem call")
+            }
+        }
+        return .batchGetItem(request)
+    }
+}
+
+/// What a BatchGetItem asks of one table, typed but not yet checked.
+private struct BatchGetParameters {
+    let table: String
+    /// Nil without `Keys`.
+    private(set) var keyCount: Int?
+    private(set) var keys: [Item] = []
+    private var problem: AttributeProblem?
+    private var consistentRead: Bool?
+    private(set) var projection: [UInt8]?
+    private var names: [NameBinding]?
+    private(set) var attributesToGet: [[UInt8]]?
+
+    init(_ reader: inout RequestReader, table: String) throws(ServiceError) {
+        self.table = table
+        try reader.beginObject(.valueStructure("KeysAndAttributes"))
+        while let name = try reader.nextMember() {
+            let parameter = ItemParameter.named(name, reader.json)
+            if reader.json.isText(name, "Keys") {
+                try self.readKeys(&reader)
+            } else if parameter == .consistentRead {
+                self.consistentRead = try reader.bool()
+            } else if parameter == .projectionExpression {
+                self.projection = try reader.bytes()
+            } else if parameter == .expressionAttributeNames {
+                self.names = try Bindings.names(&reader)
+            } else if parameter == .attributesToGet {
+                self.attributesToGet = try ItemParameters.attributeNames(&reader)
+            } else {
+                try reader.skip()
+            }
+        }
+    }
+
+    private mutating func readKeys(_ reader: inout RequestReader) throws(ServiceError) {
+        guard self.keyCount == nil else { throw reader.duplicate() }
+        var count = 0
+        try reader.beginArray(.list)
+        while try reader.nextElement() {
+            count += 1
+            let (key, problem) = try ItemParameters.attributes(&reader)
+            if let key { self.keys.append(key) }
+            self.problem = self.problem ?? problem
+        }
+        self.keyCount = count
+    }
+
+    func check(_ constraints: inout Constraints) {
+        let path = "requestItems.\(self.table).member."
+        let hidden = "RequestItems.\(self.table).member.Keys"
+        if let count = self.keyCount {
+            constraints.length(count, in: 1...BatchGetItemRequest.keysMax, hidden: hidden)
+        } else {
+            constraints.notNull(false, at: path + "keys")
+        }
+        if let names = self.attributesToGet, names.isEmpty {
+            constraints.violate("[]", at: path + "attributesToGet", Constraints.lengthAtLeast + "1")
+        }
+    }
+
+    func checked() throws(ServiceError) -> BatchGetTable {
+        if self.names != nil, self.projection == nil {
+            throw .validation(
+                "ExpressionAttributeNames can only be specified when using expressions"
+            )
+        }
+        if let problem = self.problem { throw problem.error(.plain) }
+        try ItemParameters.checkDistinct(self.attributesToGet, .plain)
+        for index in self.keys.indices.dropFirst()
+        where self.keys[..<index].contains(self.keys[index]) {
+            throw .validation("Provided list of item keys contains duplicates")
+        }
+        var table = BatchGetTable(table: self.table, keys: self.keys)
+        table.consistentRead = self.consistentRead
+        table.projection = self.projection
+        table.attributesToGet = self.attributesToGet
+        table.bindings = ExpressionBindings(names: self.names)
+        return table
+    }
+}
+
+extension JSONWriter {
+    mutating func write(_ answer: BatchGetItemResponse) {
+        self.beginObject("Responses")
+        for result in answer.results {
+            self.name(result.table)
+            self.beginArray()
+            for item in result.items { self.item(item) }
+            self.endArray()
+        }
+        self.endObject()
+        self.beginObject("UnprocessedKeys")
+        for table in answer.unprocessed { self.write(table) }
+        self.endObject()
+        self.write(answer.consumed)
+    }
+
+    /// A member of `RequestItems` or `UnprocessedKeys`.
+    public mutating func write(_ table: BatchGetTable) {
+        self.name(table.table)
+        self.beginObject()
+        self.array("Keys", table.keys) { $0.item($1) }
+        if let isConsistent = table.consistentRead { self.member("ConsistentRead", isConsistent) }
+        if let projection = table.projection { self.member("ProjectionExpression", projection) }
+        if let attributes = table.attributesToGet {
+            self.array("AttributesToGet", attributes) { $0.string($1) }
+        }
+        if let names = table.bindings.names {
+            self.beginObject("ExpressionAttributeNames")
+            for binding in names {
+                binding.placeholder.withUnsafeBytes { self.name($0) }
+                self.string(binding.name)
+            }
+            self.endObject()
+        }
+        self.endObject()
+    }
+}

@@ -1,0 +1,202 @@
+public import DataModel
+public import JSON
+
+/// `BatchWriteItem`: 1…25 writes, each table once, tables in the order of the request.
+public struct BatchWriteItemRequest: Equatable, Sendable {
+    static let writesMax = 25
+
+    public var tables: [BatchWriteTable]
+    public var returnConsumedCapacity: ReturnConsumedCapacity = .none
+    /// `ReturnItemCollectionMetrics` is `SIZE`.
+    public var returnsCollectionSizes = false
+
+    /// Whether the answer tells what each write took or made.
+    public var isCounted: Bool {
+        self.returnConsumedCapacity != .none || self.returnsCollectionSizes
+    }
+
+    public init(tables: [BatchWriteTable]) { self.tables = tables }
+}
+
+/// The writes of one table of a `BatchWriteItem`; also the form of `UnprocessedItems`.
+public struct BatchWriteTable: Equatable, Sendable {
+    public var table: String
+    public var writes: [BatchWrite]
+
+    public init(table: String, writes: [BatchWrite]) {
+        self.table = table
+        self.writes = writes
+    }
+}
+
+/// One write of a `BatchWriteItem`.
+public enum BatchWrite: Equatable, Sendable {
+    case put(Item)
+    /// The key attributes as the client sent them.
+    case delete(key: Item)
+}
+
+/// The answer to `BatchWriteItem`.
+public struct BatchWriteItemResponse: Equatable, Sendable {
+    public var unprocessed: [BatchWriteTable]
+    public var consumed: [ConsumedCapacity]
+    /// Of the tables with local indexes, when the request asked.
+    public var collections: [TableCollections]
+
+    public init(
+        unprocessed: [BatchWriteTable] = [],
+        consumed: [ConsumedCapacity] = [],
+        collections: [TableCollections] = []
+    ) {
+        self.unprocessed = unprocessed
+        self.consumed = consumed
+        self.collections = collections
+    }
+}
+
+extension ServiceOperation {
+    public static let batchWriteItem = ServiceOperation(
+        "BatchWriteItem",
+        "up to 25 writes; not atomic",
+        .write,
+        .writes
+    ) { (reader) throws(ServiceError) in
+        var tables: [BatchWriteTable] = []
+        var problem: ServiceError?
+        var hasBadCount = false
+        var missing: [String] = []
+        let members = try BatchMembers(
+            &reader,
+            "BatchWriteItemInput",
+            "java.util.List<\(JSONMismatch.namespace)WriteRequest>",
+            ReturnOptions(ofWrites: true)
+        ) { (reader, table) throws(ServiceError) in
+            var writes = BatchWriteTable(table: table, writes: [])
+            try reader.beginArray(.list)
+            var count = 0
+            while try reader.nextElement() {
+                count += 1
+                let entry = try WriteEntry(&reader)
+                if let write = entry.write { writes.writes.append(write) }
+                problem = problem ?? entry.problem
+                missing += entry.missing.map {
+                    "requestItems.\(table).member.\(count).member.\($0)"
+                }
+            }
+            if count < 1 || count > BatchWriteItemRequest.writesMax { hasBadCount = true }
+            tables.append(writes)
+        }
+        var constraints = Constraints()
+        let (consumed, tellsSizes) = try members.check("BatchWriteItem", &constraints)
+        if hasBadCount {
+            constraints.violate(
+                members.shown,
+                at: "requestItems",
+                "Map value must satisfy constraint: [\(Constraints.lengthAtMost)25, "
+                    + "\(Constraints.lengthAtLeast)1]"
+            )
+        }
+        for path in missing { constraints.notNull(false, at: path) }
+        try constraints.check()
+        if let problem { throw problem }
+        guard tables.reduce(0, { $0 + $1.writes.count }) <= BatchWriteItemRequest.writesMax else {
+            throw .validation("Too many items requested for the BatchWriteItem call")
+        }
+        var request = BatchWriteItemRequest(tables: tables)
+        request.returnConsumedCapacity = consumed
+        request.returnsCollectionSizes = tellsSizes
+        return .batchWriteItem(request)
+    }
+}
+
+/// One entry of a BatchWriteItem, `{"PutRequest": {"Item": …}}` or `{"DeleteRequest": {"Key": …}}`,
+/// or what is wrong with it.
+private struct WriteEntry {
+    var write: BatchWrite?
+    var problem: ServiceError?
+    /// The required members that are not there.
+    var missing: [String] = []
+
+    init(_ reader: inout RequestReader) throws(ServiceError) {
+        let notOne = ServiceError.validation(AttributeReader.severalTypes)
+        guard try reader.isPresent() else {
+            self.problem = notOne
+            return
+        }
+        var count = 0
+        try reader.beginObject(.valueStructure("WriteRequest"))
+        while let name = try reader.nextMember() {
+            if reader.json.isText(name, "PutRequest") {
+                try self.take(&reader, "PutRequest", "Item") { .put($0) }
+            } else if reader.json.isText(name, "DeleteRequest") {
+                try self.take(&reader, "DeleteRequest", "Key") { .delete(key: $0) }
+            } else {
+                try reader.skip()
+                continue
+            }
+            count += 1
+        }
+        if count != 1 { self.problem = notOne }
+    }
+
+    /// Reads the one map that a write request holds.
+    private mutating func take(
+        _ reader: inout RequestReader,
+        _ shape: String,
+        _ member: StaticString,
+        _ write: (Item) -> BatchWrite
+    ) throws(ServiceError) {
+        var isThere = false
+        try reader.beginObject(.fieldStructure(shape))
+        while let name = try reader.nextMember() {
+            guard reader.json.isText(name, member) else {
+                try reader.skip()
+                continue
+            }
+            guard !isThere else { throw reader.duplicate() }
+            isThere = true
+            let (item, problem) = try ItemParameters.attributes(&reader)
+            self.problem = self.problem ?? problem?.error(.plain)
+            guard let item, self.problem == nil else { continue }
+            let found = write(item)
+            if case .put = found, item.isTooLarge {
+                self.problem = .itemTooLarge
+            } else {
+                self.write = found
+            }
+        }
+        if !isThere {
+            self.missing.append(Constraints.path(shape) + "." + Constraints.path("\(member)"))
+        }
+    }
+}
+
+extension JSONWriter {
+    mutating func write(_ answer: BatchWriteItemResponse) {
+        self.beginObject("UnprocessedItems")
+        for table in answer.unprocessed { self.write(table) }
+        self.endObject()
+        self.write(answer.consumed)
+        self.write(answer.collections)
+    }
+
+    /// A member of `RequestItems` or `UnprocessedItems`.
+    public mutating func write(_ table: BatchWriteTable) {
+        self.name(table.table)
+        self.beginArray()
+        for write in table.writes {
+            self.beginObject()
+            switch write {
+            case .put(let item):
+                self.beginObject("PutRequest")
+                self.member("Item", item)
+            case .delete(let key):
+                self.beginObject("DeleteRequest")
+                self.member("Key", key)
+            }
+            self.endObject()
+            self.endObject()
+        }
+        self.endArray()
+    }
+}

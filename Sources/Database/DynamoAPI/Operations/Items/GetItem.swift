@@ -1,0 +1,69 @@
+public import DataModel
+import JSON
+
+/// `GetItem`.
+public struct GetItemRequest: Equatable, Sendable {
+    public var table: String
+    /// The key attributes as the client sent them; not yet compared with the table's schema.
+    public var key: Item
+    public var consistentRead = false
+    public var projection: [UInt8]?
+    /// `AttributesToGet`; never with an expression.
+    public var attributesToGet: [[UInt8]]?
+    /// Names only.
+    public var bindings = ExpressionBindings()
+    public var returnConsumedCapacity: ReturnConsumedCapacity = .none
+    /// A client asked for it in PartiQL, and is answered in the form of that.
+    public var isStatement = false
+    /// The answer carries a ``VersionNote``.
+    public var tellsVersions = false
+
+    public init(table: String, key: Item) {
+        self.table = table
+        self.key = key
+    }
+}
+
+/// The answer to `GetItem`; no item when none has the key.
+public struct GetItemResponse: Equatable, Sendable {
+    public var item: Item?
+    public var consumed: ConsumedCapacity?
+
+    public init(item: Item?, consumed: ConsumedCapacity? = nil) {
+        self.item = item
+        self.consumed = consumed
+    }
+}
+
+extension ServiceOperation {
+    private static let members = ItemParameterSet([
+        .tableName, .key, .consistentRead, .projectionExpression, .expressionAttributeNames,
+        .returnConsumedCapacity, .attributesToGet,
+    ])
+
+    public static let getItem = ServiceOperation(
+        "GetItem",
+        "strong reads by the leader, eventual ones by any node",
+        .read,
+        .reads
+    ) { (reader) throws(ServiceError) in
+        let parameters = try ItemParameters(whole: "GetItemInput", &reader, members)
+        let checked = try parameters.checkRead(requiresKey: true)
+        try parameters.checkExpressions([.projectionExpression], legacy: [.attributesToGet])
+        var request = GetItemRequest(table: checked.table, key: try parameters.checkedKey())
+        try parameters.checkLegacyTogether()
+        request.consistentRead = parameters.consistentRead
+        request.projection = parameters.projection
+        request.attributesToGet = parameters.legacy?.attributesToGet
+        request.bindings = parameters.bindings
+        request.returnConsumedCapacity = checked.consumedCapacity
+        return .getItem(request)
+    }
+}
+
+extension JSONWriter {
+    mutating func write(_ answer: GetItemResponse) {
+        if let item = answer.item { self.member("Item", item) }
+        self.write(answer.consumed)
+    }
+}

@@ -1,0 +1,73 @@
+public import DataModel
+import JSON
+
+/// What Query and Scan are told alike.
+protocol PagedRequest {
+    var index: String? { get set }
+    var filter: [UInt8]? { get set }
+    var projection: [UInt8]? { get set }
+    var attributesToGet: [[UInt8]]? { get set }
+    var bindings: ExpressionBindings { get set }
+    var select: Select? { get set }
+    var limit: Int? { get set }
+    var exclusiveStartKey: Item? { get set }
+    var consistentRead: Bool { get set }
+    var returnConsumedCapacity: ReturnConsumedCapacity { get set }
+}
+
+extension PagedRequest {
+    mutating func take(_ parameters: ItemParameters, _ checked: ItemParameters.Checked) {
+        self.index = parameters.index
+        self.filter = parameters.filter
+        self.projection = parameters.projection
+        self.attributesToGet = parameters.legacy?.attributesToGet
+        self.bindings = parameters.bindings
+        self.select = checked.select
+        self.limit = parameters.limit
+        self.exclusiveStartKey = parameters.startKey
+        self.consistentRead = parameters.consistentRead
+        self.returnConsumedCapacity = checked.consumedCapacity
+    }
+}
+
+/// `Select`: what Query and Scan return of each item that matches.
+public enum Select: UInt8, Equatable, Sendable, CaseIterable {
+    case allAttributes, allProjectedAttributes, specificAttributes, count
+}
+
+/// A page of Query or Scan.
+public struct PageResponse: Equatable, Sendable {
+    /// Nil when the request asked for the count alone.
+    public var items: [Item]?
+    public var count: Int
+    /// Items read before the filter.
+    public var scannedCount: Int
+    /// Their bytes; no client is told.
+    public var scannedBytes = 0
+    public var lastEvaluatedKey: Item?
+    public var consumed: ConsumedCapacity?
+
+    public init(
+        items: [Item]?,
+        count: Int,
+        scannedCount: Int,
+        lastEvaluatedKey: Item? = nil,
+        consumed: ConsumedCapacity? = nil
+    ) {
+        self.items = items
+        self.count = count
+        self.scannedCount = scannedCount
+        self.lastEvaluatedKey = lastEvaluatedKey
+        self.consumed = consumed
+    }
+}
+
+extension JSONWriter {
+    mutating func write(_ page: PageResponse) {
+        if let items = page.items { self.array("Items", items) { $0.item($1) } }
+        self.member("Count", page.count)
+        self.member("ScannedCount", page.scannedCount)
+        if let key = page.lastEvaluatedKey { self.member("LastEvaluatedKey", key) }
+        self.write(page.consumed)
+    }
+}

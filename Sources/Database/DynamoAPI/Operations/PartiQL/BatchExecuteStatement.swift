@@ -1,0 +1,88 @@
+import JSON
+
+extension ServiceOperation {
+    public static let batchExecuteStatement = ServiceOperation(
+        "BatchExecuteStatement",
+        "up to 25 statements with full primary keys; not atomic",
+        .write,
+        .statements,
+        allowedBy: statementPermissions
+    ) { (reader) throws(ServiceError) in
+        var statements: StatementList?
+        var options = ReturnOptions(ofWrites: false)
+        try reader.beginObject(.valueStructure("BatchExecuteStatementInput"))
+        while let name = try reader.nextMember() {
+            if reader.json.isText(name, "Statements") {
+                guard statements == nil else { throw reader.duplicate() }
+                statements = try StatementList(&reader, "BatchStatementRequest")
+            } else {
+                try options.read(name, &reader)
+            }
+        }
+        try reader.finish()
+        var constraints = Constraints()
+        constraints.notNull(statements != nil, at: "statements")
+        statements?.check(
+            at: "statements",
+            1...StatementBatch.statementsMax,
+            showsConsistency: true,
+            &constraints
+        )
+        let (consumed, _) = options.check(&constraints)
+        try constraints.check()
+        var batch = StatementBatch(members: statements?.members ?? [])
+        batch.returnConsumedCapacity = consumed
+        return .statement(.batch(batch))
+    }
+}
+
+/// The statements of one request.
+struct StatementList {
+    /// Beyond this nobody looks at them.
+    private static let keptMax = 101
+
+    private let shape: String
+    private var statements: [StatementParameters] = []
+    private var count = 0
+
+    init(_ reader: inout RequestReader, _ shape: String) throws(ServiceError) {
+        self.shape = shape
+        try reader.beginArray(.list)
+        while try reader.nextElement() {
+            self.count += 1
+            guard self.count <= Self.keptMax else {
+                try reader.skip()
+                continue
+            }
+            var statement = StatementParameters()
+            try reader.beginObject(.valueStructure(shape))
+            while let name = try reader.nextMember() {
+                if try !statement.read(name, &reader) { try reader.skip() }
+            }
+            self.statements.append(statement)
+        }
+    }
+
+    func check(
+        at path: String,
+        _ range: ClosedRange<Int>,
+        showsConsistency: Bool,
+        _ constraints: inout Constraints
+    ) {
+        constraints.length(
+            self.count,
+            of: "["
+                + self.statements.map {
+                    $0.shown(as: self.shape, showsConsistency: showsConsistency)
+                }
+                .joined(separator: ", ") + "]",
+            in: range,
+            at: path
+        )
+        for (index, statement) in self.statements.enumerated() {
+            statement.check(at: "\(path).\(index + 1).member.", &constraints)
+        }
+    }
+
+    var members: [StatementMember] { self.statements.map { $0.member() } }
+}

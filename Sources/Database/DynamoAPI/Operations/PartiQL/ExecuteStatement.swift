@@ -1,0 +1,48 @@
+import JSON
+import PartiQL
+
+extension ServiceOperation {
+    public static let executeStatement = ServiceOperation(
+        "ExecuteStatement",
+        "one PartiQL statement",
+        .write,
+        .statements,
+        allowedBy: statementPermissions
+    ) { (reader) throws(ServiceError) in
+        var parameters = StatementParameters()
+        var options = ReturnOptions(ofWrites: false)
+        var limit: Int?
+        var token: [UInt8]?
+        try reader.beginObject(.valueStructure("ExecuteStatementInput"))
+        while let name = try reader.nextMember() {
+            if reader.json.isText(name, "Limit") {
+                limit = try reader.integer()
+            } else if reader.json.isText(name, "NextToken") {
+                token = try reader.bytes()
+            } else if try !parameters.read(name, &reader) {
+                try options.read(name, &reader)
+            }
+        }
+        try reader.finish()
+        var constraints = Constraints()
+        parameters.check(at: "", &constraints)
+        constraints.value(limit, in: 1...Int.max, at: "limit")
+        if let token, !StatementPlace.tokenLength.contains(token.count) {
+            let text = String(decoding: token, as: UTF8.self)
+            constraints.length(of: text, in: StatementPlace.tokenLength, at: "nextToken")
+        }
+        let (consumed, _) = options.check(&constraints)
+        try constraints.check()
+        if limit == nil, token == nil, var point = parameters.point() {
+            point.returnConsumedCapacity = consumed
+            return .statement(.point(point))
+        }
+        var request = try parameters.request()
+        request.limit = limit
+        request.returnConsumedCapacity = consumed
+        if request.statement.isRead, let token {
+            request.start = try StatementPlace(token: token)
+        }
+        return .statement(.one(request))
+    }
+}

@@ -1,0 +1,42 @@
+import JSON
+
+extension ServiceOperation {
+    public static let executeTransaction = ServiceOperation(
+        "ExecuteTransaction",
+        "up to 100 statements, all or none",
+        .write,
+        .statements,
+        allowedBy: statementPermissions + ["ConditionCheckItem"]
+    ) { (reader) throws(ServiceError) in
+        var statements: StatementList?
+        var options = ReturnOptions(ofWrites: false)
+        var token: String?
+        try reader.beginObject(.valueStructure("ExecuteTransactionInput"))
+        while let name = try reader.nextMember() {
+            if reader.json.isText(name, "TransactStatements") {
+                guard statements == nil else { throw reader.duplicate() }
+                statements = try StatementList(&reader, "ParameterizedStatement")
+            } else if reader.json.isText(name, "ClientRequestToken") {
+                token = try reader.string()
+            } else {
+                try options.read(name, &reader)
+            }
+        }
+        try reader.finish()
+        var constraints = Constraints()
+        constraints.notNull(statements != nil, at: "transactStatements")
+        statements?.check(
+            at: "transactStatements",
+            1...StatementTransaction.statementsMax,
+            showsConsistency: false,
+            &constraints
+        )
+        if let token { constraints.length(of: token, in: 1...36, at: "clientRequestToken") }
+        let (consumed, _) = options.check(&constraints)
+        try constraints.check()
+        var transaction = StatementTransaction(members: statements?.members ?? [])
+        transaction.token = token.map { Array($0.utf8) }
+        transaction.returnConsumedCapacity = consumed
+        return .statement(.transaction(transaction))
+    }
+}

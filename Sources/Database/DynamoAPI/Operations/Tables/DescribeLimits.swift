@@ -1,0 +1,30 @@
+import HTTP
+import JSON
+
+/// What an account may have, in capacity units a second.
+public struct AccountLimits: Equatable, Sendable {
+    public var accountReadUnits = 80_000
+    public var accountWriteUnits = 80_000
+    public var tableReadUnits = 40_000
+    public var tableWriteUnits = 40_000
+
+    public init() {}
+}
+
+extension ServiceOperation {
+    public static let describeLimits = ServiceOperation(
+        "DescribeLimits",
+        "DynamoDB's default quotas",
+        members: ""
+    ) { _ in
+        let limits = AccountLimits()
+        return .answered(
+            .written { writer in
+                writer.member("AccountMaxReadCapacityUnits", limits.accountReadUnits)
+                writer.member("AccountMaxWriteCapacityUnits", limits.accountWriteUnits)
+                writer.member("TableMaxReadCapacityUnits", limits.tableReadUnits)
+                writer.member("TableMaxWriteCapacityUnits", limits.tableWriteUnits)
+            }
+        )
+    }
+}

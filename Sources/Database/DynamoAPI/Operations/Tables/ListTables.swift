@@ -1,0 +1,39 @@
+import HTTP
+import JSON
+
+/// `ListTables`: a page of names.
+public struct ListTablesRequest: Equatable, Sendable {
+    /// Names up to and including this one are left out.
+    public var exclusiveStart: String?
+    /// 1…100.
+    public var limit: Int
+
+    public init(exclusiveStart: String? = nil, limit: Int = 100) {
+        self.exclusiveStart = exclusiveStart
+        self.limit = limit
+    }
+}
+
+extension ServiceOperation {
+    public static let listTables = ServiceOperation(
+        "ListTables",
+        "pages of up to 100 names",
+        members: "ExclusiveStartTableName name, Limit integer(1..100)"
+    ) { tree in
+        let request = ListTablesRequest(
+            exclusiveStart: tree.string("ExclusiveStartTableName"),
+            limit: tree.integer("Limit") ?? 100
+        )
+        return .table(.list(request))
+    }
+}
+
+extension OperationResponse {
+    /// `last` is set when names may be left.
+    public static func tableNames(_ names: [String], last: String?) -> OperationResponse {
+        .written { writer in
+            writer.array("TableNames", names) { $0.string($1) }
+            if let last { writer.member("LastEvaluatedTableName", last) }
+        }
+    }
+}

@@ -1,0 +1,38 @@
+import HTTP
+import JSON
+public import Primitives
+
+extension ServiceOperation {
+    public static let listEventSourceMappings = ServiceOperation(
+        "ListEventSourceMappings",
+        "per region",
+        members: """
+            EventSourceArn string, FunctionName string, Marker string, MaxItems integer(1..10000)
+            """,
+        of: .lambda
+    ) { (tree) throws(ServiceError) in
+        let function = try tree.string("FunctionName").map { (text) throws(ServiceError) in
+            try FunctionName.checked(text)
+        }
+        let list = TriggerOperation.list(
+            source: tree.string("EventSourceArn"),
+            function: function,
+            after: tree.string("Marker").flatMap { ResourceID(text: $0) },
+            limit: min(100, tree.integer("MaxItems") ?? 100)
+        )
+        return .table(.trigger(list))
+    }
+}
+
+extension OperationResponse {
+    /// `next` is the last one of the page, when more follow.
+    public static func triggers(
+        _ triggers: [TriggerDescription],
+        next: ResourceID?
+    ) -> OperationResponse {
+        .written { writer in
+            writer.objects("EventSourceMappings", triggers) { $0.write($1) }
+            if let next { writer.member("NextMarker", next.text) }
+        }
+    }
+}

@@ -1,0 +1,229 @@
+import DataModel
+import JSON
+
+/// The members of the requests on items.
+enum ItemParameter: UInt8, CaseIterable {
+    case tableName, indexName, item, key, exclusiveStartKey
+    case conditionExpression, updateExpression, projectionExpression, filterExpression
+    case keyConditionExpression, expressionAttributeNames, expressionAttributeValues
+    case returnValues, returnValuesOnConditionCheckFailure, returnConsumedCapacity
+    case returnItemCollectionMetrics, select, limit, segment, totalSegments
+    case consistentRead, scanIndexForward
+    // What expressions replaced.
+    case expected, conditionalOperator, attributeUpdates, keyConditions, queryFilter, scanFilter
+    case attributesToGet
+
+    /// In the order of the cases.
+    private static let names: [StaticString] = [
+        "TableName", "IndexName", "Item", "Key", "ExclusiveStartKey", "ConditionExpression",
+        "UpdateExpression", "ProjectionExpression", "FilterExpression", "KeyConditionExpression",
+        "ExpressionAttributeNames", "ExpressionAttributeValues", "ReturnValues",
+        "ReturnValuesOnConditionCheckFailure", "ReturnConsumedCapacity",
+        "ReturnItemCollectionMetrics", "Select", "Limit", "Segment", "TotalSegments",
+        "ConsistentRead", "ScanIndexForward", "Expected", "ConditionalOperator", "AttributeUpdates",
+        "KeyConditions", "QueryFilter", "ScanFilter", "AttributesToGet",
+    ]
+
+    var name: StaticString { Self.names[Int(self.rawValue)] }
+
+    /// By the length of the name, which leaves three candidates at most.
+    private static let byLength: [[ItemParameter]] = {
+        var table: [[ItemParameter]] = []
+        for parameter in Self.allCases {
+            let length = parameter.name.utf8CodeUnitCount
+            while table.count <= length { table.append([]) }
+            table[length].append(parameter)
+        }
+        return table
+    }()
+
+    /// The member with this name, or nil.
+    static func named(_ text: JSONText, _ json: JSONReader) -> ItemParameter? {
+        guard text.range.count < self.byLength.count else { return nil }
+        for candidate in self.byLength[text.range.count] where json.isText(text, candidate.name) {
+            return candidate
+        }
+        return nil
+    }
+}
+
+/// A set of ``ItemParameter``.
+struct ItemParameterSet: OptionSet {
+    var rawValue: UInt32
+
+    init(rawValue: UInt32) { self.rawValue = rawValue }
+
+    init(_ parameters: [ItemParameter]) {
+        self.rawValue = parameters.reduce(0) { $0 | 1 << UInt32($1.rawValue) }
+    }
+
+    func contains(_ parameter: ItemParameter) -> Bool {
+        self.rawValue >> UInt32(parameter.rawValue) & 1 == 1
+    }
+
+    mutating func insert(_ parameter: ItemParameter) {
+        self.rawValue |= 1 << UInt32(parameter.rawValue)
+    }
+}
+
+/// The members of one request on items, typed but not yet checked against each other.
+struct ItemParameters {
+    let style: ValidationStyle
+    /// Which members were there.
+    private(set) var present = ItemParameterSet(rawValue: 0)
+    var table: String?
+    var index: String?
+    var item: Item?
+    var itemProblem: AttributeProblem?
+    var key: Item?
+    var keyProblem: AttributeProblem?
+    var startKey: Item?
+    var startKeyProblem: AttributeProblem?
+    var condition: [UInt8]?
+    var update: [UInt8]?
+    var projection: [UInt8]?
+    var filter: [UInt8]?
+    var keyCondition: [UInt8]?
+    var names: [NameBinding]?
+    var values: [ValueBinding]?
+    var valuesProblem: ServiceError?
+    var returnValues: String?
+    var onConditionFailure: String?
+    var consumedCapacity: String?
+    var collectionMetrics: String?
+    var select: String?
+    var limit: Int?
+    var segment: Int?
+    var totalSegments: Int?
+    var consistentRead = false
+    var scansForward = true
+    /// What expressions replaced, apart: most requests have none of it.
+    var legacy: LegacyParameters?
+
+    /// Reads an object's members; those that the operation does not have are only skipped.
+    init(
+        _ reader: inout RequestReader,
+        accepting accepted: ItemParameterSet,
+        _ expected: JSONExpectation
+    ) throws(ServiceError) {
+        self.style = reader.style
+        try reader.beginObject(expected)
+        while let name = try reader.nextMember() {
+            guard let parameter = ItemParameter.named(name, reader.json),
+                accepted.contains(parameter)
+            else {
+                try reader.skip()
+                continue
+            }
+            guard !self.present.contains(parameter) else { throw reader.duplicate() }
+            self.present.insert(parameter)
+            try self.read(parameter, &reader)
+        }
+    }
+
+    /// Reads a whole request.
+    init(
+        whole shape: String,
+        _ reader: inout RequestReader,
+        _ accepted: ItemParameterSet,
+        _ style: ValidationStyle = .plain
+    ) throws(ServiceError) {
+        reader.style = style
+        try self.init(&reader, accepting: accepted, .valueStructure(shape))
+        try reader.finish()
+    }
+
+    private mutating func read(
+        _ parameter: ItemParameter,
+        _ reader: inout RequestReader
+    ) throws(ServiceError) {
+        switch parameter {
+        case .tableName:
+            let text = try reader.string()
+            reader.arns.note(text)
+            // Of a transaction it is looked at later, with its other members.
+            guard self.style != .uncounted else {
+                self.table = text
+                return
+            }
+            try RequestedTable.checkItemARN(text)
+            self.table = try RequestedTable.name(text, in: reader.region)
+        case .indexName: self.index = try reader.string()
+        case .item: (self.item, self.itemProblem) = try Self.attributes(&reader)
+        case .key: (self.key, self.keyProblem) = try Self.attributes(&reader)
+        case .exclusiveStartKey:
+            (self.startKey, self.startKeyProblem) = try Self.attributes(&reader)
+        case .conditionExpression: self.condition = try reader.bytes()
+        case .updateExpression: self.update = try reader.bytes()
+        case .projectionExpression: self.projection = try reader.bytes()
+        case .filterExpression: self.filter = try reader.bytes()
+        case .keyConditionExpression: self.keyCondition = try reader.bytes()
+        case .expressionAttributeNames: self.names = try Bindings.names(&reader)
+        case .expressionAttributeValues:
+            (self.values, self.valuesProblem) = try Bindings.values(&reader)
+        case .returnValues: self.returnValues = try reader.string()
+        case .returnValuesOnConditionCheckFailure:
+            self.onConditionFailure = try reader.string()
+        case .returnConsumedCapacity: self.consumedCapacity = try reader.string()
+        case .returnItemCollectionMetrics: self.collectionMetrics = try reader.string()
+        case .select: self.select = try reader.string()
+        case .limit: self.limit = try reader.integer()
+        case .segment: self.segment = try reader.integer()
+        case .totalSegments: self.totalSegments = try reader.integer()
+        case .consistentRead: self.consistentRead = try reader.bool()
+        case .scanIndexForward: self.scansForward = try reader.bool()
+        case .expected, .conditionalOperator, .attributeUpdates, .keyConditions, .queryFilter,
+            .scanFilter, .attributesToGet:
+            let legacy = self.legacy ?? LegacyParameters()
+            try legacy.read(parameter, &reader)
+            self.legacy = legacy
+        }
+    }
+
+    // MARK: Checked members
+
+    /// Checks that expressions, their bindings and the older members go together.
+    func checkExpressions(
+        _ expressions: [ItemParameter],
+        legacy: [ItemParameter]
+    ) throws(ServiceError) {
+        // Most requests bind nothing and have nothing of the older kind.
+        if !self.present.isDisjoint(with: Self.mayNotFit) {
+            try self.checkMixture(expressions, legacy)
+        }
+    }
+
+    private static let mayNotFit = ItemParameterSet([
+        .expressionAttributeNames, .expressionAttributeValues, .expected, .conditionalOperator,
+        .attributeUpdates, .keyConditions, .queryFilter, .scanFilter, .attributesToGet,
+    ])
+
+    func checkedItem() throws(ServiceError) -> Item {
+        if let problem = self.itemProblem { throw problem.error(self.style) }
+        return self.item ?? Item()
+    }
+
+    func checkedKey() throws(ServiceError) -> Item {
+        if let problem = self.keyProblem { throw problem.error(self.style) }
+        return self.key ?? Item()
+    }
+
+    // MARK: Parts of requests
+
+    static func attributes(
+        _ reader: inout RequestReader
+    ) throws(ServiceError) -> (Item?, AttributeProblem?) {
+        var attributes = AttributeReader(reserving: 1_024, reader.style)
+        let item = try attributes.item(&reader)
+        return (item, attributes.problem)
+    }
+
+    static func attributeNames(_ reader: inout RequestReader) throws(ServiceError) -> [[UInt8]] {
+        var names: [[UInt8]] = []
+        try reader.beginArray(.list)
+        while try reader.nextElement() { names.append(try reader.bytes()) }
+        return names
+    }
+
+    var bindings: ExpressionBindings { ExpressionBindings(names: self.names, values: self.values) }
+}

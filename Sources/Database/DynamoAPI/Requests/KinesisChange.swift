@@ -1,0 +1,64 @@
+import JSON
+
+/// What a request does to a table's Kinesis destination.
+public enum KinesisChange: Equatable, Sendable {
+    case enable(KinesisDestination.Precision?)
+    case update(KinesisDestination.Precision?)
+    case disable
+}
+
+extension RequestTree {
+    func kinesisPrecision(_ settings: String) -> KinesisDestination.Precision? {
+        self.structure(settings)?.choice(
+            "ApproximateCreationDateTimePrecision",
+            of: Choices.precision
+        )
+    }
+
+    func kinesisChange(_ change: KinesisChange) -> Operation {
+        let stream = self.string("StreamArn") ?? ""
+        return .table(.option(.changeKinesis(change, table: self.table, stream: stream)))
+    }
+}
+
+extension OperationResponse {
+    public static func kinesisChanged(
+        _ destination: KinesisDestination,
+        table: String,
+        _ status: KinesisDestination.Status
+    ) -> OperationResponse {
+        .written { writer in
+            writer.member("TableName", table)
+            writer.member("StreamArn", destination.stream)
+            writer.member("DestinationStatus", status.name)
+            guard status != .disabling else { return }
+            writer.beginObject(
+                status == .updating
+                    ? "UpdateKinesisStreamingConfiguration" : "EnableKinesisStreamingConfiguration"
+            )
+            writer.write(destination.precision)
+            writer.endObject()
+        }
+    }
+}
+
+extension JSONWriter {
+    mutating func write(_ precision: KinesisDestination.Precision) {
+        self.member(
+            "ApproximateCreationDateTimePrecision",
+            Choices.precision.name(of: precision)
+        )
+    }
+}
+
+extension KinesisDestination.Status {
+    var name: String {
+        switch self {
+        case .enabling: "ENABLING"
+        case .active: "ACTIVE"
+        case .disabling: "DISABLING"
+        case .disabled: "DISABLED"
+        case .updating: "UPDATING"
+        }
+    }
+}

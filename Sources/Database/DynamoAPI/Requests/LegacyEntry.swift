@@ -1,0 +1,196 @@
+import DataModel
+import Expressions
+import JSON
+
+/// One entry of `Expected`, `KeyConditions`, `QueryFilter`, `ScanFilter` or `AttributeUpdates`,
+/// typed but not yet checked.
+struct LegacyEntry {
+    var attribute: [UInt8] = []
+    var comparison: String?
+    /// Of an update.
+    var action: String?
+    /// Nil without `AttributeValueList`.
+    var list: [AttributeValue]?
+    var value: AttributeValue?
+    var exists: Bool?
+    /// The first bad value.
+    var problem: AttributeProblem?
+
+    /// Reads a map of them; `shape` is `Condition`, `ExpectedAttributeValue` or
+    /// `AttributeValueUpdate`.
+    static func read(
+        _ reader: inout RequestReader,
+        _ shape: String
+    ) throws(ServiceError) -> [LegacyEntry] {
+        var found: [LegacyEntry] = []
+        try reader.beginObject(.map(of: JSONMismatch.namespace + shape))
+        while let name = try reader.nextMember() {
+            var entry = LegacyEntry()
+            entry.attribute = reader.json.bytes(of: name)
+            guard entry.attribute.count <= ItemLimits.attributeNameBytesMax else {
+                throw reader.style.error(AttributeReader.nameTooLarge)
+            }
+            try entry.readMembers(&reader, shape)
+            found.append(entry)
+        }
+        guard !Bindings.hasDuplicate(found.map(\.attribute)) else { throw reader.duplicate() }
+        return found
+    }
+
+    private mutating func readMembers(
+        _ reader: inout RequestReader,
+        _ shape: String
+    ) throws(ServiceError) {
+        let isExpected = shape == "ExpectedAttributeValue"
+        let isUpdate = shape == "AttributeValueUpdate"
+        try reader.beginObject(.valueStructure(shape))
+        while let name = try reader.nextMember() {
+            if isUpdate, reader.json.isText(name, "Action") {
+                self.action = try reader.string()
+            } else if isUpdate, reader.json.isText(name, "Value") {
+                // Of several the last one counts.
+                self.problem = nil
+                self.value = try self.readValue(&reader, isMember: true)
+            } else if isUpdate {
+                try reader.skip()
+            } else if reader.json.isText(name, "ComparisonOperator") {
+                self.comparison = try reader.string()
+            } else if reader.json.isText(name, "AttributeValueList") {
+                try self.readList(&reader)
+            } else if isExpected, reader.json.isText(name, "Value") {
+                self.value = try self.readValue(&reader, isMember: true)
+            } else if isExpected, reader.json.isText(name, "Exists") {
+                self.exists = try reader.bool()
+            } else {
+                try reader.skip()
+            }
+        }
+    }
+
+    private mutating func readList(_ reader: inout RequestReader) throws(ServiceError) {
+        var list: [AttributeValue] = []
+        try reader.beginArray(.list)
+        while try reader.nextElement() {
+            if let value = try self.readValue(&reader) { list.append(value) }
+        }
+        self.list = list
+    }
+
+    private mutating func readValue(
+        _ reader: inout RequestReader,
+        isMember: Bool = false
+    ) throws(ServiceError) -> AttributeValue? {
+        var attributes = AttributeReader(reader.style)
+        let value = try attributes.value(&reader, isMember: isMember)
+        self.problem = self.problem ?? attributes.problem
+        return value ?? (attributes.problem == nil ? nil : .null)
+    }
+
+    /// What the model asks of each entry: its operator.
+    static func check(
+        _ entries: [LegacyEntry]?,
+        at path: String,
+        requiresOperator: Bool,
+        _ constraints: inout Constraints
+    ) {
+        for entry in entries ?? [] {
+            let name = String(decoding: entry.attribute, as: UTF8.self)
+            let member = "\(path).\(name).member.comparisonOperator"
+            if requiresOperator { constraints.notNull(entry.comparison != nil, at: member) }
+            _ = constraints.choice(entry.comparison, of: Choices.comparison, at: member)
+        }
+    }
+
+    /// The condition of an entry of `KeyConditions`, `QueryFilter` or `ScanFilter`.
+    func condition(_ style: ValidationStyle) throws(ServiceError) -> LegacyCondition {
+        if let problem = self.problem { throw problem.error(style) }
+        return try self.condition(self.list ?? [], style)
+    }
+
+    /// The condition of an entry of `Expected`.
+    func expectation(_ style: ValidationStyle) throws(ServiceError) -> LegacyCondition {
+        let attribute = String(decoding: self.attribute, as: UTF8.self)
+        func invalid(_ message: String) -> ServiceError {
+            style.error("\(AttributeReader.invalid)\(message) for Attribute: \(attribute)")
+        }
+        if self.list != nil, self.value != nil {
+            throw invalid("Value and AttributeValueList cannot be used together")
+        }
+        if let problem = self.problem { throw problem.error(style) }
+        if let comparison = self.comparison {
+            if self.exists != nil {
+                throw invalid("Exists and ComparisonOperator cannot be used together")
+            }
+            if comparison != "NULL", comparison != "NOT_NULL", self.list == nil,
+                self.value == nil
+            {
+                throw invalid(
+                    "Value or AttributeValueList must be used with ComparisonOperator: "
+                        + comparison
+                )
+            }
+            return try self.condition(self.list ?? self.value.map { [$0] } ?? [], style)
+        }
+        if self.list != nil {
+            throw invalid("AttributeValueList can only be used with a ComparisonOperator")
+        }
+        if self.exists ?? true {
+            guard let value = self.value else {
+                let shown = self.exists.map { String($0) } ?? "null"
+                throw invalid("Value must be provided when Exists is \(shown)")
+            }
+            return LegacyCondition(attribute: self.attribute, comparison: .equal, values: [value])
+        }
+        guard self.value == nil else {
+            throw invalid("Value cannot be used when Exists is false")
+        }
+        return LegacyCondition(attribute: self.attribute, comparison: .null, values: [])
+    }
+
+    private func condition(
+        _ values: [AttributeValue],
+        _ style: ValidationStyle
+    ) throws(ServiceError) -> LegacyCondition {
+        guard let comparison = Choices.comparison[self.comparison] else {
+            preconditionFailure("the operator was checked")
+        }
+        let condition = LegacyCondition(
+            attribute: self.attribute,
+            comparison: comparison,
+            values: values
+        )
+        do throws(ExpressionError) {
+            try condition.check()
+        } catch {
+            throw style.error(error.message)
+        }
+        return condition
+    }
+}
+
+/// Updates.
+extension LegacyEntry {
+    static func check(updates entries: [LegacyEntry]?, _ constraints: inout Constraints) {
+        for entry in entries ?? [] {
+            let name = String(decoding: entry.attribute, as: UTF8.self)
+            _ = constraints.choice(
+                entry.action,
+                of: Choices.updateAction,
+                at: "attributeUpdates.\(name).member.action"
+            )
+        }
+    }
+
+    /// The update; without an action, a value is put.
+    func update(_ style: ValidationStyle) throws(ServiceError) -> LegacyUpdate {
+        if let problem = self.problem { throw problem.error(style) }
+        let action = Choices.updateAction[self.action] ?? .put
+        let update = LegacyUpdate(attribute: self.attribute, action: action, value: self.value)
+        do throws(ExpressionError) {
+            try update.check()
+        } catch {
+            throw style.error(error.message)
+        }
+        return update
+    }
+}

@@ -1,0 +1,45 @@
+public import DataModel
+public import JSON
+
+/// `BulkOperationUsage`: the bytes that a bulk put is billed for.
+public struct BulkUsage: Sendable {
+    private static let unitBytes = 1_024
+    private static let kinds = ["LocalSecondaryIndexes", "GlobalSecondaryIndexes"]
+
+    private var tableBytes = 0
+    /// By kind, and by name.
+    private var indexBytes: [[String: Int]] = [[:], [:]]
+
+    public init() {}
+
+    /// An item that was written, or that a condition met; none counts as a small one.
+    public mutating func add(_ item: Item?) {
+        self.tableBytes += max(Self.unitBytes, item?.size ?? 0)
+    }
+
+    /// What indexes took, by the `ConsumedCapacity` of a put or a batch.
+    public mutating func add(consumed: JSONValue?) {
+        guard let consumed = consumed?.array?.first ?? consumed else { return }
+        for (number, kind) in Self.kinds.enumerated() {
+            for index in consumed[kind]?.members ?? [] {
+                let units = index.value["CapacityUnits"]?.numberText?.prefix { $0 != "." }
+                self.indexBytes[number][index.name, default: 0] +=
+                    (units.flatMap { Int($0) } ?? 0) * Self.unitBytes
+            }
+        }
+    }
+
+    public func json(table: String) -> JSONValue {
+        func share(_ bytes: Int) -> JSONValue { ["BulkPutBytes": .integer(bytes)] }
+        let total = self.indexBytes.flatMap(\.values).reduce(self.tableBytes, +)
+        var usage: JSONValue = [
+            "TableName": .string(table), "BulkPutBytes": .integer(total),
+            "Table": share(self.tableBytes),
+        ]
+        for (kind, indexes) in zip(Self.kinds, self.indexBytes) where !indexes.isEmpty {
+            let sorted = indexes.sorted { $0.key < $1.key }
+            usage[kind] = .object(sorted.map { .init($0.key, share($0.value)) })
+        }
+        return [usage]
+    }
+}

@@ -1,0 +1,62 @@
+public import DataModel
+public import DynamoAPI
+import Expressions
+public import JSON
+
+/// `FilterSpecification`: which items an export has, and what of them.
+public struct ExportFilter: Sendable {
+    private var bounds: KeyBounds?
+    private var filter: ConditionExpression?
+    private var projection: ProjectionExpression?
+
+    public init(_ specification: JSONValue?, _ schema: KeySchema) throws(ServiceError) {
+        guard let specification else { return }
+        var values: Item?
+        if let json = specification["ExpressionAttributeValues"], json != .null {
+            values = try ItemJSON.read(json.serialized())
+        }
+        let selection: KeySelection?
+        do throws(ExpressionError) {
+            selection = try self.parse(specification, values, schema)
+        } catch {
+            throw .validation(error.message)
+        }
+        guard let selection else { return }
+        do throws(KeyError) {
+            self.bounds = try KeyBounds(
+                schema,
+                partition: selection.partition,
+                sort: selection.sort
+            )
+        } catch {
+            throw .key(error)
+        }
+    }
+
+    private mutating func parse(_ specification: JSONValue, _ values: Item?, _ schema: KeySchema)
+        throws(ExpressionError) -> KeySelection?
+    {
+        func text(_ name: String) -> [UInt8]? { specification[name]?.string.map { Array($0.utf8) } }
+        var names = try Substitutions(
+            names: specification["ExpressionAttributeNames"]?.members?.map {
+                (key: Array($0.name.utf8), name: Array(($0.value.string ?? "").utf8))
+            },
+            values: values?.unpacked().entries.map { (key: $0.name, value: $0.value) }
+        )
+        if let text = text("FilterExpression") {
+            self.filter = try ConditionExpression(parsing: text, kind: .filter, &names)
+        }
+        if let text = text("ProjectionExpression") {
+            self.projection = try ProjectionExpression(parsing: text, &names)
+        }
+        guard let text = text("KeyConditionExpression") else { return nil }
+        return try KeyConditionExpression(parsing: text, &names).resolved(schema: schema)
+    }
+
+    /// Whether the key condition holds: only such items are billed.
+    public func reads(_ key: ItemKey) -> Bool { self.bounds?.contains(key.bytes) ?? true }
+
+    public func keeps(_ item: Item) -> Bool { self.filter?.evaluate(on: item) ?? true }
+
+    public func projected(_ item: Item) -> Item { self.projection?.apply(to: item) ?? item }
+}

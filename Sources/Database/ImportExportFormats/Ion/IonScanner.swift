@@ -1,0 +1,143 @@
+import HTTP
+import Primitives
+
+/// The tokens of Ion's text (https://amazon-ion.github.io/ion-docs/docs/spec.html).
+struct IonScanner {
+    private let bytes: UnsafeBufferPointer<UInt8>
+    private(set) var offset: Int
+    /// It has looked for a byte that is not there, so an error may be one of missing bytes.
+    private(set) var hasMetEnd = false
+
+    init(_ bytes: UnsafeBufferPointer<UInt8>, at offset: Int) {
+        self.bytes = bytes
+        self.offset = offset
+    }
+
+    mutating func peek(_ ahead: Int = 0) throws(FormatError) -> UInt8 {
+        guard self.offset + ahead < self.bytes.count else {
+            self.hasMetEnd = true
+            throw FormatError("Unexpected end of item")
+        }
+        return self.bytes[self.offset + ahead]
+    }
+
+    /// Passes over a text if it comes next.
+    mutating func take(_ text: StaticString) throws(FormatError) -> Bool {
+        for index in 0..<text.utf8CodeUnitCount {
+            guard try self.peek(index) == text.utf8Start[index] else { return false }
+        }
+        self.offset += text.utf8CodeUnitCount
+        return true
+    }
+
+    /// The same, behind white space and comments.
+    mutating func takeToken(_ text: StaticString) throws(FormatError) -> Bool {
+        try self.skipSpace()
+        return try self.take(text)
+    }
+
+    mutating func expect(_ text: StaticString) throws(FormatError) {
+        guard try self.takeToken(text) else { throw FormatError("Expected character \(text)") }
+    }
+
+    mutating func skipSpace() throws(FormatError) {
+        repeat {
+            while try self.peek().isSpace { self.offset += 1 }
+        } while try self.skipComment()
+    }
+
+    mutating func skipComment() throws(FormatError) -> Bool {
+        if try self.take("//") {
+            while try !self.take("\n") { self.offset += 1 }
+        } else if try self.take("/*") {
+            while try !self.take("*/") { self.offset += 1 }
+        } else {
+            return false
+        }
+        return true
+    }
+
+    /// The bytes from here on that are of a kind.
+    mutating func run(of isPart: (UInt8) -> Bool) throws(FormatError) -> [UInt8] {
+        let start = self.offset
+        while isPart(try self.peek()) { self.offset += 1 }
+        return Array(self.bytes[start..<self.offset])
+    }
+
+    /// A string, short or long; nil if none comes next.
+    mutating func string() throws(FormatError) -> [UInt8]? {
+        if try self.take("\"") { return try self.text(upTo: "\"") }
+        var joined: [UInt8]?
+        while try self.takeToken("\'\'\'") {
+            let text = try self.text(upTo: "\'\'\'")
+            if joined == nil { joined = text } else { joined? += text }
+        }
+        return joined
+    }
+
+    /// A symbol, with or without quotes; nil if none comes next.
+    mutating func symbol() throws(FormatError) -> [UInt8]? {
+        if try self.take("'") { return try self.text(upTo: "'") }
+        let first = try self.peek()
+        return first.isOfIdentifier && !first.isDigit ? try self.run { $0.isOfIdentifier } : nil
+    }
+
+    private mutating func text(upTo end: StaticString) throws(FormatError) -> [UInt8] {
+        var text: [UInt8] = []
+        let closing = end.utf8Start[0]
+        while true {
+            let plain = try self.run { $0 != closing && $0 != .backslash && $0 != .lineFeed }
+            if text.isEmpty { text = plain } else { text += plain }
+            if try self.take(end) { return text }
+            let byte = try self.peek()
+            self.offset += 1
+            if byte == .backslash {
+                if let scalar = try self.escape() { text += scalar.utf8 }
+            } else if end.utf8CodeUnitCount == 1 {
+                throw FormatError("Unterminated string at the end of a line")
+            } else {
+                text.append(byte)
+            }
+        }
+    }
+
+    /// What follows a backslash; nil for the end of a line.
+    private mutating func escape() throws(FormatError) -> Unicode.Scalar? {
+        _ = try self.take("\r")
+        if try self.take("\n") { return nil }
+        let letter = Unicode.Scalar(try self.peek())
+        self.offset += 1
+        var code: UInt32
+        switch letter {
+        case "\"", "'", "\\", "/", "?": return letter
+        case "x": code = try self.hexadecimal(2)
+        case "u": code = try self.hexadecimal(4)
+        case "U": code = try self.hexadecimal(8)
+        default:
+            guard let control = IonWriter.controls.first(where: { $0.letter == letter }) else {
+                throw FormatError("Unknown escape in a string")
+            }
+            return Unicode.Scalar(control.byte)
+        }
+        if (0xD800..<0xDC00).contains(code), try self.take("\\u") {
+            let low = try self.hexadecimal(4) &- 0xDC00
+            if low < 0x400 { code = 0x10000 + (code - 0xD800) << 10 + low }
+        }
+        guard let scalar = Unicode.Scalar(code) else {
+            throw FormatError("An escape in a string is not a valid character")
+        }
+        return scalar
+    }
+
+    private mutating func hexadecimal(_ count: Int) throws(FormatError) -> UInt32 {
+        var code: UInt32 = 0
+        for _ in 0..<count {
+            guard let digit = HexDigit.value(try self.peek()) else {
+                throw FormatError("Unknown escape in a string")
+            }
+            code = code << 4 | UInt32(digit)
+            self.offset += 1
+        }
+        return code
+    }
+}

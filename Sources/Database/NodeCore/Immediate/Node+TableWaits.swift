@@ -1,0 +1,139 @@
+import Catalog
+import DynamoAPI
+import Primitives
+import RaftGroups
+
+/// A control plane request that waits at the catalog's leader for a table to become stable.
+struct TableWait {
+    enum Stage {
+        /// An earlier change is in progress. The client gets this error if it does not end in time.
+        case queued(ServiceError)
+        /// The change is committed and in progress. This is the table as it was then.
+        case committed(TableDescription)
+    }
+
+    var request: CatalogRequest
+    var table: TableID
+    var stage: Stage
+    var deadline: Instant
+}
+
+/// Immediate mode: the catalog's leader responds to a change of a table when it is complete.
+///
+/// A change that cannot complete in time, such as a new replica behind a network partition, gets
+/// DynamoDB's normal response with a transient status, and continues in the background.
+extension Node {
+    /// Responds to a committed change of `table`, or starts to wait for its completion.
+    mutating func respond(to request: CatalogRequest, changing table: TableRecord) {
+        let description = self.description(of: table)
+        guard self.settings.isImmediate, !self.isComplete(request.operation, on: table) else {
+            return self.succeed(request.origin, request.answer ?? .tableChanged(description))
+        }
+        self.requests.tableWaits.append(
+            TableWait(
+                request: request,
+                table: table.id,
+                stage: .committed(description),
+                deadline: self.turn.now + NodeLimits.tableChangeTimeout
+            )
+        )
+    }
+
+    /// Queues an UpdateTable or DeleteTable that failed because an earlier change is in progress.
+    ///
+    /// A change that is complete in one region can still be in progress in another.
+    ///
+    /// - Returns: false if the caller is to return the error now.
+    mutating func queue(
+        _ operation: TableOperation,
+        _ origin: Origin,
+        after error: ServiceError,
+        until deadline: Instant
+    ) -> Bool {
+        guard self.settings.isImmediate, error.kind == .resourceInUse else { return false }
+        let name: String
+        switch operation {
+        case .update(let update): name = update.table
+        case .delete(let table): name = table
+        default: return false
+        }
+        guard let table = self.catalog.table(named: name), !self.isStable(table) else {
+            return false
+        }
+        let request = CatalogRequest(operation, origin, retryUntil: deadline, table: name)
+        self.requests.tableWaits.append(
+            TableWait(request: request, table: table.id, stage: .queued(error), deadline: deadline)
+        )
+        return true
+    }
+
+    /// Continues the requests whose tables are stable, deleted or overdue.
+    mutating func releaseTableWaits() {
+        let waits = self.requests.tableWaits
+        self.requests.tableWaits = []
+        for wait in waits where !self.release(wait) { self.requests.tableWaits.append(wait) }
+    }
+
+    private mutating func release(_ wait: TableWait) -> Bool {
+        let (request, table) = (wait.request, self.catalog.table(wait.table))
+        let isOverdue = wait.deadline <= self.turn.now
+        switch wait.stage {
+        case .queued(let error) where isOverdue: self.fail(request.origin, error)
+        case .queued:
+            if let table, !self.isStable(table) { return false }
+            self.route(.table(request.operation), request.origin, retryUntil: request.retryUntil)
+        case .committed(var description):
+            if let table {
+                guard isOverdue || self.isComplete(request.operation, on: table) else {
+                    return false
+                }
+                description = self.description(of: table)
+            } else {
+                description.status = .deleting
+            }
+            self.succeed(request.origin, request.answer ?? .tableChanged(description))
+        }
+        return true
+    }
+
+    private func isStable(_ table: TableRecord) -> Bool {
+        guard !table.isPassing else { return false }
+        guard let replicas = table.global?.replicas else { return true }
+        // A strongly consistent table with one replica left is about to become a regional table.
+        return replicas.allSatisfy { $0.status == .active } && (table.isGlobal || !table.isStrong)
+    }
+
+    private func isComplete(_ operation: TableOperation, on table: TableRecord) -> Bool {
+        switch operation {
+        case .create: return self.isStable(table)
+        case .delete: return false
+        case .update(let update) where update.replicas.isEmpty: return !table.isPassing
+        case .update:
+            // Only the catalog's leader learns which version of the table the other regions have.
+            let awaitsRegions =
+                self.catalogLeader == self.settings.id && !self.rounds.isKnownEverywhere(table)
+            return self.isStable(table) && !awaitsRegions
+        case .option(.updateTimeToLive):
+            let status = table.options.timeToLive?.status
+            return status != .enabling && status != .disabling
+        case .option, .describe, .list, .listStreams, .trigger, .archive: return true
+        }
+    }
+
+    /// Advances regional tables in transient states now, ahead of the periodic reconciliation.
+    ///
+    /// Global tables keep the periodic pace, because each of their rounds sends to other regions.
+    mutating func reconcileEagerly() {
+        self.reportProgress()
+        self.reportIndexes()
+        guard self.leadsCatalog(now: self.turn.now), self.groups[.catalog]?.waiterCount == 0 else {
+            return
+        }
+        for wait in self.requests.tableWaits {
+            guard case .committed = wait.stage, let table = self.catalog.table(wait.table),
+                table.global == nil
+            else { continue }
+            self.carryOut(self.rounds.next(table, self.catalog))
+        }
+    }
+}

@@ -1,0 +1,148 @@
+import Catalog
+import DataModel
+import DynamoAPI
+import Expressions
+import Placement
+import Primitives
+
+/// A BatchGetItem under way: reads keys of several tables and partitions.
+struct BatchGetCoordinator {
+    struct Part {
+        var table: Int
+        var tableID: TableID
+        var partition: PartitionID
+        /// Positions among the table's keys.
+        var positions: [Int]
+        var keys: [[UInt8]]
+        var state = PartState.stalled
+        /// So many were read, from the first.
+        var readCount = 0
+    }
+
+    let origin: Origin
+    let request: BatchGetItemRequest
+    let plans: [BatchGetPlan]
+    /// Until then parts look for somebody who can read them.
+    let deadline: Instant
+    var parts: [Part]
+    /// Packed items by table and position.
+    var found: [[[UInt8]?]]
+    /// Of the items that were found, as DynamoDB counts them.
+    var bytes = 0
+    /// One of its tables was deleted since it began.
+    var hasLostTable = false
+    /// One of its partitions was split or merged since.
+    var isOutdated = false
+    /// Why a part had no capacity.
+    var throttle: Throttle?
+
+    mutating func next(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+        var work: [Coordinator.Work] = []
+        for index in self.parts.indices where self.parts[index].state == .stalled {
+            let part = self.parts[index]
+            guard !catalog.isSucceeded(part.partition, in: part.tableID) else {
+                self.isOutdated = true
+                return []
+            }
+            let partition = catalog.map.partition(part.partition)
+            if partition == nil { self.hasLostTable = true }
+            guard let partition, self.deadline > now else {
+                self.parts[index].state = .done
+                continue
+            }
+            let isConsistent = self.request.tables[part.table].consistentRead ?? false
+            let keys = Array(part.keys.dropFirst(part.readCount))
+            let read = PartitionWork.read(keys: keys, isConsistent: isConsistent)
+            work.append(.init(index, partition, read, until: self.deadline))
+        }
+        return work
+    }
+
+    mutating func take(_ result: WorkResult, _ index: Int) -> Bool {
+        self.parts[index].state = .done
+        switch result {
+        case .items(let images):
+            self.take(images, index)
+            // A partition gives a megabyte at a time, until there are enough for an answer.
+            let isWhole = self.parts[index].readCount == self.parts[index].positions.count
+            if !isWhole, !images.isEmpty, self.bytes < NodeLimits.batchBytes {
+                self.parts[index].state = .stalled
+            }
+            return true
+        case .notLeader:
+            self.parts[index].state = .stalled
+            return false
+        case .throttled(let throttle):
+            self.throttle = throttle
+            return true
+        case .page, .written, .transaction, .shards, .failed, .collectionTooLarge, .unknown:
+            return true
+        }
+    }
+
+    private mutating func take(_ images: [[UInt8]?], _ index: Int) {
+        let part = self.parts[index]
+        for (position, image) in zip(part.positions.dropFirst(part.readCount), images) {
+            self.found[part.table][position] = image
+            self.bytes += image.map { Item(trusted: $0).size } ?? 0
+        }
+        self.parts[index].readCount = min(part.readCount + images.count, part.positions.count)
+    }
+
+    var answer: Answer? {
+        if self.isOutdated { return .notLeader(hint: nil) }
+        guard self.parts.allSatisfy({ $0.state == .done }) else { return nil }
+        guard self.parts.contains(where: { $0.readCount > 0 }) else {
+            if let throttle { return .failure(ServiceError(throttle)) }
+            return .failure(self.hasLostTable ? .requestedResourceNotFound : .internalServer)
+        }
+        return .success(.batchGetItem(self.response()), nil)
+    }
+
+    /// The answer; what does not fit into 16 MB, or could not be read, is left to the client.
+    private func response() -> BatchGetItemResponse {
+        var results: [BatchGetResult] = []
+        var unprocessed: [BatchGetTable] = []
+        var consumed: [ConsumedCapacity] = []
+        var bytes = 0
+        var text = TextBudget(itemBytes: self.bytes)
+        for (index, share) in self.request.tables.enumerated() {
+            var items: [Item] = []
+            var left: [Item] = []
+            var halfUnits = 0
+            let unread = self.parts.filter { $0.table == index }
+                .flatMap { $0.positions.dropFirst($0.readCount) }
+            for position in self.found[index].indices {
+                let found = self.found[index][position].map { Item(trusted: $0) }
+                let size = found?.size ?? 0
+                let shown = found.map { self.plans[index].projection?.apply(to: $0) ?? $0 }
+                guard !unread.contains(position), bytes + size <= NodeLimits.batchBytes,
+                    text.takes(shown)
+                else {
+                    left.append(share.keys[position])
+                    continue
+                }
+                bytes += size
+                halfUnits += Capacity.readHalfUnits(
+                    bytes: size,
+                    isConsistent: share.consistentRead ?? false
+                )
+                if let shown { items.append(shown) }
+            }
+            results.append(BatchGetResult(table: share.table, items: items))
+            if !left.isEmpty {
+                var rest = share
+                rest.keys = left
+                unprocessed.append(rest)
+            }
+            if let capacity = Capacity.consumed(
+                self.request.returnConsumedCapacity,
+                table: share.table,
+                halfUnits: halfUnits
+            ) {
+                consumed.append(capacity)
+            }
+        }
+        return BatchGetItemResponse(results: results, unprocessed: unprocessed, consumed: consumed)
+    }
+}

@@ -1,0 +1,96 @@
+import Catalog
+import DataModel
+import DynamoAPI
+import Expressions
+import PartitionStore
+import Placement
+import Primitives
+import RaftGroups
+
+/// A table's share of a BatchGetItem with its projection parsed and its keys encoded.
+struct BatchGetPlan {
+    var projection: ProjectionExpression?
+    var keys: [ItemKey]
+}
+
+extension Node {
+    mutating func beginBatchGet(
+        _ request: BatchGetItemRequest,
+        _ operation: Operation,
+        _ origin: Origin,
+        _ retryUntil: Instant
+    ) throws(ServiceError) {
+        var plans: [BatchGetPlan] = []
+        var parts: [BatchGetCoordinator.Part] = []
+        for (index, share) in request.tables.enumerated() {
+            let projection = try ProjectionExpression(
+                share.projection,
+                share.bindings,
+                orAttributes: share.attributesToGet
+            )
+            guard let table = self.catalog.servingTable(named: share.table)
+            else { return self.confirmMissing(operation, origin, retryUntil) }
+            try table.schema.checkPaths(of: projection)
+            let keys = try Self.keys(of: share, table.schema)
+            plans.append(BatchGetPlan(projection: projection, keys: keys))
+            for (partition, positions) in try self.byPartition(keys, of: table.id) {
+                parts.append(
+                    .init(
+                        table: index,
+                        tableID: table.id,
+                        partition: partition,
+                        positions: positions,
+                        keys: positions.map { keys[$0].bytes }
+                    )
+                )
+            }
+        }
+        let batch = BatchGetCoordinator(
+            origin: origin,
+            request: request,
+            plans: plans,
+            deadline: retryUntil,
+            parts: parts,
+            found: plans.map { $0.keys.map { _ in nil } }
+        )
+        self.coordinate(.batchGet(batch))
+    }
+
+    private static func keys(
+        of share: BatchGetTable,
+        _ schema: KeySchema
+    ) throws(ServiceError) -> [ItemKey] {
+        var keys: [ItemKey] = []
+        do throws(KeyError) {
+            for item in share.keys { keys.append(try ItemKey(schema, keyAttributes: item)) }
+        } catch {
+            throw .key(error)
+        }
+        return keys
+    }
+
+    /// The partitions that a batch's keys fall to, each with the positions of its keys.
+    ///
+    /// - Throws: when a key is there twice.
+    func byPartition(
+        _ keys: [ItemKey],
+        of table: TableID
+    ) throws(ServiceError) -> [(partition: PartitionID, positions: [Int])] {
+        let sorted = keys.sorted()
+        for (left, right) in zip(sorted, sorted.dropFirst()) where left == right {
+            throw .validation("Provided list of item keys contains duplicates")
+        }
+        var found: [(partition: PartitionID, positions: [Int])] = []
+        for (position, key) in keys.enumerated() {
+            guard let partition = self.catalog.map.partition(of: table, holding: key.bytes) else {
+                throw .requestedResourceNotFound
+            }
+            if let place = found.firstIndex(where: { $0.partition == partition.id }) {
+                found[place].positions.append(position)
+            } else {
+                found.append((partition.id, [position]))
+            }
+        }
+        return found
+    }
+}

@@ -1,0 +1,137 @@
+import Catalog
+import DataModel
+import DynamoAPI
+import Expressions
+import PartitionStore
+import Placement
+import Primitives
+import RaftGroups
+import Throttling
+
+/// Query: a page of the items of one partition key, of a table or an index.
+extension Node {
+    mutating func routeQuery(
+        _ request: QueryRequest,
+        _ operation: Operation,
+        _ origin: Origin,
+        _ retryUntil: Instant
+    ) throws(ServiceError) {
+        let plan = try QueryPlan(request)
+        guard let table = self.catalog.servingTable(named: request.table),
+            !self.doubts(request.index, of: table)
+        else { return self.confirmMissing(operation, origin, retryUntil) }
+        let view = try ReadView(request.index, of: table)
+        let read = try RangeRead(plan, view)
+        try table.schema.checkPaths(of: plan.projection)
+        let first = view.localNumber > 0 ? Array(read.bounds.from[1...]) : read.bounds.from
+        guard let partition = self.catalog.map.partition(of: view.home, holding: first) else {
+            return self.confirmMissing(operation, origin, retryUntil)
+        }
+        if partition.range.end?.rest.isEmpty == false, let keys = KeyRange(read.bounds),
+            !partition.range.covers(keys)
+        {
+            let walk = ScanCoordinator(
+                origin: origin,
+                plan: .init(request, read),
+                view: view,
+                keys: keys,
+                after: read.after?.bytes,
+                deadline: retryUntil
+            )
+            return self.coordinate(.scan(walk))
+        }
+        guard let group = self.readable(partition.id, request.consistentRead) else {
+            let node = self.workNode(for: partition)
+            return self.send(operation, origin, to: node, retryUntil: retryUntil)
+        }
+        if request.consistentRead, self.strong.holdsBack(readOf: group, self.settings.bug) {
+            return self.submit(.operation(operation, origin, retryUntil: retryUntil), group)
+        }
+        // It counts for its partition key as a whole: a cut behind it would not part its heat.
+        let collection = ItemKey(trusted: ItemKey(trusted: first).partitionPrefix)
+        try self.gate.admit(.read, at: collection, group, self.catalog, now: self.turn.now)
+        let page = try self.readPage(read, group)
+        let halfUnits = Capacity.readHalfUnits(
+            bytes: page.scannedBytes,
+            fetchedBlocks: page.fetchedBlocks,
+            isConsistent: request.consistentRead
+        )
+        self.gate.charge(.read, halfUnits: halfUnits, at: collection, group, now: self.turn.now)
+        self.succeed(origin, .page(PageResponse(page, of: read, request, view)))
+    }
+}
+
+extension KeyRange {
+    fileprivate init?(_ bounds: KeyBounds) {
+        self.init(start: KeyBoundary(key: bounds.from), end: KeyBoundary(key: bounds.to))
+    }
+}
+
+extension ScanCoordinator.Plan {
+    fileprivate init(_ request: QueryRequest, _ read: RangeRead) {
+        self.init(
+            table: request.table,
+            filter: read.filter,
+            projection: read.projection,
+            countsOnly: read.countsOnly,
+            limit: request.limit,
+            isConsistent: request.consistentRead,
+            capacity: request.returnConsumedCapacity,
+            isBackward: read.reverse,
+            bounds: read.bounds
+        )
+    }
+}
+
+extension RangeRead {
+    init(_ plan: QueryPlan, _ view: ReadView) throws(ServiceError) {
+        let request = plan.request
+        let fetches = try view.fetches(
+            request.select,
+            plan.projection,
+            isConsistent: request.consistentRead
+        )
+        let range = try view.range(of: plan)
+        self.init(bounds: try view.bounds(range))
+        self.after = try request.exclusiveStartKey.map { (start) throws(ServiceError) in
+            try view.start(start, of: range, isBackward: !request.scansForward)
+        }
+        self.reverse = !request.scansForward
+        self.itemsMax = request.limit ?? .max
+        self.bytesMax = NodeLimits.pageBytes
+        self.filter = plan.filter
+        self.projection = plan.projection
+        self.countsOnly = request.select == .count
+        self.fetchesItems = fetches
+        if view.localNumber > 0 { self.space = .index }
+    }
+}
+
+extension PageResponse {
+    fileprivate init(
+        _ page: Page,
+        of read: RangeRead,
+        _ request: QueryRequest,
+        _ view: ReadView
+    ) {
+        var last = page.end == .exhausted ? nil : page.last
+        if let key = last, !view.goesOn(after: key, read.bounds, isBackward: read.reverse) {
+            last = nil
+        }
+        self.init(
+            items: request.select == .count ? nil : page.items,
+            count: page.count,
+            scannedCount: page.scannedCount,
+            lastEvaluatedKey: last.map { view.keyItem($0) },
+            consumed: Capacity.consumed(
+                request.returnConsumedCapacity,
+                table: request.table,
+                view,
+                bytes: page.scannedBytes,
+                fetchedBlocks: page.fetchedBlocks,
+                isConsistent: request.consistentRead
+            )
+        )
+        self.scannedBytes = page.scannedBytes
+    }
+}

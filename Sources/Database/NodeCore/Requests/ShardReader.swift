@@ -1,0 +1,183 @@
+import Catalog
+import DataModel
+import DynamoAPI
+import GlobalReplication
+import PartitionStore
+import Primitives
+import RaftGroups
+
+/// Answers for a shard whose partition is led here: iterators, and the records behind them.
+struct ShardReader {
+    let region: RegionID
+    let regionName: String
+    let now: WallTime
+
+    /// An iterator names a strand above the log entry that opened its shard.
+    private static let strandShift: UInt64 = 48
+
+    // MARK: Iterators
+
+    func iterator(
+        _ name: ShardName,
+        of partition: PartitionID,
+        from start: ShardIteratorStart,
+        _ group: GroupReplica
+    ) throws(ServiceError) -> StreamResponse {
+        func strand(of shard: StreamShard) -> Int? {
+            shard.strands.indices.first {
+                ShardName(openedAt: shard.openedAt(strand: $0), partition: partition.number) == name
+            }
+        }
+        guard let shard = group.shards.first(where: { strand(of: $0) != nil }),
+            let place = strand(of: shard), let settled = group.partition?.settled.index
+        else { throw .shardAbsent }
+        let last = shard.end ?? settled
+        let position: StreamPosition
+        var since = WallTime(nanoseconds: 0)
+        switch start {
+        case .trimHorizon: position = StreamPosition(entry: shard.start)
+        case .latest: position = StreamPosition(entry: last + 1)
+        case .at(let number), .after(let number):
+            let asked = shard.position(of: number)
+            guard (shard.start...last).contains(asked.entry) else {
+                throw .validation("Invalid SequenceNumber for the shard")
+            }
+            if case .after = start { position = asked.next } else { position = asked }
+        case .time(let time):
+            do throws(StreamReadError) {
+                let found = try group.position(inShard: shard.start, at: time)
+                position = found.position
+                if !found.isFirst { since = time }
+            } catch {
+                throw .internalServer
+            }
+        }
+        let number = shard.start | UInt64(place) << Self.strandShift
+        return .iterator(self.iterator(partition, number, position, since))
+    }
+
+    private func iterator(
+        _ partition: PartitionID,
+        _ shard: UInt64,
+        _ position: StreamPosition,
+        _ since: WallTime
+    ) -> ShardIterator {
+        ShardIterator(
+            region: self.region.rank,
+            partition: partition.number,
+            shard: shard,
+            position: position.number,
+            since: since,
+            issuedAt: self.now
+        )
+    }
+
+    // MARK: Records
+
+    /// A page of a shard from an iterator on.
+    func records(
+        _ iterator: ShardIterator,
+        _ limit: Int,
+        of table: TableRecord,
+        _ group: GroupReplica
+    ) throws(ServiceError) -> StreamResponse {
+        let shards = group.partition?.streams.all ?? []
+        let place = Int(iterator.shard >> Self.strandShift)
+        let start = iterator.shard & (1 << Self.strandShift - 1)
+        guard let shard = shards.first(where: { $0.start == start }), place < shard.strands.count
+        else {
+            let isTrimmed = shards.first.map { start < $0.start } ?? group.kin.isRetired
+            throw isTrimmed
+                ? ServiceError(.trimmedDataAccess, "The shard's records are no longer kept.")
+                : .shardAbsent
+        }
+        let page: StreamPage
+        do throws(StreamReadError) {
+            page = try group.page(
+                ofShard: shard.start,
+                from: StreamPosition(number: iterator.position),
+                recordsMax: limit,
+                bytesMax: NodeLimits.pageBytes
+            )
+        } catch {
+            throw .internalServer
+        }
+        // The log may hold more than the stream is to show.
+        let stream = table.everyStream.first { $0.enabledAt == shard.stream.enabledAt }
+        let images = stream.map { shard.images.intersection(StreamImages($0.view)) }
+        // Times never fall along a log: behind the first that is wanted all are.
+        let wanted = page.records.drop { $0.at < iterator.since }
+        let changes = wanted.filter { shard.strands[place].keys.contains($0.key.bytes) }.map {
+            StreamedChange($0, shard, images ?? shard.images, table.schema, in: self.regionName)
+        }
+        let since = wanted.isEmpty ? iterator.since : WallTime(nanoseconds: 0)
+        let next = page.next.map {
+            self.iterator(PartitionID(iterator.partition), iterator.shard, $0, since)
+        }
+        return .records(changes, next: next)
+    }
+}
+
+extension StreamedChange {
+    /// A change as a stream with these images tells it.
+    init(
+        _ record: StreamRecord,
+        _ shard: StreamShard,
+        _ images: StreamImages,
+        _ schema: KeySchema,
+        in region: String
+    ) {
+        self.init(
+            record.event.shown,
+            region: region,
+            sequence: shard.sequence(of: record.position),
+            stamp: record.stamp,
+            at: record.at,
+            StreamView(images),
+            key: record.key.keyItem(schema),
+            former: images.contains(.old) ? record.former : nil,
+            current: images.contains(.new) ? record.current : nil,
+            isExpiry: record.isExpiry
+        )
+    }
+}
+
+extension StreamEvent {
+    fileprivate var shown: StreamedChange.Event {
+        switch self {
+        case .insert: .insert
+        case .modify: .modify
+        case .remove: .remove
+        }
+    }
+}
+
+extension StreamImages {
+    /// The images that a view shows.
+    init(_ view: StreamView) {
+        switch view {
+        case .keysOnly: self = []
+        case .newImage: self = .new
+        case .oldImage: self = .old
+        case .newAndOldImages: self = [.new, .old]
+        }
+    }
+}
+
+extension StreamView {
+    init(_ images: StreamImages) {
+        switch (images.contains(.old), images.contains(.new)) {
+        case (false, false): self = .keysOnly
+        case (false, true): self = .newImage
+        case (true, false): self = .oldImage
+        case (true, true): self = .newAndOldImages
+        }
+    }
+}
+
+extension ServiceError {
+    static let shardAbsent = ServiceError(
+        .resourceNotFound,
+        "Requested resource not found: Shard does not exist"
+    )
+}

@@ -1,0 +1,146 @@
+import Catalog
+import DataModel
+import DynamoAPI
+import PartiQL
+import PartitionStore
+
+extension Clause {
+    fileprivate mutating func append(_ name: [UInt8], _ comparison: String, _ value: AttributeValue)
+    {
+        self.append(name: name)
+        self.append(comparison)
+        self.append(value: value)
+    }
+
+    /// The key condition of one read by key.
+    fileprivate init(_ branch: KeyBranch, _ keys: KeySchema) {
+        self.init("k")
+        self.append(keys.partitionKey.name, " = ", branch.partition)
+        guard let name = keys.sortKey?.name, branch.sort != .all else { return }
+        self.append(" AND ")
+        switch branch.sort {
+        case .all: break
+        case .equal(let value): self.append(name, " = ", value)
+        case .less(let value): self.append(name, " < ", value)
+        case .lessOrEqual(let value): self.append(name, " <= ", value)
+        case .greater(let value): self.append(name, " > ", value)
+        case .greaterOrEqual(let value): self.append(name, " >= ", value)
+        case .between(let low, let high):
+            self.append(name, " BETWEEN ", low)
+            self.append(" AND ")
+            self.append(value: high)
+        case .beginsWith(let value):
+            self.append("begins_with(")
+            self.append(name, ", ", value)
+            self.append(")")
+        }
+    }
+}
+
+// MARK: Reads
+
+extension GetItemRequest {
+    init(_ selection: Selection, key: Item) {
+        self.init(table: selection.source.table, key: key)
+        self.projection = selection.list?.text
+        self.bindings = ExpressionBindings(of: selection.list)
+    }
+}
+
+extension QueryRequest {
+    init(_ selection: Selection, _ plan: ReadPlan, _ branch: KeyBranch, _ keys: KeySchema) {
+        let condition = Clause(branch, keys)
+        let filter = plan.isFiltered ? selection.condition?.clause : nil
+        self.init(table: selection.source.table, keyCondition: condition.text)
+        self.index = selection.source.index
+        self.filter = filter?.text
+        self.projection = selection.list?.text
+        self.bindings = ExpressionBindings(of: condition, filter, selection.list)
+        self.scansForward = !plan.isDescending
+    }
+}
+
+extension ScanRequest {
+    init(_ selection: Selection) {
+        self.init(table: selection.source.table)
+        self.index = selection.source.index
+        self.filter = selection.condition?.clause.text
+        self.projection = selection.list?.text
+        self.bindings = ExpressionBindings(of: selection.condition?.clause, selection.list)
+    }
+}
+
+// MARK: Writes
+
+extension ItemWrite {
+    /// The write that a statement comes to, which is no SELECT.
+    ///
+    /// An INSERT never replaces, an UPDATE never makes an item, and a DELETE of nothing is one.
+    init(
+        _ statement: Statement,
+        _ table: TableRecord,
+        returnsItemOnConditionFailure: Bool
+    ) throws(StatementError) {
+        let schema = table.schema
+        switch statement {
+        case .insert(let insertion):
+            try insertion.check(schema)
+            self.init(table: insertion.table, action: .put(insertion.item))
+            self.require("attribute_not_exists", schema)
+        case .update(let change):
+            let (key, isConditional) = try change.key(schema)
+            self.init(table: change.table, action: .update(key: key, change.update?.text))
+            if isConditional, let condition = change.condition {
+                self.terms.condition = condition.clause.text
+                self.terms.bindings = ExpressionBindings(of: change.update, condition.clause)
+            } else {
+                self.require("attribute_exists", schema, change.update)
+            }
+            self.terms.returnValues = ReturnValues(change.returning)
+        case .delete(let change):
+            try change.checkDeletion()
+            let (key, isConditional) = try change.key(schema)
+            self.init(table: change.table, action: .delete(key: key))
+            if isConditional, let condition = change.condition {
+                self.require("attribute_not_exists", schema, condition.clause)
+                self.terms.condition? += Array(" OR (".utf8) + condition.clause.text + [0x29]
+            }
+            self.terms.returnValues = ReturnValues(change.returning)
+        case .select, .exists: preconditionFailure("no write")
+        }
+        self.terms.returnsItemOnConditionFailure = returnsItemOnConditionFailure
+        self.terms.table = table.id
+    }
+
+    /// Asks whether the item is there, beside what another clause says.
+    private mutating func require(_ function: String, _ schema: KeySchema, _ other: Clause? = nil) {
+        var clause = Clause("k")
+        clause.append(function + "(")
+        clause.append(name: schema.partitionKey.name)
+        clause.append(")")
+        self.terms.condition = clause.text
+        self.terms.bindings = ExpressionBindings(of: clause, other)
+    }
+
+    /// `EXISTS(SELECT …)` of a transaction.
+    init(checking selection: Selection, key: Item) {
+        self.init(
+            table: selection.source.table,
+            action: .check(key: key),
+            condition: selection.condition?.clause.text
+        )
+        self.terms.bindings = ExpressionBindings(of: selection.condition?.clause)
+    }
+}
+
+extension ReturnValues {
+    fileprivate init(_ returning: Returning?) {
+        switch returning {
+        case nil: self = .none
+        case .allOld: self = .allOld
+        case .allNew: self = .allNew
+        case .modifiedOld: self = .updatedOld
+        case .modifiedNew: self = .updatedNew
+        }
+    }
+}

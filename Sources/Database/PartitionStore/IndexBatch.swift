@@ -1,0 +1,218 @@
+public import DataModel
+public import GlobalReplication
+public import Primitives
+
+/// What one entry of a global index becomes.
+public struct IndexChange: Equatable, Sendable {
+    /// An ``ItemKey``'s bytes.
+    public var key: [UInt8]
+    /// Of the item's version.
+    public var stamp: Stamp
+    /// The packed entry; nil when there is none any more.
+    public var image: [UInt8]?
+
+    public init(key: [UInt8], stamp: Stamp, image: [UInt8]?) {
+        self.key = key
+        self.stamp = stamp
+        self.image = image
+    }
+
+    public var size: Int { self.key.count + (self.image?.count ?? 0) + 24 }
+}
+
+/// Changes of one partition of a table for one partition of one of its indexes.
+public struct IndexBatch: Equatable, Sendable {
+    public enum Extent: Equatable, Sendable {
+        /// Entries of items that were there when the index was made.
+        case backfill
+        /// All changes of the source up to this entry of its log that concern the receiver, from
+        /// the last that it has taken in.
+        case changes(upTo: UInt64)
+    }
+
+    public var source: PartitionID
+    /// The source's keys in its table.
+    public var range: KeyRange
+    public var extent: Extent
+    public var changes: [IndexChange]
+
+    public init(
+        source: PartitionID,
+        range: KeyRange = .whole,
+        extent: Extent,
+        changes: [IndexChange]
+    ) {
+        self.range = range
+        self.source = source
+        self.extent = extent
+        self.changes = changes
+    }
+
+    public func encode(into writer: inout ByteWriter) {
+        writer.varint(self.source.number)
+        self.range.encode(into: &writer)
+        switch self.extent {
+        case .backfill: writer.varint(0)
+        case .changes(let upTo): writer.varint(upTo)
+        }
+        writer.varint(UInt64(self.changes.count))
+        for change in self.changes {
+            writer.block(change.key)
+            change.stamp.encode(into: &writer)
+            writer.optional(change.image) { $0.block($1) }
+        }
+    }
+
+    public init(from reader: inout ByteReader) throws(DecodingError) {
+        let source = try reader.partition()
+        let range = try KeyRange(from: &reader)
+        let upTo = try reader.varint()
+        let extent: Extent = upTo == 0 ? .backfill : .changes(upTo: upTo)
+        self.init(source: source, range: range, extent: extent, changes: [])
+        for _ in 0..<(try reader.count()) {
+            let key = try reader.block()
+            let stamp = try Stamp(from: &reader)
+            let image = try reader.optionalBlock()
+            self.changes.append(IndexChange(key: key, stamp: stamp, image: image))
+        }
+    }
+}
+
+/// What a batch leaves in a partition of an index.
+struct IndexCommand: Equatable {
+    struct Entry: Equatable {
+        var key: ItemKey
+        var deltas: Deltas
+        /// Nil: the entry goes.
+        var record: ItemRecord?
+    }
+
+    var source: UInt64
+    var range: KeyRange
+    /// Zero for a part of a backfill.
+    var upTo: UInt64
+    var entries: [Entry] = []
+
+    var fence: IndexFences.Entry? {
+        self.upTo > 0 ? .init(source: self.source, range: self.range, upTo: self.upTo) : nil
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.varint(self.source)
+        self.range.encode(into: &writer)
+        writer.varint(self.upTo)
+        writer.varint(UInt64(self.entries.count))
+        for entry in self.entries {
+            writer.block(entry.key.bytes)
+            entry.deltas.encode(into: &writer)
+            writer.optional(entry.record) { $0.block($1.bytes) }
+        }
+    }
+
+}
+
+extension IndexCommand {
+
+    init(from reader: inout ByteReader) throws(DecodingError) {
+        self.init(
+            source: try reader.varint(),
+            range: try KeyRange(from: &reader),
+            upTo: try reader.varint()
+        )
+        for _ in 0..<(try reader.count()) {
+            let key = try reader.itemKey()
+            let deltas = try Deltas(from: &reader)
+            let record = try reader.bool() ? try reader.record(try reader.block()) : nil
+            self.entries.append(Entry(key: key, deltas: deltas, record: record))
+        }
+    }
+}
+
+/// Collects what committed entries of a partition's log change in one global index.
+///
+/// Several changes of one entry become the last of them.
+public struct IndexCollector: Sendable {
+    public let bytesMax: Int
+    /// A mistake to be found; only simulations set it.
+    public var bug: Bug?
+    /// Everything up to here has been read.
+    private(set) public var read: UInt64
+    private(set) public var bytes = 0
+    /// When the writes were committed, for lag.
+    private(set) public var committedAt: [Instant] = []
+    /// Stands for the commit of other regions' writes: their way here is no lag of the index.
+    public var receivedAt: Instant?
+    private let definition: IndexDefinition
+    private let schema: KeySchema
+    private var places: [ItemKey: Int] = [:]
+    private var all: [IndexChange?] = []
+
+    public init(
+        _ definition: IndexDefinition,
+        _ schema: KeySchema,
+        after index: UInt64,
+        bytesMax: Int
+    ) {
+        self.definition = definition
+        self.schema = schema
+        self.read = index
+        self.bytesMax = bytesMax
+    }
+
+    public var isFull: Bool { self.bytes >= self.bytesMax }
+    /// In the order of the last change of each entry.
+    public var changes: [IndexChange] { self.all.compactMap { $0 } }
+
+    /// Takes the next entry; nil for one of consensus' own.
+    ///
+    /// - Throws: `corrupt` when it cannot be read.
+    public mutating func take(_ payload: [UInt8]?, at index: UInt64) throws(StoreError) {
+        precondition(index == self.read + 1, "entries are read in order")
+        self.read = index
+        guard let payload, Command.changesItems(payload) else { return }
+        switch try Command(payload) {
+        case .write(let write):
+            self.take(write.key, write.record, write.index, write.committedAt)
+        case .transaction(let command):
+            for write in command.writes {
+                self.take(write.key, write.record, write.index, write.committedAt)
+            }
+        case .remoteBatch(let batch):
+            for winner in batch.winners {
+                self.take(winner.key, winner.record, winner.index, self.receivedAt)
+            }
+        default: break
+        }
+    }
+
+    private mutating func take(
+        _ key: ItemKey,
+        _ record: ItemRecord,
+        _ part: IndexPart?,
+        _ committedAt: Instant?
+    ) {
+        let former = part?.former.flatMap { self.definition.globalKey(of: $0, at: key) }
+        let item = record.item
+        let present = item.flatMap { self.definition.globalKey(of: $0, at: key) }
+        if let former, former != present, present == nil || self.bug != .indexEntryLeft {
+            self.append(IndexChange(key: former.bytes, stamp: record.stamp, image: nil))
+        }
+        if let present, let item {
+            let image = self.definition.image(of: item, self.schema)
+            self.append(IndexChange(key: present.bytes, stamp: record.stamp, image: image.bytes))
+        }
+        guard former != nil || present != nil, let committedAt else { return }
+        self.committedAt.append(committedAt)
+    }
+
+    private mutating func append(_ change: IndexChange) {
+        let key = ItemKey(trusted: change.key)
+        if let place = self.places[key], let former = self.all[place] {
+            self.bytes -= former.size
+            self.all[place] = nil
+        }
+        self.places[key] = self.all.count
+        self.all.append(change)
+        self.bytes += change.size
+    }
+}

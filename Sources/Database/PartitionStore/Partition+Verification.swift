@@ -1,0 +1,156 @@
+public import DataModel
+public import GlobalReplication
+public import Primitives
+
+/// One record of a digest bucket, for finding what two replicas disagree about.
+public struct DigestEntry: Equatable, Sendable {
+    public var key: ItemKey
+    public var stamp: Stamp
+    /// What it adds to the bucket: nothing, if it is a tombstone.
+    public var hash: UInt64
+    public var isTombstone: Bool
+}
+
+extension Partition {
+    /// Lists the records of some keys in their order, in bounded work.
+    ///
+    /// - Returns: the records, and the key after which to continue, nil at the end.
+    /// - Throws: what the store answered.
+    public func digestEntries(
+        of keys: KeyRange,
+        recordsMax: Int = 1_024,
+        _ store: any Store
+    ) throws(StoreError) -> (entries: [DigestEntry], next: ItemKey?) {
+        var entries: [DigestEntry] = []
+        let next = try self.eachRecord(of: keys, recordsMax: recordsMax, store) { key, record in
+            entries.append(
+                DigestEntry(
+                    key: key,
+                    stamp: record.stamp,
+                    hash: record.hash,
+                    isTombstone: record.isTombstone
+                )
+            )
+            return true
+        }
+        return (entries, next)
+    }
+
+    /// The ledger's entries after `number`, oldest first.
+    ///
+    /// - Throws: what the store answered.
+    public func conflicts(
+        after number: UInt64,
+        max: Int,
+        _ store: any Store
+    ) throws(StoreError) -> [(number: UInt64, record: ConflictRecord)] {
+        var found: [(number: UInt64, record: ConflictRecord)] = []
+        guard max > 0, number < .max else { return [] }
+        let (from, to) = (PartitionKeys.ledger(self.id, number + 1), PartitionKeys.end(self.id))
+        try store.each(.ledger, from: from, to: to) { (key, value) throws(StoreError) in
+            var reader = ByteReader(Array(value))
+            do throws(DecodingError) {
+                var place = ByteReader(Array(key))
+                _ = try place.u64()
+                let number = UInt64(bigEndian: try place.u64())
+                found.append((number, try ConflictRecord(from: &reader)))
+                return found.count < max
+            } catch {
+                throw .corrupt("ledger entry at byte \(error.offset)")
+            }
+        }
+        return found
+    }
+
+    /// What does not hold of what is in memory, in words; cheap enough to ask after each step.
+    public func checkInvariants() -> [String] {
+        var broken = BrokenInvariants()
+        broken.add(self.overlay.checkInvariants(), of: "overlay")
+        broken.expect(
+            self.settled.index <= self.appliedIndex,
+            "the store shows what is not applied"
+        )
+        broken.expect(self.settled.totals <= self.totals, "the store counts what is not applied")
+        if self.isLeading {
+            broken.expect(self.totals <= self.proposedTotals, "more is applied than was proposed")
+            if let first = self.overlay.first, self.appliedThisTurn.isEmpty {
+                broken.expect(first > self.appliedIndex, "the overlay keeps what the store shows")
+            }
+            for entry in self.inbound.entries {
+                // One of many that are succeeded is forgotten here first.
+                let proposed = self.proposedInbound[entry.source, entry.epoch]?.ordinal
+                guard let proposed else {
+                    let isFull = self.inbound.entries.count >= InboundCursors.epochsMax
+                    broken.expect(isFull, "changes of a stream that nobody proposed came in")
+                    continue
+                }
+                broken.expect(entry.ordinal <= proposed, "changes that nobody proposed came in")
+            }
+        } else {
+            broken.expect(self.overlay.isEmpty, "an overlay without leadership")
+        }
+        broken.expect(
+            self.ledger.concurrent + self.ledger.skewInversions == self.ledger.entries,
+            "the ledger's counts"
+        )
+        if self.streams.isSealed {
+            broken.expect(self.streams.open == nil, "a sealed partition has an open shard")
+            broken.expect(
+                self.itemCount + self.tombstoneCount == 0 && self.outbound.isEmpty,
+                "a sealed partition has items, or others wait for its changes"
+            )
+        }
+        for outbound in self.outbound where !outbound.isForgotten {
+            let cursor = outbound.cursor
+            broken.expect(
+                cursor.index <= self.appliedIndex && cursor.totals <= self.totals,
+                "a cursor is on record for what is not applied"
+            )
+        }
+        if let recorder = self.recorder { broken.add(recorder.broken, of: "stamps") }
+        return broken.list
+    }
+
+    /// Recounts the partition from its stored records and compares.
+    ///
+    /// Costs a scan of everything: for simulations and tests, after the turn was committed.
+    ///
+    /// - Returns: what does not hold; empty when all is well.
+    /// - Throws: what the store answered.
+    public func violations(_ store: any Store) throws(StoreError) -> [String] {
+        var recount = Partition(
+            id: self.id,
+            descriptor: self.descriptor,
+            range: self.range,
+            region: self.region
+        )
+        var wrong: [String] = []
+        try self.eachRecord(store) { key, record in
+            if !self.range.contains(key.bytes) { wrong.append("a key of another partition") }
+            if !record.hashMatches(key) { wrong.append("a record's hash") }
+            wrong += record.version.checkInvariants(isHybrid: false)
+            if record.isTombstone {
+                recount.tombstoneCount += 1
+            } else {
+                recount.itemCount += 1
+                recount.sizeBytes += UInt64(record.size)
+                recount.digest.add(record.hash, at: self.digest.bucket(of: key.token))
+                if record.item?.size != record.size { wrong.append("a record's size") }
+            }
+            return true
+        }
+        if recount.itemCount != self.itemCount { wrong.append("items \(recount.itemCount)") }
+        if recount.sizeBytes != self.sizeBytes { wrong.append("bytes \(recount.sizeBytes)") }
+        if recount.tombstoneCount != self.tombstoneCount {
+            wrong.append("tombstones \(recount.tombstoneCount)")
+        }
+        if recount.digest != self.digest { wrong.append("digest") }
+        wrong += try self.localIndexViolations(store)
+        if self.appliedThisTurn.isEmpty, let index = self.overlay.first, index <= self.appliedIndex
+        {
+            wrong.append("overlay keeps what the store shows")
+        }
+        return wrong
+    }
+
+}

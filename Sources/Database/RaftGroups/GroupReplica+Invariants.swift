@@ -1,0 +1,174 @@
+import GlobalConsensus
+import GlobalReplication
+import Journaling
+import PartitionStore
+import Primitives
+import Raft
+
+/// What must hold of a replica between two turns, in words; asked by simulations.
+extension GroupReplica {
+    public func checkInvariants(_ turn: Turn) -> [String] {
+        var broken = BrokenInvariants()
+        broken.add(Self.violations(&self.raft), of: "raft")
+        let applied = self.raft.appliedIndex
+        if self.raft.isLeader {
+            broken.expect(self.incoming == nil, "a leader is given a snapshot")
+            broken.expect(
+                self.feed.regions.isEmpty || self.partition?.isLeading == true,
+                "replicators before all is applied that former leaders recorded"
+            )
+        } else {
+            broken.expect(self.waiters.isEmpty, "\(self.waiters.count) wait without a leader")
+            broken.expect(!self.feed.isFollowed, "readers without leadership")
+            broken.expect(self.partition?.isLeading != true, "decisions without leadership")
+        }
+        if let seat = self.seat {
+            broken.expect(self.raft.isLeader, "a voter without leadership")
+            broken.add(seat.voter.checkInvariants(), of: "shared log")
+        }
+        var previous = applied
+        for waiter in self.waiters {
+            broken.expect(waiter.index >= previous, "waiters out of order, or answered late")
+            broken.expect(waiter.index <= self.logEnds.last.index, "waiting for what is not logged")
+            previous = waiter.index
+        }
+        if self.incoming == nil, turn.failure == nil {
+            let base = self.logEnds.base.index
+            // A snapshot of the log's beginning may be all that there is.
+            self.checkItems(applied > base ? applied : nil, turn.settings, &broken)
+        }
+        self.checkReaders(applied.value, &broken)
+        return broken.list
+    }
+
+    // Through a reference to their place, because what a class holds is copied first to be asked.
+    private static func violations(_ raft: inout Replica) -> [String] { raft.checkInvariants() }
+
+    private func checkItems(
+        _ applied: LogIndex?,
+        _ settings: GroupSettings,
+        _ broken: inout BrokenInvariants
+    ) {
+        func violations(_ partition: inout Partition?) -> [String]? { partition?.checkInvariants() }
+        guard let violations = violations(&self.partition) else { return }
+        broken.add(violations, of: "items")
+        if settings.stampsAreHybrid {
+            broken.expect(
+                self.partition?.ledger.skewInversions == 0,
+                "a write lost to what its writer had seen"
+            )
+        }
+        if let applied, let items = self.partition?.appliedIndex {
+            broken.expect(
+                items == applied.value,
+                "items as of \(items), consensus as of \(applied.value)"
+            )
+        }
+    }
+
+    private func checkReaders(_ applied: UInt64, _ broken: inout BrokenInvariants) {
+        broken.add(self.feed.checkInvariants(applied: applied), of: "feed")
+        for index in self.feed.indexes {
+            broken.add(index.checkInvariants(applied: applied), of: "index \(index.id.number)")
+        }
+        guard !self.feed.regions.isEmpty else { return }
+        let base = self.logEnds.base.index.value
+        for reader in self.feed.regions {
+            var found = BrokenInvariants()
+            found.add(reader.stream.checkInvariants(), of: "stream")
+            found.add(reader.backlog.checkInvariants(), of: "backlog")
+            found.expect(
+                reader.stream.read.index <= applied,
+                "entry \(reader.stream.read.index) is read, \(applied) applied"
+            )
+            found.expect(
+                reader.backfill?.underWay == nil || self.partition?.keepsTombstones == true,
+                "items are on their way, and deletions leave no trace"
+            )
+            if reader.backfill == nil {
+                found.expect(
+                    reader.stream.acknowledged.index >= base,
+                    "the log begins at \(base), behind the cursor at "
+                        + "\(reader.stream.acknowledged.index)"
+                )
+            }
+            if let totals = self.partition?.totals {
+                found.expect(
+                    reader.backlog.committed >= totals,
+                    "changes are missing in the backlog"
+                )
+            }
+            broken.add(found.list, of: "to region \(reader.region.rank)")
+        }
+    }
+
+    // MARK: The disk
+
+    private static let durableEntriesMax = 64
+
+    /// What does not hold of what the disk has of the replica; costs a scan of its items.
+    public func checkStored(_ turn: Turn) -> [String] {
+        guard self.incoming == nil, turn.failure == nil,
+            !turn.schedule.installed.contains(self.id), self.canRead(turn.store)
+        else { return [] }
+        var broken = BrokenInvariants()
+        func durable(_ raft: inout Replica) -> [String] {
+            raft.checkDurableLog(countMax: Self.durableEntriesMax, self.stored.log)
+        }
+        let violations = durable(&self.raft)
+        // Where the journal rotted the node stops, as soon as it comes across it.
+        guard self.stored.log.failure == nil else { return [] }
+        broken.add(violations, of: "durable log")
+        self.checkVote(&broken)
+        if let partition = self.partition,
+            !turn.schedule.committing.contains(where: { $0 === self })
+        {
+            do throws(StoreError) {
+                broken.add(try partition.violations(turn.store), of: "recount")
+            } catch {
+                broken.expect(false, "a record cannot be read")
+            }
+        }
+        return broken.list
+    }
+
+    /// False where a record rotted, for which the node stops when it comes across it, and where a
+    /// snapshot was cut short, so that what is there does not count.
+    private func canRead(_ store: any Store) -> Bool {
+        do throws(StoreError) {
+            if self.stored.facts?.isInstalling == true { return false }
+            for space in Space.allCases {
+                let from = PartitionKeys.prefix(self.id)
+                let to = PartitionKeys.end(self.id)
+                try store.scan(space, from: from, to: to, reverse: false) { _, _ in false }
+            }
+            return true
+        } catch {
+            return false
+        }
+    }
+
+    /// A vote that is not on disk is forgotten in a restart, and can then be given again.
+    private func checkVote(_ broken: inout BrokenInvariants) {
+        let term = self.raft.term
+        // The log, or the snapshot that brought it, may tell of the term.
+        let isImplied = term == self.logEnds.last.term
+        let stored = self.stored.voter
+        if stored.term == .zero, term > .zero {
+            return broken.expect(
+                self.raft.votedFor == nil && isImplied,
+                "term \(term.value) is not on disk"
+            )
+        }
+        guard stored.term == term else {
+            return broken.expect(
+                stored.term < term && isImplied,
+                "term \(term.value) is not on disk"
+            )
+        }
+        broken.expect(
+            stored.votedFor == self.raft.votedFor,
+            "the vote of term \(term.value) is not on disk"
+        )
+    }
+}

@@ -1,0 +1,277 @@
+import EventLoop
+public import JSON
+import Topology
+
+/// What `cluster.json` records: enough for a command to find the supervisor and for the next start
+/// to know which nodes have a past.
+public struct ClusterState: Equatable, Sendable {
+    /// How far the supervisor is.
+    public enum Phase: String, Sendable {
+        case starting, ready, stopped, failed
+        /// Never written: this is a copy, made of a cluster that had not been stopped.
+        case copied
+    }
+
+    public struct Node: Equatable, Sendable {
+        public var name: String
+        public var region: String
+        public var zone: String
+        public var port: UInt16
+        public var pid: Int32?
+
+        public init(name: String, region: String, zone: String, port: UInt16, pid: Int32?) {
+            self.name = name
+            self.region = region
+            self.zone = zone
+            self.port = port
+            self.pid = pid
+        }
+    }
+
+    public struct Region: Equatable, Sendable {
+        public var name: String
+        public var port: UInt16
+
+        public init(name: String, port: UInt16) {
+            self.name = name
+            self.port = port
+        }
+    }
+
+    /// A DAX cluster.
+    public struct Cache: Equatable, Sendable {
+        public var name: String
+        public var region: String
+        /// Where any of its nodes answers.
+        public var port: UInt16
+        public var nodes: [Node]
+
+        public init(name: String, region: String, port: UInt16, nodes: [Node]) {
+            self.name = name
+            self.region = region
+            self.port = port
+            self.nodes = nodes
+        }
+    }
+
+    public var name: String
+    /// The cluster's directory, without links.
+    public var directory: String
+    public var phase: Phase
+    /// The supervisor's process.
+    public var pid: Int32
+    /// What that process was started at, so that another process with a reused id is not taken for
+    /// it.
+    public var pidStartTime: UInt64
+    /// The machine's start that the process belongs to; empty where the system does not tell.
+    public var boot = ProcessTable.boot
+    public var controlPort: UInt16 = 0
+    public var gatewayPort: UInt16 = 0
+    public var gatewayPid: Int32?
+    public var portOffset = 0
+    /// What the operator named.
+    public var topology = ""
+    public var regions: [Region] = []
+    public var nodes: [Node] = []
+    /// Why the start failed, when it did.
+    public var failure: String?
+    /// Why the history that was recorded has no final states, when it has none.
+    public var historyGap: String?
+    /// Of its directory, which keeps it when it is moved; a copy has another.
+    public var inode: String?
+    public var dax: [Cache] = []
+    /// Of the global endpoint's proxy and name server, if there is one.
+    public var globalPort: UInt16?
+    public var dnsPort: UInt16?
+    /// The words of its `atoll up` without which it would go on as another cluster.
+    public var options: [String] = []
+    /// The `atoll local` command line that started the cluster, if one did.
+    public var localCommand: String?
+}
+
+extension ClusterState {
+    /// Of a cluster that a process supervises now, as yet without ports and nodes.
+    public init(_ name: String, in directory: ClusterDirectory, _ phase: Phase, pid: Int32) {
+        self.init(
+            name: name,
+            directory: Files.withoutLinks(directory.path),
+            phase: phase,
+            pid: pid,
+            pidStartTime: ProcessTable.startTime(of: pid),
+            inode: Files.inode(directory.path)
+        )
+    }
+
+    public var json: JSONValue {
+        var json: JSONValue = [
+            "name": .string(self.name), "directory": .string(self.directory),
+            "phase": .string(self.phase.rawValue),
+            "pid": .integer(self.pid), "pidStartTime": .integer(self.pidStartTime),
+            "boot": .string(self.boot),
+            "controlPort": .integer(self.controlPort), "gatewayPort": .integer(self.gatewayPort),
+            "gatewayPid": self.gatewayPid.map { .integer($0) } ?? .null,
+            "portOffset": .integer(self.portOffset), "topology": .string(self.topology),
+            "failure": self.failure.map { .string($0) } ?? .null,
+            "historyGap": self.historyGap.map { .string($0) } ?? .null,
+            "inode": self.inode.map { .string($0) } ?? .null,
+            "regions": .array(
+                self.regions.map { ["name": .string($0.name), "port": .integer($0.port)] }
+            ),
+            "nodes": .array(self.nodes.map(\.json)),
+        ]
+        json["globalPort"] = self.globalPort.map { .integer($0) }
+        json["dnsPort"] = self.dnsPort.map { .integer($0) }
+        if !self.options.isEmpty { json["options"] = .array(self.options.map { .string($0) }) }
+        json["localCommand"] = self.localCommand.map { .string($0) }
+        if !self.dax.isEmpty { json["dax"] = .array(self.dax.map(\.json)) }
+        return json
+    }
+
+    /// Nil when the text is not what ``json`` writes.
+    public init?(json: JSONValue) {
+        guard let name = json["name"]?.string,
+            let phase = json["phase"]?.string.flatMap(Phase.init(rawValue:)),
+            let pid = json["pid"]?.int, let controlPort = json["controlPort"]?.int,
+            let gatewayPort = json["gatewayPort"]?.int, let regions = json["regions"]?.array,
+            let nodes = json["nodes"]?.array
+        else { return nil }
+        self.init(
+            name: name,
+            directory: json["directory"]?.string ?? "",
+            phase: phase,
+            pid: Int32(truncatingIfNeeded: pid),
+            pidStartTime: json["pidStartTime"]?.uint64 ?? 0,
+            boot: json["boot"]?.string ?? "",
+            controlPort: UInt16(truncatingIfNeeded: controlPort),
+            gatewayPort: UInt16(truncatingIfNeeded: gatewayPort),
+            gatewayPid: json["gatewayPid"]?.int.map { Int32(truncatingIfNeeded: $0) },
+            portOffset: json["portOffset"]?.int ?? 0,
+            topology: json["topology"]?.string ?? "",
+            regions: regions.compactMap(Region.init(json:)),
+            nodes: nodes.compactMap(Node.init(json:)),
+            failure: json["failure"]?.string,
+            historyGap: json["historyGap"]?.string,
+            inode: json["inode"]?.string,
+            dax: json.list("dax").compactMap(Cache.init(json:)),
+            globalPort: json["globalPort"]?.int.map { UInt16(truncatingIfNeeded: $0) },
+            dnsPort: json["dnsPort"]?.int.map { UInt16(truncatingIfNeeded: $0) },
+            options: json.texts("options"),
+            localCommand: json["localCommand"]?.string
+        )
+    }
+
+    /// As it stands in its file.
+    public var text: [UInt8] { Array(self.json.pretty().utf8) + [0x0A] }
+
+    /// Nil when there is none, or none that can be read.
+    public static func read(from directory: ClusterDirectory) -> ClusterState? {
+        guard let bytes = try? Files.read(directory.stateFile),
+            let json = try? JSONValue(parsing: bytes), var state = ClusterState(json: json)
+        else { return nil }
+        // The first release did not record the directory.
+        if state.directory.isEmpty { state.directory = Files.withoutLinks(directory.path) }
+        // Where the original is gone, this is it: moved after a crash, maybe to another disk.
+        let original = ClusterDirectory(path: state.directory)
+        if state.phase == .starting || state.phase == .ready,
+            state.directory != Files.withoutLinks(directory.path),
+            state.inode == nil || state.inode != Files.inode(directory.path),
+            state.isRunning || Files.exists(original.stateFile)
+        {
+            state.phase = .copied
+        }
+        return state
+    }
+
+    /// The machine went down, and nobody had stopped the cluster.
+    public var wasCutOff: Bool {
+        (self.phase == .starting || self.phase == .ready) && !self.boot.isEmpty
+            && self.boot != ProcessTable.boot
+    }
+
+    /// The command that starts the cluster again.
+    public var start: String {
+        if let command = self.localCommand { return command }
+        let isDefault = self.topology.hasSuffix("/topologies/\(StartCommand.defaultTopology).yaml")
+        let options = self.options.map { " " + StartCommand.quoted($0) }.joined()
+        if isDefault, self.name == StartCommand.defaultTopology, self.portOffset == 0 {
+            return "atoll up" + options
+        }
+        let isBuiltIn = self.topology.hasPrefix(BuiltInFiles.topologies + "/")
+        let builtInName = self.topology.dropFirst(BuiltInFiles.topologies.count + 1)
+            .dropLast(".yaml".count)
+        let topology = isBuiltIn ? String(builtInName) : self.topology
+        return "atoll up \(StartCommand.quoted(topology)) --cluster \(self.name)"
+            + (self.portOffset == 0 ? "" : " --port-offset \(self.portOffset)") + options
+    }
+
+    /// True while the supervisor that wrote this runs.
+    public var isRunning: Bool {
+        (self.phase == .starting || self.phase == .ready)
+            && ProcessTable.isAlive(self.pid, startTime: self.pidStartTime)
+    }
+}
+
+extension ClusterState.Region {
+    fileprivate init?(json: JSONValue) {
+        guard let name = json["name"]?.string, let port = json["port"]?.int else { return nil }
+        self.init(name: name, port: UInt16(truncatingIfNeeded: port))
+    }
+}
+
+extension ClusterState.Cache {
+    fileprivate var json: JSONValue {
+        [
+            "name": .string(self.name), "region": .string(self.region), "port": .integer(self.port),
+            "nodes": .array(self.nodes.map(\.json)),
+        ]
+    }
+
+    fileprivate init?(json: JSONValue) {
+        guard let name = json["name"]?.string, let port = json["port"]?.int else { return nil }
+        self.init(
+            name: name,
+            region: json["region"]?.string ?? "",
+            port: UInt16(truncatingIfNeeded: port),
+            nodes: json.list("nodes").compactMap(ClusterState.Node.init(json:))
+        )
+    }
+}
+
+extension ClusterState.Node {
+    fileprivate var json: JSONValue {
+        [
+            "name": .string(self.name), "region": .string(self.region), "zone": .string(self.zone),
+            "port": .integer(self.port), "pid": self.pid.map { .integer($0) } ?? .null,
+        ]
+    }
+
+    fileprivate init?(json: JSONValue) {
+        guard let name = json["name"]?.string, let port = json["port"]?.int else { return nil }
+        self.init(
+            name: name,
+            region: json["region"]?.string ?? "",
+            zone: json["zone"]?.string ?? "",
+            port: UInt16(truncatingIfNeeded: port),
+            pid: json["pid"]?.int.map { Int32(truncatingIfNeeded: $0) }
+        )
+    }
+}
+
+extension ClusterState {
+    /// Where clients can ask.
+    public var clientAddress: String {
+        let file = ClusterDirectory(path: self.directory).topologyFile
+        let tls = (try? Topology.load(nameOrPath: file, defaultName: "atoll"))?.security.tls
+        return "\(tls == .required ? "https" : "http")://127.0.0.1:\(self.gatewayPort)"
+    }
+
+    /// Before a command asks the cluster: where its inside is closed, no other user is talked to.
+    public func mindItsInside() {
+        // Each start leaves that file only there.
+        guard Files.exists(ClusterDirectory(path: self.directory).clusterKey) else { return }
+        Dialling.keepToOwnUser()
+    }
+
+    /// Its nodes are kept by agents, and go on without its supervisor.
+    public var isAttached: Bool { self.options.contains("--attach") }
+}

@@ -1,0 +1,123 @@
+public import ControlAPI
+import EventLoop
+import HTTP
+import HTTPClient
+public import JSON
+
+/// Asks a running supervisor one thing and waits for the answer.
+public struct ControlClient: Sendable {
+    public let cluster: ClusterState
+
+    public init(cluster: ClusterState) { self.cluster = cluster }
+
+    /// For the cluster that a command means.
+    public init(for command: ParsedCommand) throws(ClusterError) {
+        self.cluster = try ClusterDirectory.running(named: command.value("--cluster"))
+    }
+
+    /// A decoded response, and the JSON that `--json` prints.
+    public struct Reply<Response: Sendable>: Sendable {
+        public var value: Response
+        /// Includes the members that only a later version of the supervisor knows.
+        public var json: JSONValue
+    }
+
+    /// Calls a route, and throws the supervisor's error if the request fails.
+    public func call<Request, Response>(
+        _ route: Route<Request, Response>,
+        _ request: Request = Request(),
+        timeoutMilliseconds: Int = 60_000
+    ) throws(ClusterError) -> Reply<Response> {
+        switch try self.attempt(route, request, timeoutMilliseconds: timeoutMilliseconds) {
+        case .success(let reply): return reply
+        case .failure(let error): throw ClusterError(error.message, hint: error.hint ?? "")
+        }
+    }
+
+    /// Calls a route for a caller that handles error responses; throws if there is no response.
+    public func attempt<Request, Response>(
+        _ route: Route<Request, Response>,
+        _ request: Request = Request(),
+        timeoutMilliseconds: Int = 60_000
+    ) throws(ClusterError) -> Result<Reply<Response>, APIError> {
+        let (target, body) = route.encode(request)
+        let (status, json) = try self.send(
+            route.method.name,
+            target,
+            body,
+            timeoutMilliseconds: timeoutMilliseconds
+        )
+        guard status == 200 else {
+            return .failure(APIError(status: status, body: json, from: "the supervisor"))
+        }
+        do throws(JSONMismatch) {
+            return .success(Reply(value: try json.decoded(), json: json))
+        } catch {
+            throw ClusterError(
+                "cannot read the supervisor's response to \(route.path): \(error)",
+                hint: "The cluster may run another version of Atoll. Restart it with this one."
+            )
+        }
+    }
+
+    /// - Throws: ``ClusterError`` with what the supervisor said, or why it said nothing.
+    public func ask(
+        _ method: String,
+        _ target: String,
+        _ body: JSONValue? = nil,
+        timeoutMilliseconds: Int = 60_000
+    ) throws(ClusterError) -> JSONValue {
+        let answer = try self.send(method, target, body, timeoutMilliseconds: timeoutMilliseconds)
+        guard answer.status == 200 else { throw Self.error(answer.json, answer.status) }
+        return answer.json
+    }
+
+    /// As ``ask(_:_:_:timeoutMilliseconds:)``, for answers whose body matters whatever their
+    /// status.
+    public func send(
+        _ method: String,
+        _ target: String,
+        _ body: JSONValue? = nil,
+        timeoutMilliseconds: Int = 60_000
+    ) throws(ClusterError) -> (status: Int, json: JSONValue) {
+        if let standstill = self.cluster.standstill { throw standstill }
+        let port = self.cluster.controlPort
+        let request = HTTPRequestBuilder.control(method, target, host: "127.0.0.1:\(port)")
+            .bytes(body: body?.serialized() ?? [])
+        do throws(LoopError) {
+            let connection = try BlockingConnection(port: port)
+            if let answer = try connection.exchange(request, timeoutMilliseconds) { return answer }
+        } catch {
+            if let standstill = self.cluster.standstill { throw standstill }
+            throw ClusterError(
+                "the supervisor of \(self.cluster.name) (process \(self.cluster.pid)) does not "
+                    + "respond: \(error.description)",
+                hint: method == "GET"
+                    ? "Check the process: kill -0 \(self.cluster.pid); or restart: atoll up"
+                    : "The request may still take effect; check atoll faults and atoll status."
+            )
+        }
+        throw ClusterError(
+            "the supervisor of \(self.cluster.name) closed the connection without a response",
+            hint: "Check that it is running: atoll status"
+        )
+    }
+
+    public static func error(_ json: JSONValue, _ status: Int) -> ClusterError {
+        ClusterError(
+            json["error"]?.string ?? "the supervisor returned HTTP \(status)",
+            hint: json["hint"]?.string ?? ""
+        )
+    }
+}
+
+extension ClusterState {
+    /// Why the supervisor answers nothing although it runs; nil when it should.
+    public var standstill: ClusterError? {
+        guard ProcessTable.isStopped(self.pid) else { return nil }
+        return ClusterError(
+            "the supervisor of \(self.name) (process \(self.pid)) is stopped (Ctrl-Z or SIGSTOP)",
+            hint: "Resume it: kill -CONT \(self.pid)"
+        )
+    }
+}

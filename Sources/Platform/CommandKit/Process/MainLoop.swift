@@ -1,0 +1,146 @@
+public import EventLoop
+import Glibc
+
+/// The one thread on which the supervisor and the commands run their asynchronous code.
+///
+/// A fault is a sequence (ask, wait, probe, compare, undo), and a sequence reads best as `async`
+/// code. The executor of this actor is the event loop itself: jobs are queued while callbacks run
+/// and drained at the end of the loop's turn, so there is no second thread and nothing to lock.
+@globalActor public actor MainLoop {
+    public static let shared = MainLoop()
+
+    private let executor = LoopExecutor()
+
+    public nonisolated var unownedExecutor: UnownedSerialExecutor {
+        self.executor.asUnownedSerialExecutor()
+    }
+
+    /// Starts asynchronous work beside the caller; plain `Task { }` would leave the loop's thread.
+    public static func start(_ body: @escaping @MainLoop () async -> Void) {
+        Task(executorPreference: MainLoop.shared.executor) { await body() }
+    }
+
+    /// Runs a loop on this thread until `body` has returned; one at a time per process.
+    public static func run<Value: Sendable>(
+        _ body: @escaping @MainLoop (EventLoop) async throws(ClusterError) -> Value
+    ) throws(ClusterError) -> Value {
+        try self.turn { loop -> Result<Value, ClusterError> in
+            do throws(ClusterError) {
+                return .success(try await body(loop))
+            } catch {
+                return .failure(error)
+            }
+        }.get()
+    }
+
+    private static func turn<Result: Sendable>(
+        _ body: @escaping @MainLoop (EventLoop) async -> Result
+    ) throws(ClusterError) -> Result {
+        let executor = MainLoop.shared.executor
+        executor.claim()
+        defer { executor.release() }
+        // Safe because the executor runs every job on the thread that is in this function.
+        nonisolated(unsafe) let loop: EventLoop
+        do throws(LoopError) {
+            loop = try EventLoop()
+        } catch {
+            throw ClusterError(error)
+        }
+        nonisolated(unsafe) var result: Result?
+        loop.onTurnEnd = { executor.drain() }
+        MainLoop.start {
+            result = await body(loop)
+            loop.stop()
+        }
+        // A loop with nothing to wait for returns at once, without ending a turn.
+        executor.drain()
+        while result == nil {
+            loop.run()
+            let hasAdvanced = executor.drain()
+            precondition(result != nil || hasAdvanced, "the task waits for nothing")
+        }
+        guard let result else { preconditionFailure("unreachable: the loop above has a result") }
+        return result
+    }
+}
+
+extension MainLoop {
+    /// For a command, which has no loop of its own: looks every so often until there is something,
+    /// or gives nil when patience has ended.
+    public static func poll<Found: Sendable>(
+        for patience: UInt64,
+        every milliseconds: UInt64,
+        _ look: @escaping @MainLoop () -> Found?
+    ) throws(ClusterError) -> Found? {
+        try self.run { loop in
+            let deadline = loop.now + patience
+            while true {
+                if let found = look() { return found }
+                guard loop.now < deadline else { return nil }
+                await loop.sleep(milliseconds: milliseconds)
+            }
+        }
+    }
+}
+
+/// Runs jobs on the thread of a loop, when the loop says so.
+///
+/// It is the actor's executor and the tasks' preferred one: a continuation resumes on the latter,
+/// which by default is a pool of threads.
+///
+/// @unchecked Sendable: Safe because `enqueue` and `drain` check that they are on the owning
+/// thread.
+private final class LoopExecutor: SerialExecutor, TaskExecutor, @unchecked Sendable {
+    private var jobs: [UnownedJob] = []
+    private var owner: pthread_t?
+    private var claimed = pthread_mutex_t()
+
+    init() { pthread_mutex_init(&self.claimed, nil) }
+
+    func claim() {
+        pthread_mutex_lock(&self.claimed)
+        self.owner = pthread_self()
+    }
+
+    func release() {
+        self.jobs.removeAll()
+        self.owner = nil
+        pthread_mutex_unlock(&self.claimed)
+    }
+
+    func enqueue(_ job: consuming ExecutorJob) {
+        self.checkIsolated()
+        self.jobs.append(UnownedJob(job))
+    }
+
+    /// Runs every job, also those that jobs add; false when there was none.
+    @discardableResult
+    func drain() -> Bool {
+        var index = 0
+        while index < self.jobs.count {
+            let job = self.jobs[index]
+            index += 1
+            job.runSynchronously(
+                isolatedTo: self.asUnownedSerialExecutor(),
+                taskExecutor: self.asUnownedTaskExecutor()
+            )
+        }
+        self.jobs.removeAll(keepingCapacity: true)
+        return index > 0
+    }
+
+    func checkIsolated() {
+        guard let owner = self.owner, pthread_equal(owner, pthread_self()) != 0 else {
+            preconditionFailure("the fleet's loop is used from outside its thread")
+        }
+    }
+}
+
+extension EventLoop {
+    /// Returns after a time.
+    public func sleep(milliseconds: UInt64) async {
+        await withCheckedContinuation { continuation in
+            _ = self.timer(afterNanoseconds: milliseconds * 1_000_000) { continuation.resume() }
+        }
+    }
+}

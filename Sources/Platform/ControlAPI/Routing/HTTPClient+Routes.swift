@@ -1,0 +1,36 @@
+public import HTTPClient
+import JSON
+
+extension Route {
+    /// Builds the HTTP request, for callers that send several at once.
+    public func request(
+        _ request: Request = Request(),
+        port: UInt16,
+        timeoutMilliseconds: UInt64 = 2_000
+    ) -> HTTPClient.Request {
+        let (target, body) = self.encode(request)
+        return HTTPClient.Request(
+            self.method.name,
+            target,
+            port: port,
+            body: body,
+            timeoutMilliseconds: timeoutMilliseconds
+        )
+    }
+
+    /// Decodes a response; nil if the request failed or the body does not fit the route's type.
+    public func response(_ result: HTTPResult) -> Response? { try? result.okJSON?.decoded() }
+}
+
+extension HTTPClient {
+    /// Sends one request; nil if it fails.
+    public func call<Request, Response>(
+        _ route: Route<Request, Response>,
+        _ request: Request = Request(),
+        port: UInt16,
+        timeoutMilliseconds: UInt64 = 2_000
+    ) async -> Response? {
+        let request = route.request(request, port: port, timeoutMilliseconds: timeoutMilliseconds)
+        return route.response(await self.send(request))
+    }
+}

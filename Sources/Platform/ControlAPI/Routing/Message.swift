@@ -1,0 +1,26 @@
+/// A request or response of the control API, or a part of one.
+///
+/// Each stored property is a JSON member of the same name. Members are only ever added, and a new
+/// member is optional, because the processes of a cluster can run different versions.
+public protocol Message: Codable, Sendable {
+    init()
+}
+
+extension Message {
+    /// Creates a message and lets `fill` set its properties.
+    public init(_ fill: (inout Self) -> Void) {
+        self.init()
+        fill(&self)
+    }
+}
+
+/// The request of a route that takes no parameters.
+public struct NoParameters: Message {
+    public init() {}
+}
+
+/// The response of a route that only confirms its request.
+public struct Acknowledgment: Message {
+    public var ok = true
+    public init() {}
+}

@@ -1,0 +1,115 @@
+public import HTTP
+public import JSON
+import Topology
+
+/// One operation of a control API: its method and path, and the types that it exchanges.
+///
+/// A GET or DELETE request carries its members as query parameters, and any other as a JSON body.
+/// A path that ends in `{name}` carries that member.
+public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
+    public let method: HTTPMethod
+    public let path: String
+    /// One sentence for the API reference.
+    public let summary: String
+
+    public init(_ method: HTTPMethod, _ path: String, _ summary: String) {
+        self.method = method
+        self.path = path
+        self.summary = summary
+    }
+
+    public var hasBody: Bool { self.method == .post || self.method == .put }
+
+    /// The name of the member that the path carries, and the fixed part before it.
+    public var pathParameter: (name: String, prefix: String)? {
+        guard let open = self.path.firstIndex(of: "{") else { return nil }
+        return (String(self.path[open...].dropFirst().dropLast()), String(self.path[..<open]))
+    }
+
+    // MARK: Clients
+
+    /// Returns the request target and the body that send `request`.
+    public func encode(_ request: Request) -> (target: String, body: JSONValue?) {
+        let json = JSONValue(encoding: request)
+        guard !self.hasBody else { return (self.path, json) }
+        var (path, query) = (self.path, [String]())
+        for member in json.members ?? [] where member.value != .null {
+            let text = PercentCoding.encoded(
+                member.value.string ?? member.value.bool.map { $0 ? "1" : "0" }
+                    ?? member.value.pretty()
+            )
+            if let parameter = self.pathParameter, parameter.name == member.name {
+                path = parameter.prefix + text
+            } else {
+                query.append("\(member.name)=\(text)")
+            }
+        }
+        return (query.isEmpty ? path : path + "?" + query.joined(separator: "&"), nil)
+    }
+
+    // MARK: Servers
+
+    public func matches(_ method: HTTPMethod, _ path: String) -> Bool {
+        method == self.method
+            && self.pathParameter.map { path.hasPrefix($0.prefix) } ?? (path == self.path)
+    }
+
+    /// Decodes a request that ``matches(_:_:)`` this route.
+    ///
+    /// An unknown member is ignored, because a later version may have added it. It is rejected if
+    /// it resembles a member that the request lacks, so that a typo never selects a default.
+    public func decode(
+        path: String,
+        query: [(name: String, value: String)],
+        body: [UInt8]
+    ) throws(APIError) -> Request {
+        guard Request.self != NoParameters.self else { return Request() }
+        let members = JSONShape(of: Request.self).members
+        var json = try self.hasBody ? Self.parse(body) : Self.object(query, members)
+        if let parameter = self.pathParameter {
+            json[parameter.name] = .string(String(path.dropFirst(parameter.prefix.count)))
+        }
+        let names = members.map(\.name)
+        let absent = names.filter { json[$0] == nil }
+        for member in json.members ?? [] where !names.contains(member.name) {
+            guard let meant = Suggestion.nearest(to: member.name, among: absent) else { continue }
+            throw APIError(400, "unknown field \"\(member.name)\"; did you mean \"\(meant)\"?")
+        }
+        do throws(JSONMismatch) {
+            return try json.decoded()
+        } catch {
+            throw APIError(400, error.description)
+        }
+    }
+
+    private static func parse(_ body: [UInt8]) throws(APIError) -> JSONValue {
+        guard !body.isEmpty else { return [:] }
+        do throws(JSONError) {
+            return try JSONValue(parsing: body)
+        } catch {
+            throw APIError(400, "the body is not valid JSON at byte \(error.offset)")
+        }
+    }
+
+    /// Converts query parameters to members of the declared types; the first of a name counts.
+    private static func object(
+        _ query: [(name: String, value: String)],
+        _ members: [JSONShape.Member]
+    ) -> JSONValue {
+        var json: JSONValue = [:]
+        for (name, text) in query where json[name] == nil {
+            switch members.first(where: { $0.name == name })?.shape.nonNull {
+            case .integer, .number: json[name] = .number(text)
+            case .boolean where ["1", "true"].contains(text): json[name] = true
+            case .boolean where ["0", "false"].contains(text): json[name] = false
+            default: json[name] = .string(text)
+            }
+        }
+        return json
+    }
+}
+
+extension HTTPMethod {
+    /// The method as it is written in a request line.
+    public var name: String { "\(self)".uppercased() }
+}

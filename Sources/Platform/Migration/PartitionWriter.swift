@@ -1,0 +1,124 @@
+import Catalog
+import DataModel
+import DynamoAPI
+import GlobalReplication
+import Journaling
+import PartitionStore
+import Placement
+import Primitives
+import Raft
+
+/// Builds all replicas of one partition by applying the same commands to each, without consensus.
+///
+/// The commands go to the item stores only. The result looks like a partition whose log has been
+/// compacted up to its last entry.
+final class PartitionWriter {
+    /// The tag of the log command that records one conflict.
+    private static let conflictCommand: UInt8 = 5
+
+    private var replicas: [(state: Partition, storage: NodeStorage)]
+    private let members: [ReplicaID]
+
+    var state: Partition { self.replicas[0].state }
+    var store: any Store { self.replicas[0].storage.items }
+
+    init(_ placed: PlacedPartition, _ descriptor: TableDescriptor, in region: RegionWriter) {
+        var state = Partition(
+            id: placed.id,
+            descriptor: descriptor,
+            range: placed.range,
+            region: region.id
+        )
+        state.becameLeader()
+        self.members = placed.replicas
+        self.replicas = placed.replicas.map { (state, region.storage(of: $0.node)) }
+    }
+
+    /// Merges versions by last writer wins, keeping their timestamps and recording conflicts.
+    func merge(_ versions: [OldPartition.Version], from source: RegionID, _ clocks: inout Clocks)
+        throws
+    {
+        let changes = versions.map { key, record in
+            RemoteChange(
+                ordinal: 0,
+                key: key.bytes,
+                version: record.version,
+                image: record.image,
+                committedAt: .zero
+            )
+        }
+        var batch = ChangeBatch(source: source, epoch: 0, extent: .backfill, changes: changes)
+        while !batch.changes.isEmpty {
+            let outcome = try self.state.evaluate(batch, &clocks, self.store)
+            guard case .proposal(let proposal, let counts) = outcome else { throw self.invalidItem }
+            try self.apply(proposal.payload)
+            batch.changes.removeFirst(counts.decided ?? batch.changes.count)
+        }
+    }
+
+    /// Adds entries to a partition of a global index.
+    func add(_ entries: [IndexChange], from source: Partition) throws {
+        let batch = IndexBatch(
+            source: source.id,
+            range: source.range,
+            extent: .backfill,
+            changes: entries
+        )
+        guard case .proposal(let proposal) = try self.state.evaluate(batch, self.store) else {
+            throw self.invalidItem
+        }
+        try self.apply(proposal.payload)
+    }
+
+    /// Records an old conflict, with the winning item if that is still the current version.
+    func record(_ old: ConflictRecord) throws {
+        var conflict = old
+        let stored = try self.state.storedRecord(ItemKey(trusted: old.key), self.store)
+        if let stored, stored.stamp == old.winner {
+            conflict.winnerImage = ConflictRecord.kept(stored.image)
+        }
+        var writer = ByteWriter()
+        writer.u8(Self.conflictCommand)
+        conflict.encode(into: &writer)
+        try self.apply(writer.bytes)
+    }
+
+    /// Marks the global indexes and other regions as caught up, and creates the Raft group.
+    func finish(indexes: [IndexRecord] = [], regions: [GlobalState.Replica] = []) throws {
+        if !regions.isEmpty, let proposal = self.state.tombstoneProposal {
+            try self.apply(proposal.payload)
+        }
+        for index in indexes {
+            try self.apply(
+                self.state.proposal(starting: index.id, index.definition, isAdded: false).payload
+            )
+        }
+        // Each cursor takes one more command, and must point at the last: no log precedes it.
+        let end = self.state.appliedIndex + UInt64(indexes.count + regions.count)
+        for index in indexes {
+            try self.apply(self.state.proposal(movingIndex: index.id, to: end).payload)
+        }
+        for other in regions {
+            let cursor = OutboundCursor(to: other.region, since: other.joined, .init(index: end))
+            try self.apply(self.state.proposal(recording: cursor).payload)
+        }
+        for (state, storage) in self.replicas {
+            storage.createGroup(state.id, Configuration(voters: self.members), applied: end)
+        }
+    }
+
+    private var invalidItem: StoreError {
+        .corrupt("an item does not match the key schema of table \(self.state.descriptor.name)")
+    }
+
+    private func apply(_ command: [UInt8]) throws {
+        let index = self.state.appliedIndex + 1
+        for slot in self.replicas.indices {
+            let storage = self.replicas[slot].storage
+            try self.replicas[slot].state.apply(command, at: index, storage.items)
+            self.replicas[slot].state.persistMeta(into: storage.items)
+            try storage.commitRestored()
+            self.replicas[slot].state.turnCommitted()
+        }
+    }
+}

@@ -1,0 +1,59 @@
+import CRocksDB
+import Ciphers
+import Journaling
+import PartitionStore
+
+/// The values of an encrypted database, each sealed under the key of its partition.
+///
+/// A file of RocksDB holds many tables, so its key cannot be a table's; and it proves nothing.
+struct SealedValues {
+    private let cipher: ValueCipher
+
+    /// Nil of a database without keys, and of one that was made before values were sealed.
+    init?(of database: OpaquePointer, _ keys: Keychain?) throws(StoreError) {
+        guard let keys else { return nil }
+        let options = rocksdb_readoptions_create()
+        defer { rocksdb_readoptions_destroy(options) }
+        guard let salt = try StoredKey.salt.value(in: database, options) else { return nil }
+        self.cipher = ValueCipher(keys, salt: salt)
+    }
+
+    /// For a database that is being made.
+    init(beginning database: Database, _ keys: Keychain) throws(StoreError) {
+        self.cipher = ValueCipher(keys)
+        let batch = try RocksBatch()
+        batch.put(.salt, self.cipher.salt)
+        try database.writeAndFlush(batch)
+    }
+
+    func seal(_ value: [UInt8], at key: StoredKey) -> [UInt8] {
+        self.cipher.seal(value, at: key.bytes, partition: key.bytes.withUnsafeBytes(Self.partition))
+    }
+
+    func open(_ sealed: [UInt8], at key: StoredKey) throws(StoreError) -> [UInt8] {
+        try sealed.withUnsafeBufferPointer { (sealed) throws(StoreError) in
+            try key.bytes.withUnsafeBufferPointer { (key) throws(StoreError) in
+                try self.open(UnsafeRawBufferPointer(sealed), at: UnsafeRawBufferPointer(key))
+            }
+        }
+    }
+
+    func open(_ sealed: UnsafeRawBufferPointer, at key: UnsafeRawBufferPointer)
+        throws(StoreError) -> [UInt8]
+    {
+        let partition = Self.partition(key)
+        do throws(KeyError) {
+            if let value = try self.cipher.open(sealed, at: key, partition: partition) {
+                return value
+            }
+        } catch {
+            throw .io("a record of partition \(partition) is \(error.message)")
+        }
+        throw .corrupt("a record of partition \(partition) was tampered with; \(refillAdvice)")
+    }
+
+    /// Behind its space, every key begins with the number of its partition.
+    private static func partition(_ key: UnsafeRawBufferPointer) -> UInt64 {
+        key.dropFirst().prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+    }
+}

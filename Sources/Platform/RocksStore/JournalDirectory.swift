@@ -1,0 +1,214 @@
+import Glibc
+public import Journaling
+public import PartitionStore
+
+/// The segments of a node's journal as files, `000001.log` and on.
+///
+/// Files are made with all their space, and those that are given up are kept for later segments: to
+/// write where something was written before spares the file system its own notes, and to delete a
+/// file while the disk is busy waits for the disk.
+public final class JournalDirectory: SegmentFiles {
+    private static let sparesMax = 16
+    /// Open files: the newest, and those that a slow reader is in.
+    private static let openMax = 8
+    private static let pageBytes = 4_096
+
+    private let path: String
+    /// Whether new files, too, must survive a power cut.
+    private let isSynced: Bool
+    private var open: [(number: UInt64, descriptor: Int32)] = []
+    private var spares: [String] = []
+    /// How far the newest segment was written, if this process has made it.
+    private var newest: (number: UInt64, end: Int)?
+    private var space: SpaceWatch
+    private let disposal = Disposal()
+
+    /// Opens the journal in a node's data directory, or begins one.
+    ///
+    /// With `isSynced` new files, too, survive a power cut. Writes are refused while the file
+    /// system has less than `freeBytesMin`; zero never refuses.
+    public init(
+        _ path: String,
+        isSynced: Bool,
+        freeBytesMin: Int = 64 << 20
+    ) throws(StoreError) {
+        self.path = path + "/journal"
+        self.isSynced = isSynced
+        self.space = SpaceWatch(path, bytesMin: freeBytesMin)
+        try DataDirectory.make(self.path)
+    }
+
+    deinit { self.close() }
+
+    /// After a clean stop also a power cut takes nothing.
+    public func close() {
+        for file in self.open {
+            fdatasync(file.descriptor)
+            Glibc.close(file.descriptor)
+        }
+        self.open = []
+        // The next process would delete them instead of reusing them.
+        for spare in self.spares { unlink(spare) }
+        self.spares = []
+    }
+
+    private func name(_ number: UInt64) -> String {
+        let digits = String(number)
+        let zeros = String(repeating: "0", count: max(0, 6 - digits.count))
+        return "\(self.path)/\(zeros)\(digits).log"
+    }
+
+    private func descriptor(_ number: UInt64) throws(StoreError) -> Int32 {
+        if let file = self.open.last(where: { $0.number == number }) { return file.descriptor }
+        let name = self.name(number)
+        let descriptor = Glibc.open(name, O_RDWR | O_CLOEXEC)
+        if descriptor < 0 { throw StoreError(errno: errno, "open \(name)") }
+        self.keep(number, descriptor)
+        return descriptor
+    }
+
+    private func keep(_ number: UInt64, _ descriptor: Int32) {
+        if self.open.count >= Self.openMax {
+            // Never the newest: it is written to all the time.
+            let oldest = self.open.indices.min { self.open[$0].number < self.open[$1].number } ?? 0
+            Glibc.close(self.open.remove(at: oldest).descriptor)
+        }
+        self.open.append((number, descriptor))
+    }
+
+    // MARK: Segments
+
+    public func list() throws(StoreError) -> [UInt64] {
+        var numbers: [UInt64] = []
+        for name in try DataDirectory.entries(self.path) {
+            if name.hasSuffix(".log"), let number = UInt64(name.dropLast(4)) {
+                numbers.append(number)
+            } else {
+                // A spare file of a former process.
+                self.disposal.unlink("\(self.path)/\(name)")
+            }
+        }
+        return numbers
+    }
+
+    public func create(_ number: UInt64, bytes: Int) throws(StoreError) {
+        try self.space.require(bytes)
+        self.forget(number)
+        let name = self.name(number)
+        if let spare = self.spares.popLast(), rename(spare, name) != 0 {
+            let code = errno
+            // The retry reuses the file. Forgetting it would leave it on disk until a restart.
+            if code != ENOENT { self.spares.append(spare) }
+            throw StoreError(errno: code, "rename to \(name)")
+        }
+        let descriptor = Glibc.open(name, O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
+        if descriptor < 0 { throw StoreError(errno: errno, "make \(name)") }
+        var state = stat()
+        let hasRoom = fstat(descriptor, &state) == 0 && Int(state.st_size) >= bytes
+        let status = hasRoom ? 0 : posix_fallocate(descriptor, 0, bytes)
+        if status != 0 {
+            Glibc.close(descriptor)
+            unlink(name)
+            throw StoreError(errno: status, "allocate space in \(name)")
+        }
+        self.keep(number, descriptor)
+        self.newest = (number, 0)
+        if self.isSynced { try DataDirectory.syncDirectory(of: name) }
+    }
+
+    public func write(
+        _ number: UInt64,
+        at offset: Int,
+        _ bytes: UnsafeRawBufferPointer
+    ) throws(StoreError) {
+        try self.space.admit(bytes.count)
+        let end = offset + bytes.count
+        guard let newest, newest.number == number, end > newest.end else {
+            return try self.put(number, at: offset, bytes)
+        }
+        // To write a part of a page the system first reads it, and while the disk is busy that
+        // holds the node up for tenths of a second. So a page that is new to it is written whole.
+        let lastPage = (end - 1) / Self.pageBytes * Self.pageBytes
+        let head = max(0, lastPage - offset)
+        var tail = [UInt8](bytes[head...])
+        tail += repeatElement(0, count: lastPage + Self.pageBytes - end)
+        try self.put(number, at: offset, UnsafeRawBufferPointer(rebasing: bytes[..<head]))
+        try tail.withUnsafeBufferPointer { (tail) throws(StoreError) in
+            try self.put(number, at: offset + head, UnsafeRawBufferPointer(tail))
+        }
+        self.newest = (number, lastPage + Self.pageBytes)
+    }
+
+    private func put(_ number: UInt64, at offset: Int, _ bytes: UnsafeRawBufferPointer)
+        throws(StoreError)
+    {
+        let descriptor = try self.descriptor(number)
+        var written = 0
+        while written < bytes.count {
+            let count = pwrite(
+                descriptor,
+                bytes.baseAddress?.advanced(by: written),
+                bytes.count - written,
+                off_t(offset + written)
+            )
+            if count < 0 {
+                if errno == EINTR { continue }
+                throw StoreError(errno: errno, "write to \(self.name(number))")
+            }
+            written += count
+        }
+    }
+
+    public func sync(_ number: UInt64) throws(StoreError) {
+        if fdatasync(try self.descriptor(number)) != 0 {
+            throw StoreError(errno: errno, "sync \(self.name(number))")
+        }
+    }
+
+    public func read(_ number: UInt64, at offset: Int, count: Int) throws(StoreError) -> [UInt8] {
+        let descriptor = try self.descriptor(number)
+        var state = stat()
+        guard fstat(descriptor, &state) == 0 else {
+            throw StoreError(errno: errno, "stat \(self.name(number))")
+        }
+        let wanted = min(count, max(0, Int(state.st_size) - offset))
+        var failure: Int32 = 0
+        let bytes = [UInt8](unsafeUninitializedCapacity: wanted) { buffer, filled in
+            while filled < wanted {
+                let count = pread(
+                    descriptor,
+                    buffer.baseAddress?.advanced(by: filled),
+                    wanted - filled,
+                    off_t(offset + filled)
+                )
+                if count < 0, errno == EINTR { continue }
+                if count < 0 { failure = errno }
+                if count <= 0 { return }
+                filled += count
+            }
+        }
+        if failure != 0 { throw StoreError(errno: failure, "read \(self.name(number))") }
+        return bytes
+    }
+
+    public func remove(_ number: UInt64) {
+        let name = self.name(number)
+        self.forget(number)
+        if self.spares.count < Self.sparesMax {
+            let spare = "\(self.path)/spare-\(number)"
+            if rename(name, spare) == 0 { return self.spares.append(spare) }
+        }
+        self.disposal.unlink(name)
+    }
+
+    public func trimSpares(to count: Int) {
+        while self.spares.count > count {
+            self.disposal.unlink(self.spares.removeLast())
+        }
+    }
+
+    private func forget(_ number: UInt64) {
+        for file in self.open where file.number == number { Glibc.close(file.descriptor) }
+        self.open.removeAll { $0.number == number }
+    }
+}

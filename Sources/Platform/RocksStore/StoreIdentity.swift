@@ -1,0 +1,194 @@
+import Journaling
+public import PartitionStore
+import Primitives
+
+/// Whose data a directory holds, so that a node never serves another node's, or a former life's,
+/// data.
+public struct StoreIdentity: Equatable, Sendable, CustomStringConvertible {
+    public var cluster: String
+    public var node: String
+    public var incarnation: UInt32
+    /// What the data were made with, in the host's words: lines of text, without meaning here.
+    public var charter: String
+
+    public init(cluster: String, node: String, incarnation: UInt32, charter: String = "") {
+        self.cluster = cluster
+        self.node = node
+        self.incarnation = incarnation
+        self.charter = charter
+    }
+
+    /// Whether both are of one life of one node.
+    func isSameOwner(as other: StoreIdentity) -> Bool {
+        self.cluster == other.cluster && self.node == other.node
+            && self.incarnation == other.incarnation
+    }
+
+    public var description: String {
+        "cluster \(self.cluster), node \(self.node), incarnation \(self.incarnation)"
+    }
+
+    /// The identity that a data directory carries, or `nil` when it carries none.
+    public static func read(from path: String) throws(StoreError) -> StoreIdentity? {
+        try IdentityRecord.read(path)?.identity
+    }
+
+    /// Has a data directory say that it may hold what is of a format, before it does.
+    ///
+    /// - Returns: the format that it names now, which may be a later one.
+    public static func raise(_ path: String, to format: UInt16) throws(StoreError) -> UInt16 {
+        guard var record = try IdentityRecord.read(path) else {
+            throw .io("\(path) has no file \(IdentityRecord.fileName)")
+        }
+        guard record.format < format else { return record.format }
+        record.format = format
+        try record.write(path)
+        return format
+    }
+
+    /// Gives a data directory that is in use the charter that has come of its own.
+    public static func note(charter: String, in path: String) throws(StoreError) {
+        guard var record = try IdentityRecord.read(path), record.identity.charter != charter else {
+            return
+        }
+        record.identity.charter = charter
+        try record.write(path)
+    }
+}
+
+/// The identity file: lines of text, the last one a checksum of the lines above.
+struct IdentityRecord: Equatable {
+    static let fileName = "identity"
+
+    /// `creating` until the database has been opened once: a `ready` directory without a database
+    /// has lost it.
+    enum Stage: String { case creating, ready }
+
+    var identity: StoreIdentity
+    var stage: Stage
+    /// The latest of which the directory may hold anything; it never falls.
+    var format = Formats.own.written
+
+    static func read(_ path: String) throws(StoreError) -> IdentityRecord? {
+        let file = "\(path)/\(self.fileName)"
+        guard DataDirectory.exists(file) else {
+            let parts = ["db", "journal", StartNumber.fileName]
+            guard parts.contains(where: { DataDirectory.exists("\(path)/\($0)") }) else {
+                return nil
+            }
+            throw .corrupt("\(path) is missing the file \(self.fileName); \(refillAdvice)")
+        }
+        return try self.parse(try DataDirectory.read(file), file)
+    }
+
+    func write(_ path: String) throws(StoreError) {
+        try DataDirectory.replace("\(path)/\(Self.fileName)", self.encoded())
+    }
+
+    private func encoded() -> [UInt8] {
+        var text = """
+            atoll data directory
+            format \(self.format)
+            cluster \(self.identity.cluster)
+            node \(self.identity.node)
+            incarnation \(self.identity.incarnation)
+            stage \(self.stage.rawValue)
+
+            """
+        for line in self.identity.charter.split(separator: "\n") { text += "charter \(line)\n" }
+        return Array((text + "checksum \(CRC32.checksum(Array(text.utf8)))\n").utf8)
+    }
+
+    private static func parse(_ bytes: [UInt8], _ file: String) throws(StoreError) -> IdentityRecord
+    {
+        let text = String(decoding: bytes, as: UTF8.self)
+        let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
+        guard lines.first == "atoll data directory", lines.count > 1 else {
+            throw .corrupt("\(file) was not written by Atoll; \(refillAdvice)")
+        }
+        // Every format ends in this line: a damaged number must not pass for another Atoll's.
+        let summed = lines.dropLast(2)
+        let checksum = value("checksum", lines[lines.count - 2])
+        let sum = CRC32.checksum(Array((summed.joined(separator: "\n") + "\n").utf8))
+        if let checksum, checksum != "\(sum)" {
+            throw .corrupt("\(file) is damaged; \(refillAdvice)")
+        }
+        // The format comes first and is read alone: the lines of another one may be different.
+        let format = value("format", lines[1]).flatMap { UInt16($0) }
+        if let format, !Formats.own.reads(Int(format)) {
+            let other = format > Formats.own.newest ? "a newer" : "an older"
+            throw .io(
+                "\(file) was written by \(other) Atoll (format \(format), this one reads "
+                    + "\(Formats.own.readText)); use that version, or \"atoll up\" to migrate "
+                    + "format 1"
+            )
+        }
+        guard let format, lines.count >= 8, lines.last?.isEmpty == true,
+            let cluster = value("cluster", lines[2]),
+            let node = value("node", lines[3]),
+            let incarnation = value("incarnation", lines[4]).flatMap({ UInt32($0) }),
+            let stage = value("stage", lines[5]).flatMap({ Stage(rawValue: String($0)) }),
+            checksum != nil
+        else { throw .corrupt("\(file) is damaged; \(refillAdvice)") }
+        let charter = summed.dropFirst(6).map { value("charter", $0) }
+        guard !charter.contains(nil) else { throw .corrupt("\(file) is damaged; \(refillAdvice)") }
+        return IdentityRecord(
+            identity: StoreIdentity(
+                cluster: String(cluster),
+                node: String(node),
+                incarnation: incarnation,
+                charter: charter.compactMap { $0 }.map { $0 + "\n" }.joined()
+            ),
+            stage: stage,
+            format: format
+        )
+    }
+
+    private static func value(_ name: String, _ line: Substring) -> Substring? {
+        line.hasPrefix(name + " ") ? line.dropFirst(name.count + 1) : nil
+    }
+}
+
+extension IdentityRecord {
+    /// Checks a directory before RocksDB touches it, and marks an empty one as ours.
+    ///
+    /// - Returns: what it says now; RocksDB may create its database while that is `creating`.
+    static func admit(
+        _ path: String,
+        _ identity: StoreIdentity,
+        create: Bool
+    ) throws(StoreError) -> IdentityRecord {
+        precondition(!identity.cluster.contains("\n") && !identity.node.contains("\n"))
+        guard let found = try self.read(path) else {
+            // Of a process that died while it made the directory.
+            let entries = try DataDirectory.entries(path).filter { $0 != "identity.new" }
+            if let first = entries.first {
+                throw .io(
+                    "\(path) holds files that are not Atoll's (\(first) and \(entries.count - 1) "
+                        + "more); choose another directory"
+                )
+            }
+            guard create else {
+                throw .io("\(path) holds no data of \(identity); create it, or correct the path")
+            }
+            try DataDirectory.make(path)
+            let record = IdentityRecord(identity: identity, stage: .creating)
+            try record.write(path)
+            return record
+        }
+        guard found.identity.isSameOwner(as: identity) else {
+            throw .io(
+                "\(path) belongs to \(found.identity), and this is \(identity); "
+                    + "correct the path, or move it away: \(refillAdvice)"
+            )
+        }
+        if found.stage == .ready && !DataDirectory.exists("\(path)/db/CURRENT") {
+            throw .corrupt("\(path) has lost its database (db/CURRENT is missing); \(refillAdvice)")
+        }
+        // Its host knows that the new charter goes on from the old one.
+        var record = IdentityRecord(identity: identity, stage: found.stage)
+        record.format = max(record.format, found.format)
+        if record != found { try record.write(path) }
+        return record
+    }
+}

@@ -1,0 +1,53 @@
+import CRocksDB
+import Glibc
+import PartitionStore
+
+/// A key as RocksDB has it: the space's byte, then the key.
+struct StoredKey: Hashable, Comparable {
+    let bytes: [UInt8]
+
+    init(_ space: Space, _ key: [UInt8]) {
+        // Written where it stays: an array that grows to its size costs twice as much.
+        self.bytes = [UInt8](unsafeUninitializedCapacity: key.count + 1) { buffer, count in
+            let raw = UnsafeMutableRawBufferPointer(buffer)
+            raw[0] = space.rawValue
+            key.withUnsafeBytes {
+                UnsafeMutableRawBufferPointer(rebasing: raw[1...]).copyMemory(from: $0)
+            }
+            count = key.count + 1
+        }
+    }
+
+    private init(bytes: [UInt8]) { self.bytes = bytes }
+
+    /// Where it is said which turn the store is of: no space begins like this.
+    static let turn = StoredKey(bytes: [0])
+
+    /// Where an encrypted store has what makes the keys of its values its own.
+    static let salt = StoredKey(bytes: [0, 1])
+
+    /// What a database has here, as it lies there.
+    func value(in database: OpaquePointer, _ options: OpaquePointer?) throws(StoreError) -> [UInt8]?
+    {
+        let slice = try self.bytes.withUnsafeChars { (key) throws(StoreError) in
+            try attempt { rocksdb_get_pinned(database, options, key.baseAddress, key.count, $0) }
+        }
+        guard let slice else { return nil }
+        defer { rocksdb_pinnableslice_destroy(slice) }
+        var length = 0
+        let bytes = rocksdb_pinnableslice_value(slice, &length)
+        return [UInt8](UnsafeRawBufferPointer(start: bytes, count: length))
+    }
+
+    static func < (one: StoredKey, other: StoredKey) -> Bool {
+        let count = min(one.bytes.count, other.bytes.count)
+        let order = one.bytes.withUnsafeBytes { one in
+            other.bytes.withUnsafeBytes { memcmp(one.baseAddress!, $0.baseAddress!, count) }
+        }
+        return order == 0 ? one.bytes.count < other.bytes.count : order < 0
+    }
+
+    func hash(into hasher: inout Hasher) {
+        self.bytes.withUnsafeBytes { hasher.combine(bytes: $0) }
+    }
+}

@@ -1,0 +1,309 @@
+import DNSFailover
+public import Primitives
+public import YAML
+
+extension Topology {
+    static let keys = [
+        "name", "regions", "replication-factor", "partitions-per-table", "durability", "stamps",
+        "network", "replication", "clocks", "ports", "default-region", "control-plane-delay",
+        "ttl-sweep", "item-collection-limit", "eventual-reads", "shard-age", "stream-retention",
+        "stream-limit", "kinesis", "split-size", "split-read-units", "split-write-units",
+        "split-after", "merge-after", "capacity", "backup-limit", "s3", "export-period", "dax",
+        "global-endpoint", "time", "security", "hosts", "immediate", "any-region",
+    ]
+
+    /// Every key at every level, each once; the manual names them all.
+    public static var documentedKeys: [String] {
+        let ports = PortsDraft.defaults(regionCount: 1, nodeCount: 1).runs.map(\.key)
+        let nested = TopologyReader.regionKeys + TopologyReader.networkKeys + DaxSettings.keys
+        let all =
+            Self.keys + nested + TopologyReader.replicationKeys + TopologyReader.clockKeys + ports
+            + RoutingSettings.keys + SecuritySettings.keys
+        return Set(all).sorted()
+    }
+
+    /// Reads a topology from the bytes of a YAML file.
+    ///
+    /// `path` is for messages. A file that does not name its cluster gets `defaultName`, or else
+    /// the name of the file.
+    ///
+    /// - Throws: every fault of the file at once.
+    public init(
+        yaml bytes: [UInt8],
+        path: String,
+        defaultName: String? = nil
+    ) throws(TopologyError) {
+        let root: YAMLNode?
+        do throws(YAMLError) {
+            root = try YAMLParser.document(in: bytes)
+        } catch {
+            throw TopologyError(faults: [
+                TopologyFault(
+                    path: path,
+                    line: error.line,
+                    column: error.column,
+                    message: error.message
+                )
+            ])
+        }
+        var reader = TopologyReader(
+            path: path,
+            defaultName: defaultName ?? Self.defaultName(path: path)
+        )
+        let topology = reader.topology(root ?? YAMLNode(line: 1, content: .mapping([])))
+        guard let topology, reader.faults.isEmpty else {
+            throw TopologyError(faults: reader.sortedFaults)
+        }
+        self = topology
+    }
+
+    /// The cluster's name that a file has when it does not say one: the file's, without its ending.
+    static func defaultName(path: String) -> String {
+        var name = path.split(separator: "/").last.map(String.init) ?? ""
+        for ending in [".yaml", ".yml"] where name.hasSuffix(ending) {
+            name.removeLast(ending.count)
+        }
+        return name
+    }
+}
+
+extension FileReader {
+    /// Reads the key `time`.
+    public mutating func timeScale(_ node: YAMLNode?) -> TimeScale? {
+        self.parsed(node, of: "time", allowed: TimeScale.allowed) { TimeScale($0) }
+    }
+
+    /// In the order of the file, with a last word when there were more than are kept.
+    public var sortedFaults: [TopologyFault] {
+        var sorted = self.faults.enumerated().sorted {
+            ($0.element.line ?? 0, $0.offset) < ($1.element.line ?? 0, $1.offset)
+        }.map(\.element)
+        if self.isFull {
+            sorted.append(
+                TopologyFault(path: self.path, message: "more errors follow; fix these first")
+            )
+        }
+        return sorted
+    }
+}
+
+extension TopologyReader {
+    /// The whole topology, or nil when a region is lacking; valid only without faults.
+    mutating func topology(_ root: YAMLNode) -> Topology? {
+        guard let fields = self.fields(root, of: "the file", at: "", known: Topology.keys)
+        else { return nil }
+        let name = self.name(fields["name"])
+        self.commonDax = self.dax(fields["dax"], over: nil)
+        let faultsBefore = self.faults.count
+        self.regions = self.regions(fields["regions"], line: root.line)
+        self.hasAllRegions = self.faults.count == faultsBefore
+        let factor = self.replicationFactor(fields["replication-factor"])
+        let partitions = self.integer(
+            fields["partitions-per-table"],
+            of: "partitions-per-table",
+            in: 1...TopologyLimits.partitionsPerTableMax
+        )
+        let durability = self.durability(fields["durability"])
+        let stamps = self.choice(fields["stamps"], of: "stamps", StampKind.self)
+        self.network(fields["network"])
+        let clocks = self.clocks(fields["clocks"])
+        let names = self.hasAllRegions ? self.regions.map(\.name) : nil
+        let routing = self.routing(fields["global-endpoint"], over: nil, regions: names)
+        let hosts = self.hosts(fields["hosts"])
+        let ports = self.ports(
+            fields["ports"],
+            line: root.line,
+            isRouted: routing != nil,
+            hasHosts: !hosts.isEmpty
+        )
+        let defaultRegion = self.defaultRegion(fields["default-region"])
+        guard self.faults.isEmpty else { return nil }
+        var topology = Topology(
+            name: name,
+            path: self.path,
+            regions: [],
+            nodes: [],
+            replicationFactor: factor,
+            partitionsPerTable: partitions ?? 4,
+            // One host may lose its power while the others go on, and hold it to its promises.
+            durability: durability ?? (hosts.isEmpty ? .process : .disk),
+            stamps: stamps ?? .hybrid,
+            defaultRegion: defaultRegion,
+            gatewayPort: UInt16(ports.first("gateway")),
+            controlPort: UInt16(ports.first("control")),
+            globalPort: UInt16(ports.first("global")),
+            dnsPort: UInt16(ports.first("dns")),
+            firstPorts: ports.firsts,
+            zoneLatency: self.network.zoneLatency,
+            regionLinks: self.network.links
+        )
+        topology.routing = routing
+        topology.security = self.security(fields["security"])
+        self.checkHosts(fields["hosts"], with: topology.security)
+        topology.tables = self.tables(fields)
+        self.readModes(fields, into: &topology)
+        topology.replication = self.replication(fields["replication"])
+        guard self.faults.isEmpty else { return nil }
+        topology.number(self.regions, ports: ports, clocks: clocks, hosts: hosts)
+        return topology
+    }
+
+    private mutating func name(_ node: YAMLNode?) -> String {
+        let max = TopologyLimits.clusterNameBytesMax
+        let allowed =
+            "lower-case letters, digits and hyphens, beginning with a letter, at most \(max) bytes"
+        guard let node else {
+            let name = self.defaultName
+            if !NameRule.isName(name, bytesMax: max) {
+                self.report(
+                    1,
+                    "the file name \(Self.quoted(name)) is not a valid cluster name; set 'name:' "
+                        + "using \(allowed)"
+                )
+            }
+            return name
+        }
+        guard let text = self.text(node, of: "name", allowed: allowed) else { return "" }
+        if !NameRule.isName(text, bytesMax: max) {
+            self.report(node.line, "name is \(Self.quoted(text)); expected \(allowed)")
+        }
+        return text
+    }
+
+    private mutating func durability(_ node: YAMLNode?) -> Durability? {
+        // The first release accepted `memory` and treated it as `process`.
+        if node?.content == .scalar("memory") { return .process }
+        return self.choice(node, of: "durability", Durability.self)
+    }
+
+    private mutating func defaultRegion(_ node: YAMLNode?) -> RegionID {
+        let allowed = "a region of this file"
+        guard let node, let text = self.text(node, of: "default-region", allowed: allowed) else {
+            return RegionID(0)
+        }
+        let place = self.regions.firstIndex { $0.name == text }
+        guard let rank = place, rank <= Int(UInt8.max) else {
+            guard self.hasAllRegions else { return RegionID(0) }
+            let hint = self.regionClause(for: text)
+            self.report(
+                node.line,
+                "default-region is \(Self.quoted(text)); expected \(allowed)\(hint)"
+            )
+            return RegionID(0)
+        }
+        return RegionID(UInt8(rank))
+    }
+}
+
+extension Topology {
+    /// Gives regions their ranks, nodes their ids, and both their ports, in the order of the file.
+    fileprivate mutating func number(
+        _ drafts: [RegionDraft],
+        ports: PortsDraft,
+        clocks: [String: ClockSettings],
+        hosts: [String: String]
+    ) {
+        for (rank, draft) in drafts.enumerated() {
+            let region = RegionID(UInt8(rank))
+            let firstNode = self.nodes.count
+            for index in 0..<draft.nodeCount {
+                let number = self.nodes.count
+                let name = draft.nodeName(index)
+                self.nodes.append(
+                    Node(
+                        id: NodeID(UInt16(number)),
+                        name: name,
+                        region: region,
+                        zone: draft.zone(ofNode: index),
+                        clientPort: UInt16(ports.first("nodes") + number),
+                        peerPort: UInt16(ports.first("peers") + number),
+                        clock: clocks[name] ?? .exact,
+                        host: hosts[name],
+                        agentPort: UInt16(clamping: ports.first("agents") + number)
+                    )
+                )
+            }
+            self.regions.append(
+                Region(
+                    id: region,
+                    name: draft.name,
+                    zones: draft.zones,
+                    nodes: (firstNode..<self.nodes.count).map { NodeID(UInt16($0)) },
+                    port: UInt16(ports.first("regions") + rank),
+                    clock: clocks[draft.name] ?? .exact,
+                    possibleZones: draft.namesZones ? draft.zones : RegionDraft.zonesDefault,
+                    dax: draft.dax
+                )
+            )
+        }
+    }
+}
+
+extension TopologyReader {
+    fileprivate mutating func tables(_ fields: FileFields) -> TableTopology {
+        var tables = TableTopology()
+        let delay = self.duration(
+            fields["control-plane-delay"],
+            of: "control-plane-delay",
+            max: TopologyLimits.controlPlaneDelayMax
+        )
+        let periods = TopologyLimits.expiryPeriods
+        tables.named[.expiry] = self.duration(fields, "ttl-sweep", in: periods, "100ms to 86400s")
+        let bytes = self.size(
+            fields,
+            "item-collection-limit",
+            in: TopologyLimits.collectionBytes
+        )
+        let reads = self.choice(fields["eventual-reads"], of: "eventual-reads", EventualReads.self)
+        if let delay { tables.controlPlaneDelay = delay }
+        tables.time = self.timeScale(fields["time"]) ?? .real
+        if let bytes { tables.collectionBytesMax = bytes }
+        if let reads { tables.eventualReads = reads }
+        self.readStreams(fields, &tables)
+        let archived = self.size(fields, "backup-limit", in: TopologyLimits.streamBytes)
+        if let archived { tables.backupLimit = archived }
+        tables.s3Port = self.localPort(fields["s3"], of: "s3")
+        let span = self.duration(
+            fields["export-period"],
+            of: "export-period",
+            max: tables.exportPeriod
+        )
+        if let span { tables.exportPeriod = span }
+        tables.capacity = self.capacity(fields["capacity"])
+        tables.splits = self.splits(fields, at: tables.capacity ?? .real)
+        return tables
+    }
+
+    mutating func size(_ fields: FileFields, _ key: String, in range: ClosedRange<UInt64>)
+        -> UInt64?
+    {
+        let text = "\(range.lowerBound) to \(range.upperBound) bytes"
+        return self.quantity(fields[key], of: key, .size, in: range, text: text, Quantity.size)
+    }
+
+    private mutating func readStreams(_ fields: FileFields, _ tables: inout TableTopology) {
+        let (times, text) = (TopologyLimits.streamTimes, "100ms to 604800s")
+        tables.named[.shardAge] = self.duration(fields, "shard-age", in: times, text)
+        tables.named[.streamRetention] = self.duration(fields, "stream-retention", in: times, text)
+        let bytes = self.size(fields, "stream-limit", in: TopologyLimits.streamBytes)
+        if let bytes { tables.streamBytesMax = bytes }
+        tables.kinesisPort = self.localPort(fields["kinesis"], of: "kinesis")
+    }
+
+    private mutating func capacity(_ node: YAMLNode?) -> CapacityScale? {
+        let allowed = "off, real, or a fraction of DynamoDB's limits from x0.0001 to x1"
+        guard node?.content != .scalar("off") else { return nil }
+        return self.parsed(node, of: "capacity", allowed: allowed) { CapacityScale($0) }
+    }
+
+    private mutating func localPort(_ node: YAMLNode?, of key: String) -> UInt16? {
+        let allowed = "an address on this machine, such as http://localhost:4566"
+        return self.parsed(node, of: key, allowed: allowed) { text in
+            let starts = ["http://localhost:", "http://127.0.0.1:"]
+            guard let start = starts.first(where: { text.hasPrefix($0) }) else { return nil }
+            let rest = text.dropFirst(start.count)
+            let port = UInt16(rest.hasSuffix("/") ? rest.dropLast() : rest)
+            return port == 0 ? nil : port
+        }
+    }
+}

@@ -1,0 +1,161 @@
+public import DNSFailover
+import Primitives
+public import YAML
+
+extension Topology {
+    /// The regions that are there, as a global endpoint knows them.
+    public var routedRegions: [RoutedRegion] {
+        self.presentRegions.map { region in
+            let trips = self.presentRegions.map { ($0.name, self.roundTrip(region.id, $0.id)) }
+            return RoutedRegion(
+                name: region.name,
+                rank: Int(region.id.rank),
+                roundTrips: Dictionary(uniqueKeysWithValues: trips)
+            )
+        }
+    }
+
+    /// The same cluster with a value of `global-endpoint` over what its file says.
+    ///
+    /// Unless `checksRegions`, it may name regions that are not there, or not any more.
+    public func routing(by text: String, checksRegions: Bool = true) throws(TopologyError)
+        -> Topology
+    {
+        var reader = TopologyReader(path: "--global-endpoint", defaultName: self.name)
+        var topology = self
+        do throws(YAMLError) {
+            topology.routing = reader.routing(
+                try YAMLParser.document(in: Array(text.utf8)),
+                over: self.routing,
+                regions: checksRegions ? self.presentRegions.map(\.name) : nil
+            )
+        } catch {
+            reader.report(nil, error.message)
+        }
+        guard reader.faults.isEmpty else { throw TopologyError(faults: reader.faults) }
+        return topology
+    }
+}
+
+extension RoutingSettings {
+    static let keys = [
+        "policy", "interval", "timeout", "threshold", "table", "ttl", "negative-ttl", "order",
+        "weights",
+    ]
+
+    /// `failover, interval 30s, timeout 2s, threshold 3, ttl 60s`, and what is unusual.
+    public var text: String {
+        let time = Quantity.text(nanoseconds:)
+        var parts = [
+            self.policy.rawValue, "interval \(time(self.interval))",
+            "timeout \(time(self.timeout))", "threshold \(self.threshold)",
+            "ttl \(time(self.timeToLive))",
+        ]
+        if self.negativeTimeToLive != self.timeToLive {
+            parts.append("negative-ttl \(time(self.negativeTimeToLive))")
+        }
+        if let table = self.table { parts.append("table \(table)") }
+        if !self.order.isEmpty { parts.append("order " + self.order.joined(separator: " ")) }
+        let weights = self.weights.map { "\($0)=\($1)" }.sorted()
+        if !weights.isEmpty { parts.append("weights " + weights.joined(separator: " ")) }
+        return parts.joined(separator: ", ")
+    }
+}
+
+extension FileReader {
+    /// Reads `global-endpoint`: `on`, `off`, a policy, or a mapping whose keys go over `base`.
+    ///
+    /// Without `regions` any name is taken for that of one.
+    public mutating func routing(_ node: YAMLNode?, over base: RoutingSettings?, regions: [String]?)
+        -> RoutingSettings?
+    {
+        guard let node else { return base }
+        var settings = base ?? RoutingSettings()
+        guard case .mapping = node.content else {
+            if node.content == .scalar("on") { return settings }
+            for policy in RoutingSettings.Policy.allCases
+            where node.content == .scalar(policy.rawValue) {
+                settings.policy = policy
+                return settings
+            }
+            if node.content != .scalar("off") {
+                let allowed = "on, off, latency, failover, weighted, or a mapping such as {ttl: 5s}"
+                let found = Self.kind(node)
+                self.report(node.line, "global-endpoint is \(found); expected \(allowed)")
+            }
+            return nil
+        }
+        guard let fields = self.fields(node, of: "global-endpoint", known: RoutingSettings.keys)
+        else { return nil }
+        let policy = self.choice(fields["policy"], of: "policy", RoutingSettings.Policy.self)
+        if let policy { settings.policy = policy }
+        self.readChecks(fields, &settings)
+        if let span = self.timeToLive(fields, "ttl") {
+            (settings.timeToLive, settings.negativeTimeToLive) = (span, span)
+        }
+        if let span = self.timeToLive(fields, "negative-ttl") { settings.negativeTimeToLive = span }
+        if let order = fields["order"] { settings.order = self.order(order, among: regions) }
+        if let node = fields["weights"] { settings.weights = self.weights(node, among: regions) }
+        return settings
+    }
+
+    private mutating func readChecks(_ fields: FileFields, _ settings: inout RoutingSettings) {
+        let times = TopologyLimits.checkTimes
+        settings.interval =
+            self.duration(fields, "interval", in: times, "50ms to 3600s") ?? settings.interval
+        let timeouts = times.lowerBound...settings.interval
+        settings.timeout =
+            self.duration(fields, "timeout", in: timeouts, "50ms to the interval")
+            ?? min(settings.timeout, settings.interval)
+        let counts = TopologyLimits.checkThresholds
+        let threshold = self.integer(fields["threshold"], of: "threshold", in: counts)
+        if let threshold { settings.threshold = threshold }
+        let allowed = "the name of a table: 3 to 255 letters, digits, '_', '-' and '.'"
+        let table = self.parsed(fields["table"], of: "table", allowed: allowed) { name in
+            let isPlain = PlainName.isPlain(name, marks: "_-.")
+            return isPlain && (3...255).contains(name.count) ? name : nil
+        }
+        if let table { settings.table = table }
+    }
+
+    private mutating func timeToLive(_ fields: FileFields, _ key: String) -> Nanoseconds? {
+        let span = self.duration(fields[key], of: key, max: TopologyLimits.timeToLiveMax)
+        if span?.isMultiple(of: .seconds(1)) == false {
+            self.report(fields[key]?.line, "\(key) must be whole seconds, as DNS requires")
+        }
+        return span
+    }
+
+    private mutating func order(_ node: YAMLNode, among regions: [String]?) -> [String] {
+        guard case .sequence(let items) = node.content else {
+            self.report(node.line, "order is \(Self.kind(node)); expected a list of regions")
+            return []
+        }
+        return items.compactMap { item in
+            let name = self.text(item, of: "an entry of order", allowed: "a region")
+            if let name { self.check(name, among: regions, in: "order", line: item.line) }
+            return name
+        }
+    }
+
+    private mutating func weights(_ node: YAMLNode, among regions: [String]?) -> [String: Int] {
+        var weights: [String: Int] = [:]
+        for entry in self.entries(node, of: "weights", under: " under weights") ?? [] {
+            self.check(entry.key, among: regions, in: "weights", line: entry.line)
+            weights[entry.key] = self.integer(
+                entry.value,
+                of: "a weight",
+                in: TopologyLimits.weights
+            )
+        }
+        return weights
+    }
+
+    private mutating func check(_ name: String, among regions: [String]?, in key: String, line: Int)
+    {
+        guard let regions, !regions.contains(name) else { return }
+        let list = "; regions are " + regions.joined(separator: ", ")
+        let hint = self.clause(for: name, among: regions, otherwise: list)
+        self.report(line, "\(Self.quoted(name)) under \(key) is not a region\(hint)")
+    }
+}

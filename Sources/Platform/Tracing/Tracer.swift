@@ -1,0 +1,167 @@
+public import EventLoop
+import Glibc
+import HTTP
+public import JSON
+import Primitives
+
+/// The spans of one process on their way to a collector.
+///
+/// To end a span is to append bytes; they are sent by a timer, one request at a time, and nobody
+/// waits for that.
+public final class Tracer {
+    public let settings: TraceSettings
+    private let loop: EventLoop
+    private let resource: [Span.Attribute]
+    private var queue = SpanQueue()
+    private var random: SplitMix64
+    /// The machine's time of day when its monotonic clock began: faults of clocks do not reach it.
+    private var zero = Tracer.clockZero()
+    private var timer: LoopTimer?
+    private var question: OpenQuestion?
+    private var nextAttempt: UInt64 = 0
+    /// Why the last request to the collector failed; nil when it did not.
+    private var failure: String?
+
+    private static let interval: Nanoseconds = .milliseconds(200)
+    private static let retryAfter: Nanoseconds = .seconds(1)
+    private static let patience: Nanoseconds = .seconds(10)
+    /// For all that is left when the process ends.
+    private static let lastPatience: Nanoseconds = .seconds(1)
+    /// After these a request may be repeated (OTLP/HTTP, "Retryable Response Codes").
+    private static let passingStatuses = [429, 502, 503, 504]
+
+    /// `resource` says which process this is.
+    public init(_ settings: TraceSettings, resource: [Span.Attribute], on loop: EventLoop) {
+        self.settings = settings
+        self.loop = loop
+        self.resource = resource + [Span.Attribute("process.pid", .number(UInt64(getpid())))]
+        self.random = SplitMix64(seed: .random(in: 0...UInt64.max))
+        self.timer = loop.timer(afterNanoseconds: Self.interval, everyNanoseconds: Self.interval) {
+            [weak self] in
+            self?.zero = Self.clockZero()
+            self?.send()
+        }
+    }
+
+    // MARK: Spans
+
+    /// The trace that a request goes on or begins; nil when it is not to be traced.
+    public func parent(by header: TraceHeader?) -> TraceContext? {
+        let parent =
+            header?.parent
+            ?? TraceContext(trace: UInt128(self.nextID()) << 64 | UInt128(self.nextID()), span: 0)
+        return header?.isSampled ?? self.settings.samples(parent.trace) ? parent : nil
+    }
+
+    public func begin(_ name: String, _ kind: Span.Kind, under parent: TraceContext, at: UInt64)
+        -> Span
+    {
+        Span(name, kind, id: self.nextID(), under: parent, at: at)
+    }
+
+    public func end(_ span: Span, at time: UInt64) {
+        self.queue.add(OTLP.member(span, end: time, zero: self.zero))
+    }
+
+    /// Counts a span that was not begun, because too many are open.
+    public func drop() { self.queue.drop() }
+
+    private func nextID() -> UInt64 { max(1, self.random.next()) }
+
+    /// By the closest of a few readings: a process may be put aside between two.
+    private static func clockZero() -> UInt64 {
+        var best: (gap: UInt64, zero: UInt64) = (.max, 0)
+        for _ in 0..<3 {
+            let before = readClock(CLOCK_MONOTONIC)
+            let real = readClock(CLOCK_REALTIME)
+            let gap = readClock(CLOCK_MONOTONIC) - before
+            if gap < best.gap { best = (gap, real &- before) }
+        }
+        return best.zero
+    }
+
+    /// For `GET /_atoll/status`.
+    public var status: JSONValue {
+        [
+            "address": .string(self.settings.address), "sent": .integer(self.queue.sent),
+            "waiting": .integer(self.queue.waiting), "dropped": .integer(self.queue.dropped),
+            "error": self.failure.map { .string($0) } ?? .null,
+        ]
+    }
+
+    // MARK: Sending
+
+    private func request(_ batch: SpanQueue.Batch) -> [UInt8] {
+        var request = HTTPRequestBuilder(
+            method: "POST",
+            target: self.settings.path,
+            host: "localhost:\(self.settings.port)"
+        )
+        request.setHeader("Content-Type", "application/x-protobuf")
+        request.setHeader("Connection", "close")
+        return request.bytes(body: OTLP.request(batch.members, of: self.resource))
+    }
+
+    private func send() {
+        guard self.question?.isOpen != true, self.loop.now >= self.nextAttempt,
+            let batch = self.queue.next()
+        else { return }
+        var reply = CollectorReply()
+        self.question = self.loop.ask(
+            port: self.settings.port,
+            ofAnyUser: true,
+            self.request(batch),
+            patience: Self.patience,
+            read: { reply.take(Array($0)) },
+            done: { [weak self] failure in
+                if case .closed = failure { _ = reply.take([]) }
+                self?.ended(reply, failure)
+            }
+        )
+    }
+
+    private func ended(_ reply: CollectorReply, _ failure: QuestionFailure?) {
+        // The process ends: `close` sends the batch again, which may not have left yet.
+        guard self.timer != nil else { return }
+        self.failure = reply.fault(failure)
+        var isRepeated = Self.passingStatuses.contains(reply.status ?? 0)
+        if case .unreachable = failure { isRepeated = true }
+        // What may have been taken is not sent twice.
+        if !isRepeated { self.queue.settle(lost: reply.lost) }
+        if self.failure != nil {
+            self.nextAttempt = self.loop.now + Self.retryAfter
+        } else if self.queue.isBehind {
+            self.loop.timer(afterNanoseconds: 0) { [weak self] in self?.send() }
+        }
+    }
+
+    /// Sends what is left, once the loop has ended; what is lost is told on standard error.
+    public func close() {
+        self.timer.take()?.cancel()
+        self.question?.abandon()
+        let deadline = self.loop.now + Self.lastPatience
+        while let batch = self.queue.next() {
+            let reply = try? self.post(batch, until: deadline)
+            self.queue.settle(lost: reply?.lost ?? .max)
+        }
+        guard self.queue.dropped > 0 else { return }
+        let line = "\(self.queue.dropped) spans may not have reached \(self.settings.address)\n"
+        _ = write(STDERR_FILENO, line, line.utf8.count)
+    }
+
+    private func post(_ batch: SpanQueue.Batch, until deadline: UInt64) throws(LoopError)
+        -> CollectorReply
+    {
+        func left() -> Int { Int((deadline - min(deadline, self.loop.now)) / 1_000_000) }
+        var reply = CollectorReply()
+        guard left() > 0 else { return reply }
+        let socket = try BlockingSocket(
+            port: self.settings.port,
+            timeoutMilliseconds: left(),
+            ofAnyUser: true
+        )
+        try socket.send(self.request(batch), timeoutMilliseconds: left())
+        while left() > 0, !reply.take(try socket.receive(timeoutMilliseconds: left())) {}
+        return reply
+    }
+}

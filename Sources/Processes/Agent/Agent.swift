@@ -1,0 +1,292 @@
+import CommandKit
+import EventLoop
+import Glibc
+import HTTP
+import HTTPClient
+import JSON
+import Primitives
+import Supervisor
+import Topology
+
+/// Keeps one node on its host: starts it, does to its process what faults ask, and ends with it.
+///
+/// It does not start a node again that has ended by itself: it ends too, and whatever runs it
+/// sees that, counts it and heals it.
+@MainLoop final class Agent {
+    private static let tickMilliseconds: UInt64 = 100
+    /// A node that serves is asked only every so many ticks.
+    private static let calmTicks = 10
+    /// While too few have confirmed its list of founders, it asks again every so many.
+    private static let doubtTicks = 20
+    private static let healPage = "/_atoll/heal"
+
+    private let loop: EventLoop
+    private let settings: AgentSettings
+    private let http: HTTPClient
+    private let keeper: NodeKeeper
+    private let meeting: Meeting
+    private let starts: RegionStarts
+    private var folder: AgentFolder
+    private var obedience: Obedience
+    private var wish = AgentOrder.Wish.running
+    /// The meeting is over: the node may be started.
+    private var hasMet = false
+    private var isMeeting = false
+    private var resumedAt: UInt64?
+    /// How often it has undone faults by itself.
+    private var healings = 0
+    /// Pages of the node that are still to be posted to.
+    private var owed: Set<String> = []
+    private var isReady = false
+    private var failure: String?
+    private var isStopping = false
+
+    init(_ settings: AgentSettings, _ folder: AgentFolder, on loop: EventLoop) {
+        self.loop = loop
+        self.settings = settings
+        self.folder = folder
+        self.http = HTTPClient(loop)
+        self.keeper = NodeKeeper(log: folder.log, on: loop)
+        self.obedience = Obedience(patience: settings.patience)
+        self.meeting = Meeting(settings, on: loop)
+        self.starts = RegionStarts(settings, folder, self.http)
+    }
+
+    /// Returns when it is told to stop; throws when it cannot go on.
+    func run() async throws(ClusterError) {
+        let server: HTTPServer
+        do throws(LoopError) {
+            for signal in Inheritance.stopSignals {
+                try self.loop.onSignal(signal) { self.isStopping = true }
+            }
+            server = try HTTPServer(self.loop, port: self.settings.port) {
+                .control(await self.answer($0))
+            }
+        } catch {
+            throw ClusterError(error.description, hint: "")
+        }
+        self.say("is listening on \(self.settings.address.text):\(self.settings.port)")
+        var tick = 0
+        while !self.isStopping, self.failure == nil, !self.keeper.hasFailed {
+            await self.step(isCalm: tick % Self.calmTicks != 0)
+            if tick % Self.doubtTicks == 0 { MainLoop.start { await self.meetAgain() } }
+            await self.loop.sleep(milliseconds: Self.tickMilliseconds)
+            tick += 1
+        }
+        self.isStopping = true
+        let hasServed = self.isReady
+        self.folder.show(isReady: false)
+        await self.keeper.end(inGoodOrder: true)
+        if hasServed { await self.starts.tell(self.folder) }
+        try? self.folder.noteData()
+        server.close()
+        if let failure = self.failure { throw ClusterError(failure, hint: "") }
+        guard self.keeper.hasFailed else { return self.say("stopped") }
+        throw ClusterError(
+            "\(self.settings.node.name) exited: \(self.keeper.lastEnd ?? "?")",
+            hint: "Restart this agent, or configure its service manager to restart it."
+        )
+    }
+
+    private func say(_ text: String) { self.settings.say(text) }
+
+    private func step(isCalm: Bool) async {
+        if self.obedience.lapses(now: self.loop.now) {
+            self.say("lost contact with its supervisor and is healing all faults")
+            self.heal()
+        }
+        // One that was made to forget waits until all others have forgotten too.
+        if !self.hasMet, !self.isMeeting, self.wish != .dead || self.folder.word.founders != nil {
+            await self.meet()
+        }
+        await self.settle()
+        self.keeper.passOnLog()
+        // It is tried again; the node's own writes tell of a full disk.
+        try? self.folder.noteData()
+        if self.isReady, Files.isGone(self.folder.data) {
+            self.failure = "\(self.folder.data) was deleted while its node was running"
+        }
+        await self.tellNode()
+        guard !isCalm || !self.isReady else { return }
+        await self.askNode()
+        if self.isReady { MainLoop.start { await self.starts.tell(self.folder) } }
+    }
+
+    private func meet() async {
+        let (word, hindrance) = (self.folder.word, self.meeting.hindrance)
+        let founding = await self.meeting.hold(as: self.report)
+        if self.meeting.hindrance != hindrance { self.say(self.meeting.hindrance) }
+        // It may have been told to forget in the meantime.
+        guard self.folder.word == word else { return }
+        do throws(FileError) {
+            switch founding {
+            case nil, .waits, .doubts, .foreign: return
+            case .founds(let list): try self.folder.join(list, hasBegun: false)
+            case .goesOn(let list): try self.folder.join(list, hasBegun: self.folder.hasBegun)
+            case .rejoins(let list):
+                self.say(
+                    "is rejoining with an empty disk: the node will be rebuilt from its region"
+                )
+                try self.folder.join(list, hasBegun: true)
+            }
+            // A copy of the time before its first start: its name has had data since.
+            if !self.folder.holdsData, self.meeting.lastStart(of: word.disk) > 0 {
+                try self.folder.becomeAnother()
+            }
+            self.hasMet = true
+        } catch {
+            self.failure = error.description
+        }
+    }
+
+    /// Ends a node that was started among too few to know that its list is not the cluster's.
+    private func meetAgain() async {
+        guard self.hasMet, !self.meeting.isConfirmed, !self.isMeeting else { return }
+        let word = self.folder.word
+        self.isMeeting = true
+        defer { self.isMeeting = false }
+        let founding = await self.meeting.hold(as: self.report)
+        guard self.folder.word == word else { return }
+        if case .goesOn(let list) = founding, list == word.founders { return }
+        guard founding != nil else { return }
+        self.say(
+            founding == .foreign
+                ? self.meeting.hindrance : "received the cluster's initial membership"
+        )
+        self.hasMet = false
+        await self.keeper.end(inGoodOrder: true)
+    }
+
+    // MARK: The node
+
+    /// Makes the process what is wished, as far as that can be now.
+    private func settle() async {
+        if self.wish == .dead { await self.keeper.end(inGoodOrder: false) }
+        let mayStart = self.hasMet && !self.keeper.isDamaged && !self.keeper.hasFailed
+        if self.wish != .dead, self.keeper.process == nil, mayStart, !self.isStopping {
+            do throws(LoopError) {
+                try? self.folder.noteData()
+                let (origin, disk) = (self.meeting.origin, self.folder.word.disk)
+                let last = self.meeting.lastStart(of: disk)
+                try self.keeper.start(
+                    self.settings.nodeWords(in: self.folder, origin: origin, lastStart: last)
+                )
+                self.resumedAt = self.folder.hasBegun ? self.loop.now + origin : nil
+            } catch {
+                self.failure = error.description
+            }
+        }
+        self.keeper.set(isFrozen: self.wish == .frozen && !self.isStopping)
+        if self.keeper.process?.isFrozen != false { self.set(isReady: false) }
+    }
+
+    private func set(isReady: Bool) {
+        self.isReady = isReady
+        self.folder.show(isReady: isReady)
+    }
+
+    private func askNode() async {
+        guard let process = self.keeper.process, !process.isFrozen else { return }
+        let status = try? await self.http.send(.status(of: self.settings.clientPort)).get().json
+        guard self.keeper.process == process else { return }
+        self.set(isReady: status?["ready"] == true && status?["disk"] == "ok")
+    }
+
+    private func tellNode() async {
+        guard self.keeper.process?.isFrozen == false else { return }
+        for page in self.owed.sorted() {
+            self.owed.remove(page)
+            let port = self.settings.clientPort
+            let request = HTTPClient.Request("POST", page, port: port, body: [:])
+            if (try? await self.http.send(request).get())?.status != 200 { self.owed.insert(page) }
+            if page == Self.healPage { self.healings += 1 }
+        }
+    }
+
+    private func heal() {
+        self.wish = .running
+        // A process that starts knows of no fault.
+        if self.keeper.process != nil { self.owed.insert(Self.healPage) }
+    }
+
+    // MARK: The supervisor
+
+    private var report: AgentReport {
+        var report = AgentReport()
+        (report.shape, report.file) = (self.settings.shape, self.settings.fileDigest)
+        (report.disk, report.founders) = (self.folder.word.disk, self.folder.word.founders)
+        (report.process, report.isDamaged) = (self.keeper.process, self.keeper.isDamaged)
+        let absence = self.hasMet ? self.keeper.lastEnd : "its agent " + self.meeting.hindrance
+        (report.absence, report.healings) = (report.process == nil ? absence : nil, self.healings)
+        (report.clock, report.wall) = (self.loop.now + self.meeting.origin, TimeText.now)
+        (report.isClockSet, report.keysAt) = (self.meeting.isClockSet, self.folder.keys.savedAt)
+        (report.starts, report.resumedAt) = (self.starts.known.json, self.resumedAt)
+        return report
+    }
+
+    private func answer(_ request: ControlRequest) async -> ControlAnswer {
+        if request.method == .post, request.path == RegionStarts.path {
+            return self.starts.take((try? JSONValue(parsing: request.body)) ?? .null)
+        }
+        if request.path == SavedKeys.path { return ControlAnswer(200, self.folder.keys.json) }
+        guard request.path == AgentOrder.path else {
+            return .error(404, "does not serve this path")
+        }
+        guard request.method == .post else { return ControlAnswer(200, self.report.json) }
+        guard let order = (try? JSONValue(parsing: request.body)).flatMap(AgentOrder.init) else {
+            return .error(400, "cannot parse the command; check that the Atoll versions match")
+        }
+        guard order.shape == self.settings.shape else { return .error(409, AgentReport.otherShape) }
+        var problem: String?
+        switch self.obedience.take(order, now: self.loop.now) {
+        case .refuse(let other): return .error(409, AgentReport.otherSupervisor + other)
+        // Its wish is void, but a deed is asked only once.
+        case .overtaken: if order.wish == self.wish { problem = await self.carryOut(order) }
+        case .obey:
+            if order.wish != self.wish {
+                self.say("received a new desired state for its node: \(order.wish.rawValue)")
+            }
+            self.wish = order.wish
+            // Its supervisor tells the node itself what is in force.
+            if self.owed.remove(Self.healPage) != nil { self.healings += 1 }
+            problem = await self.carryOut(order)
+        }
+        var json = self.report.json
+        // What only other agents want.
+        for member in ["founders", "starts"] { json[member] = nil }
+        json["error"] = problem.map { .string($0) }
+        return ControlAnswer(200, json)
+    }
+
+    /// - Returns: what it could not do, to follow "its agent".
+    private func carryOut(_ order: AgentOrder) async -> String? {
+        if order.deed == .detach {
+            self.say("was detached from its supervisor and is healing all faults")
+            self.heal()
+        }
+        if order.deed != nil { self.keeper.isDamaged = false }
+        await self.settle()
+        do throws(FileError) {
+            if order.deed == .detach { await self.tellNode() }
+            guard order.deed == .erase || order.deed == .forget else {
+                guard let keys = order.keys, keys.savedAt > self.folder.keys.savedAt else {
+                    return nil
+                }
+                try self.folder.keep(keys)
+                self.owed.insert("/_atoll/keys")
+                return nil
+            }
+            guard self.keeper.process == nil else {
+                return "cannot delete the data of a running node"
+            }
+            self.say("is deleting the data of its node")
+            try self.folder.erase()
+            guard order.deed == .forget else { return nil }
+            try self.folder.forget()
+            self.hasMet = false
+            return nil
+        } catch {
+            return error.description
+        }
+    }
+}

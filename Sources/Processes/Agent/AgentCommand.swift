@@ -1,0 +1,58 @@
+public import CommandKit
+import EventLoop
+import Glibc
+import TLS
+import Topology
+
+/// `atoll agent`: what systemd, Compose or Kubernetes run on a host, once for each node.
+public enum AgentCommand {
+    public static let all = CommandSpec.all(
+        in: """
+            agent: run one node on this host, for a remote "atoll up --attach"
+            TOPOLOGY: a file with 'hosts', the same on every host; \(HostsKey.variable) is the key
+            --node NAME: the node to run
+            --host NAME: select the node by its host instead
+            --data FOLDER: data directory (required); FOLDER/ready exists while the node is ready
+            --listen ADDRESS: address that the agent and its node listen on (default 0.0.0.0)
+            --heal-after DURATION: heal all faults after this long with no supervisor (default 60s)
+            --port-offset N: add N to every port in the topology; use the same N on every host
+            $ atoll agent three-hosts --node us-east-1-a --data /var/lib/atoll/a # on its host
+            = the agent was stopped by a signal
+            = the node exited or could not be started
+            """
+    )
+
+    public static func run(_ command: ParsedCommand) throws -> Int32 {
+        let settings = try AgentSettings(command)
+        guard let path = command.value("--data") else {
+            throw ClusterError("an agent requires a data directory", hint: "Specify --data FOLDER.")
+        }
+        raiseFileDescriptorLimit()
+        // What only the key may read over the network is no other user's to read here.
+        umask(0o077)
+        let failure = try MainLoop.run { await self.keep(settings, in: path, on: $0) }
+        if let failure { throw failure }
+        return ExitCode.done
+    }
+
+    /// - Returns: why it has ended, unless it was told to.
+    @MainLoop private static func keep(
+        _ settings: AgentSettings,
+        in path: String,
+        on loop: EventLoop
+    ) async -> ClusterError? {
+        do throws(TLSError) {
+            loop.hostBook = try HostsKey.book(of: settings.hosts, listensAt: settings.address)
+        } catch {
+            return ClusterError(error.message, hint: "")
+        }
+        do throws(ClusterError) {
+            let (name, topology) = (settings.node.name, settings.topology)
+            let folder = try AgentFolder(path, for: name, of: topology, text: settings.text)
+            try await Agent(settings, folder, on: loop).run()
+            return nil
+        } catch {
+            return error
+        }
+    }
+}

@@ -1,0 +1,86 @@
+import DaxCore
+import DynamoAPI
+import GlobalReplication
+import HTTP
+import JSON
+import Primitives
+
+/// What a cache says and reads in the heads of HTTP's messages.
+enum CacheHeaders {
+    /// Versions are always asked for: a later reader of the entry may keep a history.
+    static func request(_ operation: Operation, isForwarded: Bool) -> [UInt8] {
+        let (name, body) = RequestWriter.request(operation)
+        var builder = self.request(named: name)
+        builder.setHeader("x-atoll-history", "1")
+        if isForwarded { builder.setHeader("x-atoll-control", "1") }
+        return builder.bytes(body: body)
+    }
+
+    static func request(named operation: String) -> HTTPRequestBuilder {
+        .amazonJSON("DynamoDB_20120810." + operation, host: "127.0.0.1")
+    }
+
+    static func reply(_ response: HTTPResponse, _ bytes: [UInt8], to operation: Operation)
+        -> CacheReply
+    {
+        let body = Array(bytes[response.body])
+        var outcome = AnswerReader.outcome(of: operation, status: response.status, body: body)
+        if case .success(.transactGetItems(var read)) = outcome {
+            read.notes = VersionFields.entries(in: bytes[response.versions])?.map(self.note) ?? []
+            outcome = .success(.transactGetItems(read))
+        }
+        var reply = CacheReply(
+            outcome,
+            note: self.note(VersionEntry(response, bytes)),
+            source: self.source(bytes[response.headers])
+        )
+        let lines =
+            response.versions.isEmpty
+            ? VersionFields.lines(of: reply.note)
+            : "\r\nx-atoll-versions: ".utf8 + Array(bytes[response.versions])
+        reply.verbatim = CacheReply.Verbatim(
+            status: response.status,
+            versionLines: lines,
+            body: body
+        )
+        return reply
+    }
+
+    /// Each line behind its CR LF.
+    static func lines(of source: CacheReply.Source) -> [UInt8] {
+        switch source {
+        case .hit(let age):
+            Array("\r\nx-atoll-cache: hit\r\nx-atoll-cache-age-us: \(age / 1_000)".utf8)
+        case .miss: Array("\r\nx-atoll-cache: miss".utf8)
+        case .pass: Array("\r\nx-atoll-cache: pass".utf8)
+        }
+    }
+
+    private static func source(_ headers: ArraySlice<UInt8>) -> CacheReply.Source {
+        for line in headers.split(separator: 0x0A).map({ $0.dropLast() }) {
+            if line.elementsEqual("x-atoll-cache: miss".utf8) { return .miss }
+            let name = "x-atoll-cache-age-us: ".utf8
+            guard line.starts(with: name) else { continue }
+            let age = UInt64(String(decoding: line.dropFirst(name.count), as: UTF8.self)) ?? 0
+            return .hit(age: .microseconds(min(age, 1 << 50)))
+        }
+        return .pass
+    }
+
+    private static func note(_ told: VersionEntry) -> VersionNote {
+        VersionNote(
+            stamp: self.stamp(told.stamp),
+            write: told.write.isEmpty ? nil : told.write,
+            previousStamp: self.stamp(told.previousStamp),
+            previousWrite: told.previousWrite.isEmpty ? nil : told.previousWrite
+        )
+    }
+
+    private static func stamp(_ text: [UInt8]) -> Stamp? {
+        let parts = String(decoding: text, as: UTF8.self).split(separator: ".")
+        guard parts.count == 2, let time = UInt64(parts[0]), let rank = UInt8(parts[1]) else {
+            return nil
+        }
+        return Stamp(time: time, region: RegionID(rank))
+    }
+}

@@ -1,0 +1,166 @@
+public import JSON
+
+/// How a region's endpoint misbehaves towards clients; the sum of all endpoint faults in force.
+public struct EndpointFaults: Equatable, Sendable {
+    /// The region's port is closed; on the shared port its requests end the connection.
+    public var refuses: Bool
+    /// Connections are accepted and requests are never answered.
+    public var isSilent: Bool
+    /// While ``isSilent``, the gateway holds writes and delivers them when the silence ends.
+    public var deliversInFlight = false
+    /// What to answer instead of asking a node.
+    public var answer: ErrorAnswer?
+    /// What to answer to some requests; the first that strikes does.
+    var rules: [ErrorRule] = []
+    /// Delay before a request goes on, in nanoseconds.
+    public var latency: UInt64
+    /// The name server has no address for the region.
+    var hasEmptyRecord = false
+
+    public init(refuses: Bool = false, isSilent: Bool = false, latency: UInt64 = 0) {
+        self.refuses = refuses
+        self.isSilent = isSilent
+        self.latency = latency
+    }
+
+    public static let none = EndpointFaults()
+    /// The longest delay, in nanoseconds.
+    static let latencyMax: UInt64 = 600_000_000_000
+
+    /// Reads the body of `POST /_atoll/endpoint`.
+    ///
+    /// Its members are all optional: `refuse`, `silent`, `deliversInFlight`, `error`, `rules`,
+    /// `latencyUs` and `emptyRecord`.
+    public init(json: JSONValue) throws(GatewayError) {
+        self.init(
+            refuses: json["refuse"]?.bool ?? false,
+            isSilent: (json["silent"] ?? json["blackhole"])?.bool ?? false
+        )
+        self.deliversInFlight = json["deliversInFlight"]?.bool ?? false
+        self.hasEmptyRecord = json["emptyRecord"]?.bool ?? false
+        if let error = json["error"], error != .null { self.answer = try ErrorAnswer(json: error) }
+        for rule in json["rules"]?.array ?? [] { self.rules.append(try ErrorRule(json: rule)) }
+        guard let latency = json["latencyUs"], latency != .null else { return }
+        let max = Self.latencyMax / 1_000
+        guard let latency = latency.uint64, latency <= max else {
+            throw .malformed("latencyUs must be an integer from 0 to \(max)")
+        }
+        self.latency = latency * 1_000
+    }
+}
+
+/// An error that the gateway answers by itself, as the service would word it.
+public struct ErrorAnswer: Equatable, Sendable {
+    public var status: Int
+    /// With its namespace, as `__type` has it.
+    public var type: String
+    public var message: String
+
+    private init(_ status: Int, _ type: String, _ message: String) {
+        self.status = status
+        self.type = type
+        self.message = message
+    }
+
+    /// Reads a name or a status.
+    init(json: JSONValue) throws(GatewayError) {
+        let text = json.string ?? json.numberText ?? ""
+        guard let answer = Self.named(text) else {
+            let known = Self.known.map(\.name).joined(separator: ", ")
+            throw .malformed("unknown error \(text); valid errors: \(known), and 500 to 599")
+        }
+        self = answer
+    }
+
+    private static let dynamoDB = "com.amazonaws.dynamodb.v20120810#"
+    private static let coral = "com.amazon.coral.service#"
+
+    /// The errors that an endpoint can be told to answer, with what the service says with them.
+    public static let known: [ErrorAnswer] = [
+        .internalError("Internal server error"),
+        .unavailable("Service is temporarily unavailable."),
+        ErrorAnswer(
+            400,
+            coral + "AccessDeniedException",
+            "User is not authorized to perform this operation with an explicit deny"
+        ),
+        ErrorAnswer(
+            400,
+            coral + "UnrecognizedClientException",
+            "The security token included in the request is invalid."
+        ),
+        ErrorAnswer(400, "com.amazon.coral.availability#ThrottlingException", "Rate exceeded"),
+        ErrorAnswer(
+            400,
+            dynamoDB + "ProvisionedThroughputExceededException",
+            "The level of configured provisioned throughput for the table was exceeded. Consider "
+                + "increasing your provisioning level with the UpdateTable API."
+        ),
+        ErrorAnswer(
+            400,
+            dynamoDB + "RequestLimitExceeded",
+            "Throughput exceeds the current throughput limit for your account."
+        ),
+    ]
+
+    /// An error by its name, with or without "Exception", or by one of the statuses 500 to 599.
+    public static func named(_ text: String) -> ErrorAnswer? {
+        if let status = Int(text), (500...599).contains(status) {
+            var answer = self.known[status == 500 ? 0 : 1]
+            answer.status = status
+            return answer
+        }
+        let wanted = text.lowercased()
+        return self.known.first {
+            let name = $0.name.lowercased()
+            return name == wanted || name == wanted + "exception"
+        }
+    }
+
+    static func internalError(_ message: String) -> ErrorAnswer {
+        ErrorAnswer(500, self.dynamoDB + "InternalServerError", message)
+    }
+
+    static func unavailable(_ message: String) -> ErrorAnswer {
+        ErrorAnswer(503, self.coral + "ServiceUnavailableException", message)
+    }
+
+    /// A request of another service that is not passed on.
+    static func refused(_ status: Int, _ message: String) -> ErrorAnswer {
+        let name = status == 403 ? "AccessDeniedException" : "SerializationException"
+        return ErrorAnswer(status, self.coral + name, message)
+    }
+
+    static func unknownRegion(_ region: String, known: [String]) -> ErrorAnswer {
+        ErrorAnswer(
+            400,
+            self.coral + "InvalidSignatureException",
+            "Credential should be scoped to a valid region: '\(region)' is not in this cluster, "
+                + "which has \(known.joined(separator: ", ")). Add it to 'regions' in the topology "
+                + "file and run 'atoll cluster apply', or use the topology 'local', which serves "
+                + "every region name."
+        )
+    }
+
+    static let missingToken = ErrorAnswer(
+        400,
+        ErrorAnswer.dynamoDB + "MissingAuthenticationToken",
+        "Request must contain either a valid (registered) AWS access key ID or X.509 certificate."
+    )
+
+    /// The type without its namespace.
+    var name: String { self.type.split(separator: "#").last.map(String.init) ?? self.type }
+
+    /// The JSON body.
+    var body: [UInt8] {
+        var text = "{\"__type\":\"\(self.type)\",\"message\":\""
+        for scalar in self.message.unicodeScalars {
+            switch scalar {
+            case "\"", "\\": text += "\\\(scalar)"
+            case let scalar where scalar.value < 0x20: text += " "
+            default: text.unicodeScalars.append(scalar)
+            }
+        }
+        return Array((text + "\"}").utf8)
+    }
+}

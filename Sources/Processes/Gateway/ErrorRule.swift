@@ -1,0 +1,30 @@
+import JSON
+
+/// An error for some of the requests to an endpoint: of operations, of a table, or by chance.
+struct ErrorRule: Equatable, Sendable {
+    var answer: ErrorAnswer
+    /// `PutItem`; none means all.
+    var operations: [String]
+    /// Nil means all.
+    var table: String?
+    /// The share of those requests that get it.
+    var perMillion: UInt32
+
+    /// Reads `{"error", "operations", "table", "sharePpm"}`, of which the first is needed.
+    init(json: JSONValue) throws(GatewayError) {
+        self.answer = try ErrorAnswer(json: json["error"] ?? .null)
+        self.operations = json["operations"]?.array?.compactMap(\.string) ?? []
+        self.table = json["table"]?.string
+        let share = json["sharePpm"]?.uint64 ?? 1_000_000
+        guard share <= 1_000_000 else { throw .malformed("sharePpm must be at most 1000000") }
+        self.perMillion = UInt32(share)
+    }
+
+    /// Whether a request gets the error; `tables` is asked only where they matter.
+    func strikes(_ operation: String, on tables: () -> Set<String>) -> Bool {
+        guard self.operations.isEmpty || self.operations.contains(operation),
+            UInt32.random(in: 0..<1_000_000) < self.perMillion
+        else { return false }
+        return self.table.map { tables().contains($0) } ?? true
+    }
+}

@@ -1,0 +1,67 @@
+import JSON
+
+/// The errors that the gateway has answered with instead of a node, by table and operation.
+///
+/// No node has counted them, and in an outage they are all that clients get. The counts only grow,
+/// until they begin anew under a later `epoch`.
+struct OwnErrors {
+    private struct Row: Hashable {
+        var region: String
+        var table: String
+        var operation: String
+        /// As nodes name their counts.
+        var ending: String
+    }
+
+    private static let rowsMax = 4_096
+    /// So many nanoseconds after the last error the supervisor has long had them all.
+    private static let keptFor: UInt64 = 60_000_000_000
+    /// Longer requests are not read for their tables.
+    private static let bodyBytesMax = 512 << 10
+    private static let operations: Set = [
+        "GetItem", "PutItem", "UpdateItem", "DeleteItem", "Query", "Scan", "BatchGetItem",
+        "BatchWriteItem", "TransactGetItems", "TransactWriteItems",
+    ]
+    private static let throttles: Set = [
+        "ThrottlingException", "ProvisionedThroughputExceededException", "RequestLimitExceeded",
+    ]
+
+    private var counts: [Row: UInt64] = [:]
+    private var epoch: UInt64 = 0
+    private var countedAt: UInt64 = 0
+
+    mutating func count(
+        _ error: ErrorAnswer,
+        to request: (bytes: [UInt8], target: Range<Int>, body: Range<Int>),
+        in region: String,
+        now: UInt64
+    ) {
+        let isThrottle = Self.throttles.contains(error.name)
+        let operation = RequestNames.operation(of: request.bytes[request.target])
+        guard isThrottle || error.status >= 500, Self.operations.contains(operation),
+            request.body.count <= Self.bodyBytesMax
+        else { return }
+        if self.counts.isEmpty || self.counts.count >= Self.rowsMax {
+            (self.counts, self.epoch) = ([:], now)
+        }
+        self.countedAt = now
+        let ending = isThrottle ? "throttled" : "systemErrors"
+        for table in RequestNames.tables(in: request.bytes, body: request.body) {
+            let row = Row(region: region, table: table, operation: operation, ending: ending)
+            self.counts[row, default: 0] += 1
+        }
+    }
+
+    /// Old counts are told a last time, or one outage would cost every later second.
+    mutating func tell(now: UInt64) -> JSONValue {
+        defer { if now > self.countedAt + Self.keptFor { self.counts = [:] } }
+        let rows = self.counts.map { row, count -> JSONValue in
+            [
+                "region": .string(row.region), "table": .string(row.table),
+                "operation": .string(row.operation), "ending": .string(row.ending),
+                "count": .integer(count),
+            ]
+        }
+        return ["epoch": .integer(self.epoch), "errors": .array(rows)]
+    }
+}

@@ -1,0 +1,70 @@
+import DynamoAPI
+import EventLoop
+import HTTP
+import NodeCore
+
+/// What the answer to a request goes by.
+struct PendingRequest {
+    var keepsAlive = true
+    var isHead = false
+    /// How the answer may be compressed.
+    var encoding: ContentEncoding?
+    /// When its last bytes were read.
+    var arrivedAt: UInt64 = 0
+}
+
+/// One client's connection: it has one request under way at a time, so that a read that was sent
+/// behind a write sees it, and one answer waits here at most.
+final class ClientConnection {
+    let connection: TCPConnection
+    /// Holds the request under way, and what was sent ahead.
+    @exclusivity(unchecked) var parser = RequestParser()
+    @exclusivity(unchecked) var pace: ClientPace
+    /// A request waits for its answer.
+    @exclusivity(unchecked) var isBusy = false
+    /// That one, or the last that was answered.
+    @exclusivity(unchecked) var request = PendingRequest()
+    /// Of what other nodes are given as it was sent; it holds on to the parser's bytes.
+    @exclusivity(unchecked) var asSent: HandedOver?
+    /// The table ARNs of the last request that was decoded.
+    @exclusivity(unchecked) var arns = TableARNs()
+    /// Once the request is read; nil for what is not DynamoDB's.
+    @exclusivity(unchecked) var subject: RequestLedger.Subject?
+    /// Its requests are being taken, further up in the stack.
+    @exclusivity(unchecked) var isAdvancing = false
+    /// What follows is not read any more: the last request, or what was none, ends the connection.
+    @exclusivity(unchecked) var isLast = false
+
+    init(_ connection: TCPConnection, now: UInt64) {
+        self.connection = connection
+        self.pace = ClientPace(now: now)
+    }
+
+    /// Whether another request may be taken before more of the answers has left.
+    func takesMore(_ limits: FrontLimits) -> Bool {
+        guard !self.isBusy, !self.isLast, self.connection.isOpen else { return false }
+        guard self.connection.pendingBytes > limits.backlogBytesMax else { return true }
+        // What the kernel takes at once need not wait; of the rest `onDrain` will tell.
+        self.connection.flush()
+        return self.connection.pendingBytes <= limits.backlogBytesMax
+    }
+
+    /// `write` appends the answer to an outbound buffer.
+    func answer(_ write: (inout [UInt8]) -> Void) {
+        self.isBusy = false
+        self.connection.append(write)
+        // The client may still be sending, and shall see the answer all the same.
+        if self.isLast { self.connection.closeGently() }
+    }
+
+    // MARK: Patience
+
+    func isOverdue(now: UInt64, _ patience: ClientPatience) -> Bool {
+        self.pace.isOverdue(self.parser.pendingBytes, now: now, patience)
+    }
+
+    /// Nobody waits for an answer here, and nothing was heard for a while.
+    func isSpare(now: UInt64, _ patience: ClientPatience) -> Bool {
+        !self.isBusy && self.pace.isQuiet(now: now, patience)
+    }
+}

@@ -1,0 +1,74 @@
+import Glibc
+import JSON
+import Topology
+
+/// The folder in which a cluster defines functions by name, and keeps what they print.
+public struct FunctionFiles {
+    private static let logBytesMax = 4 << 20
+
+    private let directory: String
+
+    public init(_ directory: String) { self.directory = directory }
+
+    func definition(of function: String) -> FunctionDefinition? {
+        guard let name = FunctionDefinition.fileName(of: function) else { return nil }
+        let file = open("\(self.directory)/\(name)", O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return nil }
+        defer { close(file) }
+        let json = try? JSONValue(parsing: contents(of: file, from: 0, max: 1 << 20))
+        return json.flatMap { FunctionDefinition($0) }
+    }
+
+    /// Keeps what a command printed, beside its definition.
+    func log(_ text: [UInt8], of function: String) {
+        guard !text.isEmpty else { return }
+        let file = "\(self.directory)/\(function).log"
+        var status = stat()
+        if stat(file, &status) == 0, status.st_size > Self.logBytesMax {
+            rename(file, file + ".old")
+        }
+        _ = Self.append(text, to: file)
+    }
+
+    /// In one piece, as far as the disk allows: other nodes may write to the same file.
+    static func append(_ bytes: [UInt8], to path: String) -> Bool {
+        let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
+        guard file >= 0 else { return false }
+        defer { close(file) }
+        return bytes.withUnsafeBytes { write(file, $0.baseAddress, $0.count) } == bytes.count
+    }
+}
+
+/// A file that no folder names, for what a command reads and prints.
+final class MemoryFile {
+    private static let bytesMax = 8 << 20
+
+    let descriptor: Int32
+
+    init?(_ bytes: [UInt8]) {
+        var path = Array("/tmp/atoll-function-XXXXXX".utf8CString)
+        self.descriptor = mkstemp(&path)
+        guard self.descriptor >= 0 else { return nil }
+        _ = fcntl(self.descriptor, F_SETFD, FD_CLOEXEC)
+        unlink(path)
+        let count = bytes.withUnsafeBytes { pwrite(self.descriptor, $0.baseAddress, $0.count, 0) }
+        guard count == bytes.count else { return nil }
+    }
+
+    deinit { if self.descriptor >= 0 { close(self.descriptor) } }
+
+    var size: Int { Int(lseek(self.descriptor, 0, SEEK_END)) }
+
+    /// What is in it; the end alone, if that is long.
+    var end: [UInt8] {
+        contents(of: self.descriptor, from: max(0, self.size - Self.bytesMax), max: Self.bytesMax)
+    }
+}
+
+private func contents(of file: Int32, from start: Int, max: Int) -> [UInt8] {
+    let size = min(max, Int(lseek(file, 0, SEEK_END)) - start)
+    guard size > 0 else { return [] }
+    return Array(unsafeUninitializedCapacity: size) { buffer, count in
+        count = Swift.max(0, pread(file, buffer.baseAddress, size, off_t(start)))
+    }
+}

@@ -1,0 +1,45 @@
+import EventLoop
+import NodeCore
+import PartitionStore
+import Primitives
+import Topology
+
+extension NodeSettings {
+    /// What the core of a node is told; `topology` is in the numbers of the charter.
+    init(
+        _ options: NodeOptions,
+        _ charter: Charter,
+        _ topology: Topology,
+        _ member: Topology.Node,
+        _ incarnation: UInt32
+    ) {
+        let topology = topology.immediate(if: options.isImmediate)
+        self.init(
+            id: member.id,
+            incarnation: incarnation,
+            layout: charter.layout,
+            replicationFactor: topology.replicationFactor,
+            partitionsPerTable: topology.partitionsPerNewTable,
+            stampsAreHybrid: topology.stamps == .hybrid,
+            seed: UInt64(member.id.index) &+ processSeed()
+        )
+        self.replicationDelay = options.replicationDelay ?? topology.replication
+        self.isImmediate = topology.tables.isImmediate
+        self.controlPlaneDelay = topology.tables.controlPlaneDelay
+        let scaled = topology.scaled(by: options.time).tables
+        self.time = scaled.time
+        self.expiryPeriod = scaled.expiryPeriod
+        self.collectionBytesMax = topology.tables.collectionBytesMax
+        self.shards.ageMax = scaled.shardAge
+        self.shards.keptFor = scaled.streamRetention
+        self.splits = topology.tables.splits
+        self.capacity = topology.tables.capacity
+        self.streamBytesMax = topology.tables.streamBytesMax
+        self.hasKinesis = topology.tables.kinesisPort != nil
+        self.leadersAnswerReads = topology.tables.eventualReads == .leader
+        self.recordsApplies = options.applyLog != nil
+        self.recordsWaits = options.traces != nil
+        self.recordsSweeps = options.applyLog != nil
+        self.exactClockZero = SkewedClock.exactZero(origin: options.clockOrigin)
+    }
+}

@@ -1,0 +1,74 @@
+import Catalog
+import Ciphers
+import NodeCore
+import PartitionStore
+import Placement
+import Primitives
+import RocksStore
+public import Topology
+
+/// Looks into the data directory of a node that does not run.
+public enum StoppedNode {
+    /// What the data were last served under; nil when they do not say.
+    public static func charter(in directory: String) -> Charter? {
+        guard let identity = try? StoreIdentity.read(from: directory) else { return nil }
+        return Charter(text: identity.charter)
+    }
+
+    /// Compacts an unencrypted store; returns its size in bytes before and after, or nil if the
+    /// directory has none.
+    public static func compact(in directory: String) throws(NodeHostError)
+        -> (before: Int, after: Int)?
+    {
+        do throws(StoreError) {
+            guard let identity = try StoreIdentity.read(from: directory) else { return nil }
+            var disk = try NodeDisk(directory, identity, create: false, isSynced: false, keys: nil)
+            defer { disk.close() }
+            guard let items = disk.items else { return nil }
+            let before = items.diskBytes
+            items.compactAndWait()
+            return (before, items.diskBytes)
+        } catch {
+            throw NodeHostError(error)
+        }
+    }
+
+    /// A node's copy of its region's catalog: tables with the regions that they are in.
+    public struct Catalog: Sendable {
+        public var version: UInt64
+        public var tables: [(name: String, regions: [String], isStrong: Bool)]
+    }
+
+    public static func catalog(in directory: String, keysFile: String?) throws(NodeHostError)
+        -> Catalog
+    {
+        let keys = keysFile == nil ? nil : try NodeKeys.read(keysFile, "--storage-keys")
+        do throws(StoreError) {
+            guard let identity = try StoreIdentity.read(from: directory),
+                let charter = Charter(text: identity.charter),
+                let id = charter.id(ofNode: identity.node)
+            else { throw .corrupt("\(directory) has no membership in its identity file") }
+            var disk = try NodeDisk(directory, identity, create: false, isSynced: false, keys: keys)
+            defer { disk.close() }
+            let settings = NodeSettings(
+                id: NodeID(UInt16(id)),
+                incarnation: identity.incarnation,
+                layout: charter.layout,
+                replicationFactor: charter.replicationFactor,
+                partitionsPerTable: 1,
+                stampsAreHybrid: true,
+                seed: 1
+            )
+            let node = try Node(settings: settings, storage: disk.storage, now: .zero)
+            return Catalog(
+                version: node.catalogVersion,
+                tables: node.status(now: .zero).tables.map { table in
+                    let regions = table.replicas.map { settings.layout.name(of: $0) }
+                    return (table.name, regions, node.table(named: table.name)?.isStrong == true)
+                }
+            )
+        } catch {
+            throw NodeHostError(error.message)
+        }
+    }
+}

@@ -1,0 +1,100 @@
+import DataModel
+import DynamoAPI
+import History
+import JSON
+import PartiQL
+
+/// Statements on single items, as a history tells them.
+///
+/// Their answers carry no stamps, as those of batches. So an UPDATE that does not set `w` is left
+/// out: to whoever looks at names the item stays what it was.
+extension RecordedOperation {
+    static func all(
+        in operation: StatementOperation,
+        _ schema: (_ table: String) -> KeySchema?
+    ) -> [RecordedOperation] {
+        let members: [(Statement, isConsistent: Bool)?] =
+            switch operation {
+            case .point(let point):
+                [(try? point.inFull()).map { ($0.statement, $0.consistentRead) }]
+            case .one(let request): [(request.statement, request.consistentRead)]
+            case .batch(let batch):
+                batch.members.map { member in member.statement.map { ($0, member.consistentRead) } }
+            case .transaction(let transaction):
+                transaction.members.map { member in member.statement.map { ($0, true) } }
+            }
+        return members.enumerated().compactMap { slot, member in
+            guard let (statement, isConsistent) = member, let schema = schema(statement.table),
+                var made = Self(statement, schema)
+            else { return nil }
+            made.isConsistent = made.kind == .get && isConsistent
+            made.slot = slot
+            return made
+        }
+    }
+
+    /// Nil for what the node will refuse, and for what is not about one item.
+    private init?(_ statement: Statement, _ schema: KeySchema) {
+        let item: Item?
+        switch statement {
+        case .select(let selection):
+            guard selection.source.index == nil, selection.list == nil,
+                let plan = try? ReadPlan(selection, keys: schema, isIndex: false)
+            else { return nil }
+            item = plan.item(keys: schema)?.key(schema)
+            self.init(kind: .get, table: statement.table, key: "")
+        case .insert(let insertion):
+            item = insertion.item
+            self.init(kind: .put, table: statement.table, key: "")
+            self.write = insertion.item[Self.writeAttribute]?.string.flatMap(Self.name)
+            self.condition = .exists(false)
+        case .update(let change):
+            item = try? change.key(schema).key
+            guard let update = change.update,
+                let write = ExpressionText(update.text, ExpressionBindings(of: update))
+                    .assignedWrite
+            else { return nil }
+            self.init(kind: .update, table: statement.table, key: "")
+            self.write = write
+        case .delete(let change):
+            item = try? change.key(schema).key
+            self.init(kind: .delete, table: statement.table, key: "")
+        case .exists: return nil
+        }
+        guard let item, let key = try? ItemKey(schema, from: item) else { return nil }
+        self.key = key.text(schema)
+    }
+}
+
+extension Operation {
+    /// `BatchExecuteStatement`.
+    var isStatementBatch: Bool { if case .statement(.batch) = self { true } else { false } }
+}
+
+/// What the answer to statements tells of each.
+struct StatementAnswer {
+    private let slots: [JSONValue]
+    private let items: [JSONValue]
+    private let isBatch: Bool
+
+    init(_ body: JSONValue) {
+        self.isBatch = body["Responses"] != nil
+        self.slots = body["Responses"]?.array ?? []
+        self.items = body["Items"]?.array ?? []
+    }
+
+    func outcome(of operation: RecordedOperation) -> RecordedOutcome {
+        var outcome = RecordedOutcome(verdict: .done)
+        let slot = operation.slot < self.slots.count ? self.slots[operation.slot] : nil
+        if let error = slot?["Error"]?["Code"]?.string {
+            let isCertain = error != "InternalServerError"
+            outcome.verdict = isCertain || operation.kind == .get ? .refused : .unknown
+            outcome.error = error
+            return outcome
+        }
+        guard operation.kind == .get else { return outcome }
+        let item = self.isBatch ? slot?["Item"] : self.items.first
+        outcome.version = item.map(AnswerReader.version(ofItem:)) ?? .absent
+        return outcome
+    }
+}

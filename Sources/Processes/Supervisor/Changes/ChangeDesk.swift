@@ -1,0 +1,189 @@
+import CommandKit
+import Dashboard
+import EventLoop
+import JSON
+import Primitives
+import Topology
+
+/// Takes requests to change the cluster, and lets one change be under way at a time.
+@MainLoop final class ChangeDesk {
+    private unowned let fleet: Supervisor
+    /// The latest ones, the oldest first: who follows one may look only when the next has begun.
+    private var changes: [ClusterChange] = []
+    /// Under way, or the last one.
+    private var change: ClusterChange? { self.changes.last }
+
+    private var heldUntil: UInt64 = 0
+
+    private static let keptMax = 16
+    /// An upgrade asks for its next step at once, unless its command was ended.
+    private static let holding: Nanoseconds = .seconds(3)
+
+    init(of fleet: Supervisor) { self.fleet = fleet }
+
+    /// Null when nothing was changed since the start.
+    var json: JSONValue { self.change?.json ?? .null }
+
+    /// The answer to `GET /v1/change`; without an id of the latest.
+    func answer(id: String?) -> ControlAnswer {
+        guard let id else { return ControlAnswer(200, self.json) }
+        guard let change = self.changes.first(where: { "\($0.id)" == id }) else {
+            return .error(
+                404,
+                "unknown change \(id): the cluster may have restarted since it began"
+            )
+        }
+        return ControlAnswer(200, change.json)
+    }
+
+    /// The title of the change that is under way.
+    var underWay: String? { self.change.flatMap { $0.isOver ? nil : $0.title } }
+
+    /// Begins no change between two steps of an upgrade.
+    func hold(_ isHeld: Bool) { self.heldUntil = isHeld ? self.fleet.loop.now + Self.holding : 0 }
+
+    /// Tells the plan of a request; unless it is a trial, a plan without refusals is begun.
+    func answer(_ body: JSONValue, isTrial: Bool) async -> ControlAnswer {
+        let fleet = self.fleet
+        guard fleet.phase == .ready, !fleet.isStopping else {
+            return .error(
+                409,
+                "the cluster is starting or stopping",
+                hint: "Try again when it is ready: atoll status"
+            )
+        }
+        do throws(ClusterError) {
+            let request = try ChangeRequest(body, fleet.options)
+            await fleet.changeTurn.enter()
+            defer { fleet.changeTurn.leave() }
+            let trial = await ChangeTrial(request, in: fleet)
+            var json = trial.json
+            if !isTrial {
+                // Before any refusal, which may not hold any more once that is over.
+                if !trial.plan.differences.isEmpty { try self.checkIsFree(for: request) }
+                if trial.plan.refusals.isEmpty { try await self.begin(request, trial) }
+            }
+            let isFollowed = self.underWay != nil && trial.plan.refusals.isEmpty
+            json["change"] = isFollowed ? self.json : .null
+            return ControlAnswer(isTrial || trial.plan.refusals.isEmpty ? 200 : 409, json)
+        } catch {
+            return .error(409, error.message, hint: error.hint)
+        }
+    }
+
+    /// A change that is under way takes in only what frees it, or calls a newcomer back.
+    private func checkIsFree(for request: ChangeRequest) throws(ClusterError) {
+        guard self.fleet.loop.now >= self.heldUntil else {
+            throw ClusterError(
+                "an upgrade is in progress",
+                hint: "Try again when it has finished: atoll status"
+            )
+        }
+        guard let change = self.change, !change.isOver, !change.isBlocked else { return }
+        if case .remove(let name, false) = request, let id = self.fleet.charter.id(ofNode: name),
+            self.fleet.charter.nodes[id].standing == .joining
+        {
+            return
+        }
+        throw ClusterError(
+            "another change is in progress: \(change.title)",
+            hint: "Wait for it to finish: atoll cluster wait"
+        )
+    }
+
+    private func begin(_ request: ChangeRequest, _ trial: ChangeTrial) async throws(ClusterError) {
+        let fleet = self.fleet
+        guard !trial.plan.differences.isEmpty else {
+            // It may be another file all the same, or lie elsewhere.
+            guard request.file != nil else { return }
+            return try await fleet.adopt(trial.plan.charter, file: request.file)
+        }
+        let next = ClusterChange(
+            (self.change?.id ?? 0) + 1,
+            request.title,
+            isResumed: false,
+            of: fleet
+        )
+        let calledBack = zip(fleet.charter.nodes, trial.plan.charter.nodes).filter {
+            $0.standing == .joining && !$1.stays
+        }.map(\.0.name)
+        try await fleet.adopt(trial.plan.charter, file: request.file)
+        let parts = trial.plan.differences.map { request.file == nil ? $0.steps : $0.subject }
+        fleet.note("\(request.title): " + NameList.text(parts, max: 4), .node)
+        if let change = self.change, change.state == .underWay {
+            change.calledBack += calledBack
+            return change.add(trial.accounts, title: request.title)
+        }
+        self.run(next, trial.accounts)
+    }
+
+    private func run(_ change: ClusterChange, _ accounts: [RingAccount]) {
+        change.add(accounts)
+        self.changes = self.changes.suffix(Self.keptMax - 1) + [change]
+        MainLoop.start { await change.run() }
+    }
+
+    // MARK: At a start
+
+    /// Goes on with what the charter says is under way, and begins what was edited of nodes.
+    func resume() async {
+        let fleet = self.fleet
+        await fleet.changeTurn.enter()
+        defer { fleet.changeTurn.leave() }
+        let request = ChangeRequest.file(
+            fleet.file,
+            text: fleet.topologyText,
+            .edited,
+            givesReplicas: true
+        )
+        if fleet.charter.isChanging { await self.takeOver() }
+        if fleet.regionNames.contains(where: {
+            fleet.file.region(named: $0) != nil && fleet.charter.isEdited($0, in: fleet.file)
+        }) {
+            await self.beginEdits(request)
+        }
+        if self.underWay != nil {
+            fleet.say("  the change continues in the background; to follow it: atoll cluster wait")
+        }
+        for mismatch in fleet.charter.mismatches(with: fleet.file) {
+            guard let region = mismatch.region, !fleet.charter.isEdited(region, in: fleet.file)
+            else { continue }
+            fleet.say(
+                "  \(mismatch.key): keeping \(mismatch.made) from the last run, although the file "
+                    + "specifies \(mismatch.asked); see: atoll cluster plan"
+            )
+        }
+    }
+
+    private func takeOver() async {
+        let (fleet, charter) = (self.fleet, self.fleet.charter)
+        let moving = charter.nodes.filter { $0.standing == .joining || $0.standing == .leaving }
+        var accounts: [RingAccount] = []
+        for rank in Set(moving.map(\.rank)).sorted() {
+            let region = charter.regions[rank].name
+            let report = await RingReport(of: region, in: fleet, withGroups: true)
+            accounts.append(RingAccount(region, report, charter))
+        }
+        let steps =
+            moving.map { $0.name + ($0.stays ? " joins" : " leaves") }
+            + charter.regions.filter { $0.standing == .leaving }.map { "\($0.name) leaves" }
+            + charter.regions.filter { $0.standing == .new || !$0.awaitedTables.isEmpty }
+            .map { "\($0.name) joins" }
+        let title = steps.joined(separator: ", ")
+        fleet.note("in progress: " + title, .node)
+        self.run(ClusterChange(1, title, isResumed: !moving.isEmpty, of: fleet), accounts)
+    }
+
+    private func beginEdits(_ request: ChangeRequest) async {
+        let trial = await ChangeTrial(request, in: self.fleet)
+        do throws(ClusterError) {
+            guard trial.plan.refusals.isEmpty else {
+                let path = self.fleet.file.path
+                throw ClusterError("the nodes were not changed", trial.plan.refusals, file: path)
+            }
+            try await self.begin(request, trial)
+        } catch {
+            self.fleet.note(self.fleet.style.yellow("warning: ") + error.message)
+        }
+    }
+}

@@ -1,0 +1,91 @@
+import CommandKit
+import JSON
+import Topology
+
+/// What somebody wants changed about a cluster that runs: the body of `POST /v1/change` and of
+/// `POST /v1/plan`.
+enum ChangeRequest {
+    case add(count: Int, region: String, zone: String?)
+    case remove(node: String, isReplaced: Bool)
+    case file(Topology, text: [UInt8], TopologyPlan.NodeScope, givesReplicas: Bool)
+
+    /// What the cluster was started with goes over what a file says.
+    init(_ json: JSONValue, _ options: SupervisorOptions) throws(ClusterError) {
+        func text(_ name: String) throws(ClusterError) -> String {
+            guard let text = json[name]?.string else {
+                throw ClusterError(
+                    "the request body requires \"\(name)\"",
+                    hint: "See docs/how-to/resize-and-upgrade.md."
+                )
+            }
+            return text
+        }
+        switch try text("kind") {
+        case "add":
+            let count = json["count"]?.int ?? 1
+            self = .add(count: count, region: try text("region"), zone: json["zone"]?.string)
+        case "remove": self = .remove(node: try text("node"), isReplaced: false)
+        case "replace": self = .remove(node: try text("node"), isReplaced: true)
+        case "file":
+            let (bytes, path) = (Array(try text("text").utf8), try text("path"))
+            var wish: Topology
+            do throws(TopologyError) {
+                wish = try Topology(yaml: bytes, path: path, defaultName: options.cluster)
+                if let text = options.routing {
+                    wish = try wish.routing(by: text, checksRegions: false)
+                }
+            } catch {
+                throw ClusterError(error.description, hint: "Check it: atoll topology check FILE")
+            }
+            if let delay = options.replication { wish = wish.replicating(after: delay) }
+            wish = wish.scaled(by: options.time).immediate(if: options.isImmediate)
+            self = .file(wish, text: bytes, .all, givesReplicas: json["replicas"]?.bool ?? true)
+        case let kind:
+            throw ClusterError(
+                "unknown kind of change: \(kind)",
+                hint: "Use add, remove, replace or file."
+            )
+        }
+    }
+
+    var title: String {
+        switch self {
+        case .add(let count, let region, _): "add \(Figures.count(count, "node")) to \(region)"
+        case .remove(let node, let isReplaced): (isReplaced ? "replace " : "remove ") + node
+        case .file(let wish, _, _, _): "apply " + (wish.path.split(separator: "/").last ?? "")
+        }
+    }
+
+    var file: (topology: Topology, text: [UInt8])? {
+        if case .file(let wish, let text, _, _) = self { (wish, text) } else { nil }
+    }
+
+    @MainLoop func plan(for fleet: Supervisor) -> TopologyPlan {
+        switch self {
+        case .add(let count, let region, let zone):
+            TopologyPlan(adding: count, to: region, zone: zone, fleet.topology, fleet.charter)
+        case .remove(let node, let isReplaced):
+            TopologyPlan(removing: node, isReplaced: isReplaced, fleet.topology, fleet.charter)
+        case .file(let wish, _, let scope, let givesReplicas):
+            TopologyPlan(
+                wish,
+                fleet.charter,
+                running: fleet.file,
+                Holdings(fleet.changes.census),
+                nodes: scope,
+                givesReplicas: givesReplicas
+            )
+        }
+    }
+}
+
+extension Holdings {
+    /// Of the regions that answer.
+    fileprivate init(_ census: ChangeCensus) {
+        var tables: [String: [String: [String]]] = [:]
+        for account in census.accounts where account.isPresent {
+            tables[account.name] = account.tables.mapValues { $0.regions.keys.sorted() }
+        }
+        self.init(tables, strong: census.strongTables)
+    }
+}

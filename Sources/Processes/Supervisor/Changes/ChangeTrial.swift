@@ -1,0 +1,158 @@
+import CommandKit
+import JSON
+import Topology
+
+/// A plan, held against the cluster as it is now: what would move, and what stands in the way.
+@MainLoop struct ChangeTrial {
+    private(set) var plan: TopologyPlan
+    /// Of the regions whose nodes change.
+    private(set) var accounts: [RingAccount] = []
+    private let fleet: Supervisor
+    private let file: Topology
+
+    /// The caller holds the turnstile of the faults, so that the charter stays as it is.
+    init(_ request: ChangeRequest, in fleet: Supervisor) async {
+        await fleet.changes.look()
+        self.fleet = fleet
+        self.file = request.file?.topology ?? fleet.file
+        self.plan = request.plan(for: fleet)
+        guard self.plan.refusals.isEmpty else { return }
+        self.checkPrograms()
+        await self.lookAtRings()
+        await self.checkPorts()
+        await self.checkRegions()
+    }
+
+    private mutating func refuse(_ reason: String, wayOut: String) {
+        self.plan.refusals.append(TopologyPlan.Refusal(reason, wayOut: wayOut))
+    }
+
+    private mutating func checkPrograms() {
+        let programs = self.fleet.programs
+        let missing = self.fleet.members.compactMap { node in
+            programs.program(of: node.name).missingFeature(for: self.file).map {
+                (node: node.name, feature: $0.name)
+            }
+        }
+        guard let feature = missing.first?.feature else { return }
+        let older = missing.filter { $0.feature == feature }.map(\.node)
+        self.refuse(
+            "the binary on \(NameList.text(older, max: 4)) does not support \(feature)",
+            wayOut: "Upgrade all nodes first: atoll cluster upgrade"
+        )
+    }
+
+    private mutating func lookAtRings() async {
+        let (now, next) = (self.fleet.charter, self.plan.charter)
+        for region in self.fleet.regionNames
+        where next.rank(of: region) != nil && now.nodes(of: region) != next.nodes(of: region) {
+            let report = await RingReport(of: region, in: self.fleet, withGroups: true)
+            var account = RingAccount(region, report, now)
+            account.aim(at: next)
+            self.accounts.append(account)
+            let nodes = self.voters(of: region, report)
+            let silent = nodes.filter { report.answers[$0.index] == nil }.map(\.name)
+            // An election passes; without a majority nothing would ever move.
+            guard !report.hasLeader, 2 * silent.count >= nodes.count else { continue }
+            self.refuse(
+                "cannot rebalance \(region): its catalog has no leader without "
+                    + NameList.text(silent, max: 4),
+                wayOut: "Bring them back first: atoll heal --all"
+            )
+        }
+    }
+
+    /// Those of a region's catalog; when nobody can say, all who may be.
+    private func voters(of region: String, _ report: RingReport) -> [NodeProcess] {
+        let nodes = self.fleet.members.filter { $0.region == region }
+        let known = nodes.filter { report.member($0.index)?.votes == true }
+        guard known.isEmpty else { return known }
+        return nodes.filter { self.fleet.standing(of: $0) != .joining }
+    }
+
+    private mutating func checkPorts() async {
+        let fleet = self.fleet
+        let hasNewNodes = self.plan.charter.nodes.count > fleet.nodes.count
+        guard hasNewNodes || self.file.regions.contains(where: { $0.dax != nil }) else { return }
+        let topology = self.file.numbered(by: self.plan.charter)
+        do throws(ClusterError) {
+            let own = Set(fleet.ports.all(fleet.topology).map(\.port))
+            let ports = try ClusterPorts.checked(topology, offset: fleet.options.portOffset)
+            let new = ports.all(topology).filter { !own.contains($0.port) }
+            if let taken = await PortCheck(on: fleet.loop).taken(new).first {
+                self.refuse(
+                    taken.text,
+                    wayOut: "Stop that process; or start the cluster with another --port-offset."
+                )
+            }
+        } catch {
+            self.refuse(error.message, wayOut: error.hint)
+        }
+        if hasNewNodes, let node = fleet.briefing.mistaken.first {
+            self.refuse(
+                "\(node.name) has outdated membership: it lists removed nodes whose ports the new "
+                    + "nodes would reuse",
+                wayOut: "Resume it: atoll heal --all; or kill it: atoll fault kill \(node.name)"
+            )
+        }
+    }
+
+    private mutating func checkRegions() async {
+        let fleet = self.fleet
+        let (now, next) = (fleet.charter, self.plan.charter)
+        let leaving = zip(now.regions, next.regions).filter {
+            $0.standing != $1.standing && $1.standing != .settled
+        }.map(\.0.name)
+        if fleet.options.recording != nil,
+            !leaving.isEmpty || next.regions.count > now.regions.count
+        {
+            self.refuse(
+                "cannot add or remove regions while a history is being recorded",
+                wayOut: "Restart the cluster without --record: atoll down; atoll up FILE"
+            )
+        }
+        for region in leaving {
+            for table in fleet.changes.census.tableNames(in: region) {
+                let questions = RegionQuestions(fleet: fleet)
+                guard let isProtected = await questions.isProtected(table, in: region) else {
+                    self.refuse(
+                        "cannot check deletion protection of table \(table): \(region) does not "
+                            + "respond",
+                        wayOut: "Bring it back first: atoll heal --all"
+                    )
+                    break
+                }
+                guard isProtected else { continue }
+                self.refuse(
+                    "table \(table) has deletion protection enabled in \(region)",
+                    wayOut: "aws dynamodb update-table --region \(region) --table-name \(table) "
+                        + "--no-deletion-protection-enabled"
+                )
+            }
+        }
+    }
+
+    var json: JSONValue {
+        [
+            "differences": .array(self.plan.differences.map(\.json)),
+            "moves": .array(self.accounts.map(\.json)),
+            "refusals": .array(
+                self.plan.refusals.map {
+                    [
+                        "reason": .string($0.reason),
+                        "wayOut": .string($0.wayOut(file: self.file.path)),
+                    ]
+                }
+            ),
+        ]
+    }
+}
+
+extension TopologyPlan.Difference {
+    var json: JSONValue {
+        [
+            "what": .string(self.subject), "now": .string(self.now),
+            "wished": .string(self.wished), "steps": .string(self.steps),
+        ]
+    }
+}

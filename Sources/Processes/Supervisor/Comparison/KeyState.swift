@@ -1,0 +1,112 @@
+public import JSON
+
+/// The version of a key in one region, a deletion included.
+public struct KeyState: Equatable, Sendable {
+    /// What last writer wins compares.
+    public struct Stamp: Comparable, Sendable {
+        public var time: UInt64
+        public var rank: Int
+        public var region: String
+
+        public init(time: UInt64, rank: Int, region: String) {
+            self.time = time
+            self.rank = rank
+            self.region = region
+        }
+
+        public static func < (lhs: Self, rhs: Self) -> Bool {
+            (lhs.time, lhs.rank) < (rhs.time, rhs.rank)
+        }
+    }
+
+    /// The key's attributes as JSON text.
+    public var key: String
+    public var stamp: Stamp
+    public var hash: String
+    public var isDeleted: Bool
+
+    public init(key: String, stamp: Stamp, hash: String, isDeleted: Bool = false) {
+        self.key = key
+        self.stamp = stamp
+        self.hash = hash
+        self.isDeleted = isDeleted
+    }
+
+    public init?(json: JSONValue) {
+        guard let key = json["key"], let time = json["time"]?.uint64, let rank = json["rank"]?.int
+        else { return nil }
+        self.init(
+            key: String(decoding: key.serialized(), as: UTF8.self),
+            stamp: Stamp(time: time, rank: rank, region: json["region"]?.string ?? "?"),
+            hash: json["hash"]?.string ?? "",
+            isDeleted: json["deleted"]?.bool ?? false
+        )
+    }
+
+    /// Of one write, and with what it wrote: a version that was damaged has the same stamp.
+    func isSame(as other: KeyState) -> Bool {
+        self.stamp == other.stamp && self.isDeleted == other.isDeleted
+            && (self.isDeleted || self.hash == other.hash)
+    }
+}
+
+/// A key that is not the same in every region.
+public struct KeyDifference: Equatable, Sendable {
+    public var key: String
+    /// In the order of the regions asked; nil where nothing is left of the key.
+    public var states: [(region: String, state: KeyState?)]
+
+    public static func == (lhs: Self, rhs: Self) -> Bool {
+        lhs.key == rhs.key
+            && lhs.states.elementsEqual(rhs.states) {
+                $0.region == $1.region && $0.state == $1.state
+            }
+    }
+
+    /// The keys whose items are not the same in all regions, by key.
+    public static func all(_ regions: [(region: String, keys: [KeyState])]) -> [KeyDifference] {
+        var byKey: [String: [String: KeyState]] = [:]
+        for region in regions {
+            for state in region.keys { byKey[state.key, default: [:]][region.region] = state }
+        }
+        return byKey.keys.sorted().compactMap { key in
+            let states = regions.map { ($0.region, byKey[key]?[$0.region]) }
+            let items = states.map { $0.1?.isDeleted == false ? $0.1 : nil }
+            guard items.contains(where: { $0 != items[0] }) else { return nil }
+            return KeyDifference(key: key, states: states)
+        }
+    }
+
+    /// The version that wins once it is everywhere.
+    public var newest: KeyState {
+        guard let newest = self.states.compactMap(\.state).max(by: { $0.stamp < $1.stamp }) else {
+            preconditionFailure("a difference has a version somewhere")
+        }
+        return newest
+    }
+
+    /// Whether every region has this version, or one that is newer still.
+    ///
+    /// Where nothing is left of the key, a deletion has done its work.
+    func hasReached(_ version: KeyState) -> Bool {
+        self.states.allSatisfy { _, state in
+            state.map { $0.stamp > version.stamp || $0.isSame(as: version) } ?? version.isDeleted
+        }
+    }
+
+    public var json: JSONValue {
+        [
+            "key": (try? JSONValue(parsing: Array(self.key.utf8))) ?? .string(self.key),
+            "regions": .array(
+                self.states.map { region, state in
+                    let stamp = state.map { "\($0.stamp.time).\($0.stamp.region)" }
+                    return [
+                        "region": .string(region), "stamp": stamp.map { .string($0) } ?? .null,
+                        "deleted": .bool(state?.isDeleted ?? false),
+                        "hash": state?.isDeleted == false ? .string(state?.hash ?? "") : .null,
+                    ]
+                }
+            ),
+        ]
+    }
+}

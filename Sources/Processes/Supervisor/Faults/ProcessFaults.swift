@@ -1,0 +1,95 @@
+import CommandKit
+import HTTPClient
+import JSON
+
+/// Verifies faults on processes by sending each node a request.
+extension Supervisor {
+    func processProbe(_ nodes: [Int], _ change: PlanChange) -> Probe {
+        let before = nodes.map { self.nodes[$0] }.map { (effect: $0.effect, text: $0.stateText) }
+        return Probe(NameList.text(nodes.map { self.nodes[$0].name }, max: 3)) {
+            let after = await self.liveness(of: nodes)
+            return nodes.indices.compactMap { index in
+                self.measure(nodes[index], before[index], after[index], besides: change.fault)
+            }
+        }
+    }
+
+    private func measure(
+        _ node: Int,
+        _ before: (effect: ProcessEffect?, text: String),
+        _ after: HTTPResult,
+        besides id: Int
+    ) -> Measurement? {
+        let (process, effect) = (self.nodes[node], self.plan.process(of: node))
+        // A process that crashed says nothing about the fault.
+        guard process.pid != nil || effect == .killed else { return nil }
+        let others = effect.map { self.plan.faults(keeping: node, $0) }?.filter { $0 != id } ?? []
+        let names = others.map { "f\($0)" }.joined(separator: ", ")
+        // A process that was frozen before it opened its port refuses connections.
+        let isFrozenEarly = effect == .stopped && process.condition == .starting
+        return Measurement(
+            process.name,
+            before: before.text,
+            after: Self.text(after) + (names.isEmpty ? "" : " (by \(names))"),
+            expected: Self.expectation(effect),
+            isAsExpected: Self.matches(after, effect)
+                || isFrozenEarly && after == .failure(.refused),
+            unproved: before.effect == effect ? self.sameAsBefore(node, others, id) : nil
+        )
+    }
+
+    /// Why a process is as it was, although a fault came or went.
+    private func sameAsBefore(_ node: Int, _ others: [Int], _ id: Int) -> String {
+        guard self.plan.process(of: node) == .killed else {
+            return Measurement.sameAsBefore(others)
+        }
+        if self.plan.faults(keeping: node, .stopped).contains(id) {
+            return "the node is down and will be frozen when it starts"
+        }
+        // What heals may have frozen it.
+        return self.plan.holds(fault: id) ? Measurement.sameAsBefore(others) : "the node stays down"
+    }
+
+    private static func matches(_ result: HTTPResult, _ effect: ProcessEffect?) -> Bool {
+        switch effect {
+        case .killed: result == .failure(.refused)
+        case .stopped: result == .failure(.timedOut)
+        case nil: self.isAnswer(result)
+        }
+    }
+
+    private static func expectation(_ effect: ProcessEffect?) -> String {
+        switch effect {
+        case .killed: HTTPFailure.refused.description
+        case .stopped: HTTPFailure.timedOut.description
+        case nil: "responds"
+        }
+    }
+
+    private static func text(_ result: HTTPResult) -> String {
+        switch result {
+        case .success(let answer):
+            let pid = answer.json?["pid"]?.int.map { "process \($0) " } ?? ""
+            return "\(pid)responds in \(Figures.duration(answer.elapsed))"
+        case .failure(let failure): return failure.description
+        }
+    }
+}
+
+extension NodeProcess {
+    /// The state of the process, in the terms of the fault plan.
+    fileprivate var effect: ProcessEffect? {
+        self.isDown || self.condition == .stopping ? .killed : self.isStopped ? .stopped : nil
+    }
+
+    var stateText: String {
+        ProcessEffect.stateText(pid: self.effect == .killed ? nil : self.pid, self.isStopped)
+    }
+}
+
+extension ProcessEffect {
+    /// Describes a process before a fault changes it.
+    static func stateText(pid: Int32?, _ isStopped: Bool) -> String {
+        pid.map { "process \($0) \(isStopped ? "frozen" : "running")" } ?? "not running"
+    }
+}

@@ -1,0 +1,51 @@
+import CommandKit
+import HTTP
+import JSON
+
+/// Which address stands for an action such as an SNS topic, so that alarms can stay as they are.
+struct AlarmRoutes: Sendable {
+    static let countMax = 100
+
+    /// By an ARN, by its last part, or by `*` for all others.
+    private var addresses: [String: LocalAddress] = [:]
+
+    init(_ json: JSONValue) {
+        for member in json.members ?? [] {
+            self.addresses[member.name] = member.value.string.flatMap(LocalAddress.init)
+        }
+    }
+
+    var json: JSONValue {
+        .object(
+            self.addresses.sorted { $0.key < $1.key }
+                .map { JSONValue.Member($0.key, .string($0.value.text)) }
+        )
+    }
+
+    func address(of action: String) -> LocalAddress? {
+        let name = action.split(separator: ":").last.map(String.init) ?? action
+        return self.addresses[action] ?? self.addresses[name] ?? self.addresses["*"]
+    }
+
+    /// Without an address the route is removed.
+    mutating func set(_ text: String?, for action: String) throws(ClusterError) {
+        guard let text else {
+            guard self.addresses.removeValue(forKey: action) == nil else { return }
+            throw ClusterError(
+                "there is no route for \(action)",
+                hint: "List the routes: atoll alarms"
+            )
+        }
+        guard let address = LocalAddress(text) else {
+            let hint = "Use \(LocalAddress.form)."
+            throw ClusterError("\(text) is not an address on this machine", hint: hint)
+        }
+        guard self.addresses[action] != nil || self.addresses.count < Self.countMax else {
+            throw ClusterError(
+                "the limit of \(Self.countMax) routes is reached",
+                hint: "A route for '*' matches every action that has no route of its own."
+            )
+        }
+        self.addresses[action] = address
+    }
+}

@@ -1,0 +1,159 @@
+import CommandKit
+import EventLoop
+import Glibc
+import JSON
+import Topology
+
+/// The supervisor's part in snapshots: it copies the cluster as of one instant, and starts anew
+/// from files that a command has put together.
+///
+/// Requests name a folder of ``Replacement/staging`` by its number, so who can only reach the port
+/// can have nothing written or loaded.
+@MainLoop struct SnapshotDesk {
+    let fleet: Supervisor
+
+    private static let stopPatience: UInt64 = 20_000_000_000
+
+    private var replacement: Replacement { Replacement(in: self.fleet.directory) }
+
+    /// `POST /v1/snapshot/save` and `/v1/snapshot/load`: `{"folder": NUMBER}`.
+    func answer(_ body: JSONValue, isLoad: Bool) async -> ControlAnswer {
+        let fleet = self.fleet
+        let folder = "\(self.replacement.staging)/\(body["folder"]?.int ?? 0)"
+        let isStaged = Files.exists(folder + "/" + Arrival.fileName)
+        guard Files.isDirectory(folder), isLoad ? isStaged : Files.names(in: folder).isEmpty else {
+            return .error(
+                400,
+                "the staging folder does not exist",
+                hint: "See atoll snapshot --help."
+            )
+        }
+        // A load ends all faults, also one that is just being proved.
+        if !isLoad { await fleet.changeTurn.enter() }
+        defer { if !isLoad { fleet.changeTurn.leave() } }
+        guard fleet.phase == .ready, !fleet.isStopping else {
+            return .error(409, "the cluster is starting or stopping", hint: "Wait: atoll status")
+        }
+        do throws(ClusterError) {
+            try fleet.prepareFiles()
+            return ControlAnswer(200, try isLoad ? self.load(folder) : self.save(into: folder))
+        } catch {
+            return .error(409, error.message, hint: error.hint)
+        }
+    }
+
+    /// All processes that this one has started: gateway, nodes, caches and jobs.
+    private var children: [Int32] {
+        let own = getpid()
+        return Files.names(in: "/proc").compactMap { Int32($0) }
+            .filter { ProcessTable.parent(of: $0) == own }
+    }
+
+    // MARK: Saving
+
+    /// Copies while every thread that writes stands still, this one included.
+    ///
+    /// The copy is what killing them all at that instant would leave, and they start from that.
+    private func save(into folder: String) throws(ClusterError) -> JSONValue {
+        let fleet = self.fleet
+        guard fleet.desk.underWay == nil, !fleet.charter.isChanging else {
+            throw ClusterError(
+                "nodes or regions are being added or removed",
+                hint: "Wait: atoll cluster wait"
+            )
+        }
+        let idle = [fleet.gateway.pid] + fleet.dax.nodes.map(\.pid)
+        let writers = self.children.filter { !idle.contains($0) }
+        let running = writers.filter { !ProcessTable.isStopped($0) }
+        let began = fleet.loop.now
+        for pid in running { kill(pid, SIGSTOP) }
+        defer {
+            for pid in running where !fleet.nodes.contains(where: { $0.pid == pid && $0.isStopped })
+            {
+                kill(pid, SIGCONT)
+            }
+        }
+        // A thread stops only once its system call is over.
+        let threads = writers.flatMap { Files.names(in: "/proc/\($0)/task") }
+        for thread in threads.compactMap({ Int32($0) }) {
+            while ProcessTable.isAlive(thread), !ProcessTable.isStopped(thread) {
+                guard fleet.loop.now < began + Self.stopPatience else {
+                    throw ClusterError("thread \(thread) did not pause", hint: "Try again.")
+                }
+                usleep(500)
+            }
+        }
+        do throws(FileError) {
+            try FileTree.copy(fleet.directory.path, into: folder)
+        } catch {
+            throw ClusterError(
+                error.description,
+                hint: "Nothing was saved; the cluster is still running."
+            )
+        }
+        // Those with an end of their own would not be there for long.
+        let endless = fleet.scheduler.faults.filter { $0.schedule.isEndless && $0.ending == nil }
+        let faults = endless.map { active -> JSONValue in
+            ["title": .string(active.fault.title), "request": active.request]
+        }
+        return ["faults": .array(faults), "stoodStillNs": .integer(fleet.loop.now - began)]
+    }
+
+    // MARK: Loading
+
+    /// A load is a start: this process becomes `atoll up` again, so that nothing in its memory is
+    /// of the former data.
+    private func load(_ folder: String) throws(ClusterError) -> JSONValue {
+        let fleet = self.fleet
+        let program = try fleet.programs.file(toStart: .own)
+        // Where the two say the same, `atoll cluster apply` reads on in the file that people edit.
+        let text = try? Files.read(folder + "/" + Replacement.topologyName)
+        let isSame = text != nil && text == (try? Files.read(fleet.file.path))
+        let topology = isSame ? fleet.file.path : self.replacement.topology
+        let words = fleet.options.start.wordsToGoOn(under: topology, as: fleet.options.cluster)
+        let past = fleet.options.recording.flatMap { recording in
+            let folder = Files.withoutLinks(recording.path)
+            return (1...).lazy.map { "\(folder).\($0)" }.first { !Files.exists($0) }
+        }
+        do throws(FileError) {
+            if let past { try Files.createDirectory(past) }
+            try self.replacement.decide(for: folder)
+        } catch {
+            throw ClusterError(error)
+        }
+        fleet.phase = .starting
+        fleet.saveState()
+        // Answered before the port closes.
+        fleet.loop.timer(afterNanoseconds: 2_000_000) {
+            if !fleet.isStopping { self.become(program, words, keepingRecordingIn: past) }
+        }
+        return ["recording": past.map { .string($0) } ?? .null]
+    }
+
+    private func become(_ program: String, _ words: [String], keepingRecordingIn past: String?) {
+        let children = self.children
+        for pid in children {
+            // With the functions that a node has called.
+            kill(-pid, SIGKILL)
+            kill(pid, SIGKILL)
+        }
+        for pid in children { while waitpid(pid, nil, 0) < 0, errno == EINTR {} }
+        do throws(FileError) {
+            try self.replacement.finish()
+            // A history cannot go back in time.
+            if let past, let recording = self.fleet.options.recording {
+                for part in recording.parts {
+                    try Files.move(part, to: past + part.dropFirst(recording.folder.count))
+                }
+            }
+            self.fleet.options.lock.passOn()
+            execv(program, ([program] + words).map { strdup($0) } + [nil])
+            throw FileError("run", program)
+        } catch {
+            (self.fleet.phase, self.fleet.failure) = (.failed, error.description)
+            self.fleet.saveState()
+            Console().error(error.description, hint: "Start it again: \(self.fleet.state.start)")
+            exit(ExitCode.failed)
+        }
+    }
+}

@@ -1,0 +1,284 @@
+import NodeCore
+import Placement
+import Primitives
+import Raft
+import RaftGroups
+
+/// What must hold between the replicas of each Raft group, looked at after every turn.
+///
+/// The safety properties of Raft (Figure 3 of the paper) in the form in which they can be seen from
+/// outside: one leader per term, log matching, leader completeness, state machine safety; and that
+/// no two nodes answer strong reads of one group alone at the same time.
+struct CrossChecks {
+    private struct GroupKey: Hashable {
+        var region: RegionID
+        var group: PartitionID
+    }
+
+    /// What is known of one group from all its replicas together.
+    private struct Record {
+        /// Who led a term; terms are few.
+        var leaders: [(term: Term, replica: ReplicaID)] = []
+        /// Hashes of entries by position, with the term before them.
+        var entries: [Position: UInt64] = [:]
+        /// What was committed at an index, once and for all.
+        var committed: [UInt64: Position] = [:]
+        /// By rising terms: the highest index known to be committed in it or before.
+        var commits: [(term: Term, index: LogIndex)] = []
+        /// Machines whose replica leads now, in some term.
+        var leading: [Int] = []
+        /// By machine: how far it had applied when it was last seen, and on disks that it has lost.
+        var applied: [Int: (incarnation: UInt32, latest: LogIndex, lost: LogIndex)] = [:]
+    }
+
+    private struct Position: Hashable {
+        var index: UInt64
+        var term: UInt64
+    }
+
+    /// What a replica looked like after its machine's last turn.
+    private struct Seen {
+        var view: GroupView
+        /// Everything in its log up to here was compared.
+        var compared: LogIndex
+    }
+
+    private var records: [GroupKey: Record] = [:]
+    /// Groups that several machines lead, each in a term of its own.
+    private var contested: [GroupKey] = []
+    /// By machine and slot.
+    private var seen: [[Seen?]]
+    private var moves = MoveChecks()
+    private(set) var broken: [String] = []
+
+    init(machines: Int) { self.seen = [[Seen?]](repeating: [], count: machines) }
+
+    mutating func forget(_ machine: Machine) {
+        for slot in self.seen[machine.index].indices { self.forget(slot, of: machine) }
+        self.seen[machine.index] = []
+        self.moves.forget(machine)
+    }
+
+    private mutating func forget(_ slot: Int, of machine: Machine) {
+        let old = self.seen[machine.index][slot]?.view
+        self.seen[machine.index][slot] = nil
+        guard let old, old.isLeader else { return }
+        self.note(machine, leads: false, GroupKey(region: machine.region, group: old.id))
+    }
+
+    private mutating func note(_ machine: Machine, leads: Bool, _ key: GroupKey) {
+        var leading = self.records[key, default: Record()].leading
+        leading.removeAll { $0 == machine.index }
+        if leads { leading.append(machine.index) }
+        self.records[key, default: Record()].leading = leading
+        self.contested.removeAll { $0 == key }
+        if leading.count > 1 { self.contested.append(key) }
+    }
+
+    private mutating func complain(_ text: String) {
+        if self.broken.count < 10 { self.broken.append(text) }
+    }
+
+    mutating func turned(_ machine: Machine, _ world: World) {
+        guard let process = machine.process else { return }
+        let slots = process.loop.ask { $0.slotCount }
+        while self.seen[machine.index].count < slots { self.seen[machine.index].append(nil) }
+        // A group that was not flushed is as it was.
+        for slot in process.loop.ask({ $0.flushedSlots }) {
+            guard let view = process.loop.ask({ $0.groupView(at: slot) }) else {
+                self.forget(slot, of: machine)
+                continue
+            }
+            self.look(at: view, machine, process, world)
+        }
+        if world.census.layout.version > 0, let text = self.moves.turned(machine, world) {
+            self.complain(text)
+        }
+        for key in self.contested where key.region == machine.region {
+            guard self.records[key]!.leading.contains(machine.index) else { continue }
+            self.checkLeases(key, world)
+        }
+    }
+
+    private mutating func look(
+        at view: GroupView,
+        _ machine: Machine,
+        _ process: Machine.Process,
+        _ world: World
+    ) {
+        let seen = self.seen[machine.index][view.slot].flatMap {
+            $0.view.id == view.id && $0.view.replica == view.replica ? $0 : nil
+        }
+        let old = seen?.view
+        let key = GroupKey(region: machine.region, group: view.id)
+        let place = { "\(world.name(machine.index)), group \(view.id.number)" }
+        if view.applied > view.commit || view.commit > view.last.index {
+            self.complain(
+                "\(place()): applied \(view.applied.value) <= commit "
+                    + "\(view.commit.value) <= last \(view.last.index.value) does not hold"
+            )
+        }
+        if let old {
+            if view.term < old.term {
+                self.complain("\(place()): term \(old.term.value) becomes \(view.term.value)")
+            }
+            if view.applied < old.applied, !view.isInstalling, view.installs == old.installs {
+                self.complain(
+                    "\(place()): applied \(old.applied.value) becomes "
+                        + "\(view.applied.value)"
+                )
+            }
+        }
+        var compared = seen?.compared ?? view.base.index
+        if view.last.index < compared { compared = view.commit }
+        if old?.last != view.last || old?.term != view.term {
+            // What was truncated and written anew is compared from the committed part on.
+            compared = min(compared, max(view.commit, view.base.index))
+            compared = self.compare(view, from: compared, key, process, place)
+        }
+        if old?.isLeader != view.isLeader || (view.isLeader && old?.term != view.term) {
+            self.leadershipChanged(view, key, machine, process, place)
+        }
+        if view.commit > (old?.commit ?? view.base.index) {
+            self.committed(view, from: old?.commit ?? view.base.index, key, process, place)
+        }
+        if view.id != .catalog { self.checkRefill(view, key, machine, place) }
+        self.seen[machine.index][view.slot] = Seen(view: view, compared: compared)
+    }
+
+    /// Reads may be stale, but a new disk does not show a partition's past to them.
+    private mutating func checkRefill(
+        _ view: GroupView,
+        _ key: GroupKey,
+        _ machine: Machine,
+        _ place: () -> String
+    ) {
+        let incarnation = view.replica.incarnation
+        let former = self.records[key]?.applied[machine.index] ?? (incarnation, .zero, .zero)
+        let lost = former.incarnation == incarnation ? former.lost : max(former.lost, former.latest)
+        self.records[key, default: Record()].applied[machine.index] = (
+            incarnation, view.applied, lost
+        )
+        guard view.answersReads, view.last.index < lost else { return }
+        self.complain(
+            "\(place()): serves reads with a log up to \(view.last.index.value), but "
+                + "had applied \(lost.value) on its previous disk"
+        )
+    }
+
+    /// Log matching: entries of one index and term are the same, and so is what is before them.
+    private mutating func compare(
+        _ view: GroupView,
+        from: LogIndex,
+        _ key: GroupKey,
+        _ process: Machine.Process,
+        _ place: () -> String
+    ) -> LogIndex {
+        guard view.last.index > from else { return from }
+        let first = LogIndex(from.value + 1)
+        guard
+            let entries = process.loop.node.entries(
+                from: first,
+                through: view.last.index,
+                slot: view.slot
+            ), var previous = process.loop.ask({ $0.term(at: from, slot: view.slot) })
+        else { return from }
+        var reached = from
+        for entry in entries {
+            let position = Position(index: entry.index.value, term: entry.term.value)
+            let hash = XXHash64.hash(
+                entry.payload,
+                seed: previous.value << 8 | UInt64(entry.kind.rawValue)
+            )
+            if let known = self.records[key, default: Record()].entries[position], known != hash {
+                self.complain(
+                    "\(place()): entry \(entry.index.value) of term \(entry.term.value) "
+                        + "differs from another replica's (log matching)"
+                )
+            }
+            self.records[key, default: Record()].entries[position] = hash
+            previous = entry.term
+            reached = entry.index
+        }
+        return reached
+    }
+
+    private mutating func leadershipChanged(
+        _ view: GroupView,
+        _ key: GroupKey,
+        _ machine: Machine,
+        _ process: Machine.Process,
+        _ place: () -> String
+    ) {
+        self.note(machine, leads: view.isLeader, key)
+        guard view.isLeader else { return }
+        if let known = self.records[key]!.leaders.first(where: { $0.term == view.term }) {
+            if known.replica != view.replica {
+                self.complain(
+                    "\(place()): leads term \(view.term.value), which node "
+                        + "\(known.replica.node.index) led (one leader per term)"
+                )
+            }
+        } else {
+            self.records[key]!.leaders.append((view.term, view.replica))
+        }
+        // Leader completeness (§5.4): what earlier terms committed is in the log.
+        guard let commit = self.records[key]!.commits.last(where: { $0.term < view.term }),
+            let position = self.records[key]!.committed[commit.index.value],
+            commit.index > view.base.index
+        else { return }
+        let term = process.loop.ask { $0.term(at: commit.index, slot: view.slot) }
+        if view.last.index < commit.index || (term != nil && term != Term(position.term)) {
+            self.complain(
+                "\(place()): leads term \(view.term.value) without entry "
+                    + "\(commit.index.value) of term \(position.term), committed in term "
+                    + "\(commit.term.value) (leader completeness)"
+            )
+        }
+    }
+
+    /// State machine safety: at one index all replicas commit the same.
+    private mutating func committed(
+        _ view: GroupView,
+        from: LogIndex,
+        _ key: GroupKey,
+        _ process: Machine.Process,
+        _ place: () -> String
+    ) {
+        var index = max(from, view.base.index)
+        while index < view.commit {
+            index = LogIndex(index.value + 1)
+            guard let term = process.loop.ask({ $0.term(at: index, slot: view.slot) }) else {
+                continue
+            }
+            let position = Position(index: index.value, term: term.value)
+            let known = self.records[key, default: Record()].committed[index.value]
+            if let known, known != position {
+                self.complain(
+                    "\(place()): commits entry \(index.value) of term \(term.value); "
+                        + "of term \(known.term) elsewhere (state machine safety)"
+                )
+            }
+            self.records[key]!.committed[index.value] = position
+        }
+        let last = self.records[key, default: Record()].commits.last
+        if last == nil || last!.index < view.commit {
+            if let last, last.term == view.term {
+                self.records[key]!.commits[self.records[key]!.commits.count - 1].index = view.commit
+            } else if last == nil || last!.term < view.term {
+                self.records[key]!.commits.append((view.term, view.commit))
+            }
+        }
+    }
+
+    private mutating func checkLeases(_ key: GroupKey, _ world: World) {
+        let holders = self.records[key]!.leading.filter { index in
+            world.machines[index].process?.loop.node.answersAlone(for: key.group, now: world.uptime)
+                ?? false
+        }
+        if holders.count > 1 {
+            let names = holders.map { world.name($0) }.joined(separator: " and ")
+            self.complain("\(names) both hold the lease of group \(key.group.number)")
+        }
+    }
+}

@@ -1,0 +1,50 @@
+import GlobalReplication
+import NodeCore
+import PartitionStore
+import Primitives
+
+/// Where replicas differ, key by key.
+extension World {
+    private typealias Held = (node: Int, key: [UInt8], record: ItemRecord)
+
+    /// A line for each of the first keys of which not every replica that holds its partition has
+    /// the same version.
+    func differences(in regions: [Int], max limit: Int) -> [String] {
+        var held: [Held] = []
+        for machine in self.machines {
+            held += self.versions(on: machine).map { (machine.index, $0.key, $0.record) }
+        }
+        held.sort {
+            ($0.key.lexicographicallyPrecedes($1.key)) || ($0.key == $1.key && $0.node < $1.node)
+        }
+        var lines: [String] = []
+        var start = 0
+        while start < held.count, lines.count < limit {
+            var end = start
+            while end < held.count, held[end].key == held[start].key { end += 1 }
+            let copies = held[start..<end]
+            let copiesMax = regions.reduce(0) {
+                $0 + min(self.plan.regions[$1].nodes, self.plan.replicationFactor)
+            }
+            let stamp = held[start].record.stamp
+            if copies.count < copiesMax || copies.contains(where: { $0.record.stamp != stamp }) {
+                lines.append(self.line(Array(copies)))
+            }
+            start = end
+        }
+        return lines
+    }
+
+    private func line(_ copies: [Held]) -> String {
+        let key = copies[0].key
+        let length = Int(key[8]) << 8 | Int(key[9])
+        let name = [key[10..<10 + length], key[(10 + length)...]].filter { !$0.isEmpty }
+            .map { String(decoding: $0, as: UTF8.self) }.joined(separator: "|")
+        let texts = copies.map { node, _, record in
+            let write = record.item?.writeID.map { String(decoding: $0, as: UTF8.self) } ?? "?"
+            return "\(self.name(node)) \(record.isTombstone ? "deleted" : write) at "
+                + "\(record.stamp.time % 1_000_000_000_000).\(record.stamp.region.rank)"
+        }
+        return "\(name): " + texts.joined(separator: ", ")
+    }
+}

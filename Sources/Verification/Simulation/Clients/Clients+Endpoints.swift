@@ -1,0 +1,116 @@
+import DynamoAPI
+import NodeCore
+import Primitives
+
+/// The simulated gateway: endpoint faults and the choice of a node.
+extension Clients {
+    /// A write that executes although its client gets no response.
+    struct LateWrite {
+        enum State {
+            /// It waits for the end of a slow endpoint's delay.
+            case delayed
+            /// It waits for the end of a silence.
+            case held
+            /// The silence has ended, and it waits for a healthy node.
+            case released
+        }
+
+        var region: Int
+        var operation: DynamoAPI.Operation
+        var state: State
+    }
+
+    /// The limit of the real gateway.
+    private static let lateWritesMax = 4_096
+    private static let healthPollInterval: Nanoseconds = .milliseconds(50)
+
+    /// Handles a request that has reached its region's gateway, or the end of its delay there.
+    func dispatch(_ number: UInt64) {
+        let wasDelayed = !self.delayed.isEmpty && self.delayed.remove(number) != nil
+        guard let pending = self.pending[number] else { return self.deliverLateWrite(number) }
+        // A survey compares what the regions hold.
+        if let detour = self.detour, !self.isSurveying, !wasDelayed, detour(pending) { return }
+        let region = pending.drawn.region
+        switch self.endpoints[region] {
+        case .silent: break
+        case .holding: self.hold(pending.operation, as: number, in: region)
+        case .refuse: self.finish(number, .refused("ConnectionRefused"))
+        case .errors: self.finish(number, .refused("ServiceUnavailableException"))
+        case .slow(let latency) where !wasDelayed:
+            self.delayed.insert(number)
+            self.schedule(.request, number, after: latency)
+        case .slow, nil:
+            if !self.send(pending.operation, as: number, to: region) {
+                self.finish(number, .refused("ServiceUnavailable"))
+            }
+        }
+    }
+
+    /// Replaces the fault of a region's endpoint.
+    func setEndpoint(of region: Int, to trouble: EndpointTrouble?) {
+        self.endpoints[region] = trouble
+        guard trouble != .silent, trouble != .holding else { return }
+        for (number, write) in self.lateWrites.sorted(by: { $0.key < $1.key })
+        where write.region == region {
+            if trouble == .refuse {
+                self.lateWrites[number] = nil
+            } else if write.state == .held {
+                self.lateWrites[number]?.state = .released
+                // The gateway closes the connections that it has kept waiting.
+                self.finish(number, .unknown("Abandoned"))
+                self.schedule(.request, number, after: 0)
+            }
+        }
+    }
+
+    /// Keeps a write until the silence of its region's endpoint ends.
+    func hold(_ operation: DynamoAPI.Operation, as number: UInt64, in region: Int) {
+        self.keep(LateWrite(region: region, operation: operation, state: .held), as: number)
+    }
+
+    /// Keeps a write whose client times out while a slow endpoint delays it.
+    func keepIfDelayed(_ number: UInt64) {
+        guard self.delayed.contains(number), let pending = self.pending[number] else { return }
+        let region = pending.drawn.region
+        self.keep(
+            LateWrite(region: region, operation: pending.operation, state: .delayed),
+            as: number
+        )
+    }
+
+    private func keep(_ write: LateWrite, as number: UInt64) {
+        switch write.operation {
+        case .write, .batchWriteItem, .transactWriteItems, .statement:
+            if self.lateWrites.count < Self.lateWritesMax { self.lateWrites[number] = write }
+        case .getItem, .batchGetItem, .transactGetItems, .query, .scan, .table, .stream, .load,
+            .answered:
+            break
+        }
+    }
+
+    private func deliverLateWrite(_ number: UInt64) {
+        guard let write = self.lateWrites.removeValue(forKey: number) else { return }
+        switch self.endpoints[write.region] {
+        case .refuse, .errors: break
+        case .silent where write.state == .delayed: break
+        case .silent, .holding: self.hold(write.operation, as: number, in: write.region)
+        case .slow, nil:
+            let machines = self.world.machines(in: write.region)
+            let isHealthy = machines.contains { $0.isAlive && $0.hearing != .byFew }
+            if write.state == .released, !isHealthy {
+                self.lateWrites[number] = write
+                self.schedule(.request, number, after: Self.healthPollInterval)
+            } else {
+                _ = self.send(write.operation, as: number, to: write.region)
+            }
+        }
+    }
+
+    /// Sends a request to the region's next node; returns false if no node is running.
+    private func send(_ operation: DynamoAPI.Operation, as number: UInt64, to region: Int) -> Bool {
+        guard let machine = self.world.nextMachine(of: region) else { return false }
+        machine.requests.append(number)
+        self.world.put(.operation(operation, .client(RequestID(number))), to: machine)
+        return true
+    }
+}

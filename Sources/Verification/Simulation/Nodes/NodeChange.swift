@@ -1,0 +1,98 @@
+import JSON
+import Primitives
+
+/// Nodes that an operator adds to a region and takes from it, in one layout.
+public struct NodeChange: Equatable, Sendable {
+    /// What becomes of the nodes that are taken away.
+    public enum End: String, CaseIterable, Sendable {
+        /// They serve until they hold nothing.
+        case drained
+        /// They die for good, and are listed until no group counts on them.
+        case dead
+        /// They die for good, and are struck from the layout at once.
+        case gone
+    }
+
+    /// Of ``ClusterPlan/spares``, by their numbers as nodes.
+    public var adding: [Int]
+    public var removing: [Int]
+    public var end: End
+
+    public init(adding: [Int] = [], removing: [Int] = [], end: End = .drained) {
+        self.adding = adding
+        self.removing = removing
+        self.end = end
+    }
+
+    func summary(_ world: World) -> String {
+        let how = self.end == .drained ? "" : " (\(self.end.rawValue))"
+        let parts =
+            self.adding.map { "add \(world.name($0))" }
+            + self.removing.map { "remove \(world.name($0))\(how)" }
+        return parts.joined(separator: ", ")
+    }
+
+    /// The same among nodes with other numbers; nil when one of them is not there.
+    func mapped(_ node: (Int) -> Int?) -> NodeChange? {
+        let (adding, removing) = (self.adding.compactMap(node), self.removing.compactMap(node))
+        guard adding.count + removing.count == self.adding.count + self.removing.count else {
+            return nil
+        }
+        return NodeChange(adding: adding, removing: removing, end: self.end)
+    }
+
+    var json: JSONValue {
+        [
+            "add": .array(self.adding.map { .integer($0) }),
+            "remove": .array(self.removing.map { .integer($0) }),
+            "end": .string(self.end.rawValue),
+        ]
+    }
+
+    init(json: JSONValue, _ plan: ClusterPlan) throws(ScenarioError) {
+        func nodes(_ name: String) -> [Int] { (json[name]?.array ?? []).map { $0.int ?? -1 } }
+        guard let end = End(rawValue: json["end"]?.string ?? End.drained.rawValue) else {
+            throw ScenarioError("\"end\" must be drained, dead or gone")
+        }
+        self.init(adding: nodes("add"), removing: nodes("remove"), end: end)
+        let (all, regions) = (self.adding + self.removing, plan.regionOfNode)
+        guard all.allSatisfy(regions.indices.contains), Set(all.map { regions[$0] }).count == 1
+        else { throw ScenarioError("\"add\" and \"remove\" must name nodes of one region") }
+    }
+}
+
+extension ClusterPlan {
+    /// A node that is not there at the beginning, and may be added.
+    public struct Spare: Equatable, Sendable {
+        public var region: Int
+        public var zone: String
+        /// Of the node whose places on the ring it takes; nil for its own.
+        public var ringName: String?
+
+        public init(region: Int, zone: String, ringName: String? = nil) {
+            self.region = region
+            self.zone = zone
+            self.ringName = ringName
+        }
+
+        var json: JSONValue {
+            var value: JSONValue = ["region": .integer(self.region), "zone": .string(self.zone)]
+            if let name = self.ringName { value["ringName"] = .string(name) }
+            return value
+        }
+
+        init(json: JSONValue, regions: Int) throws(ScenarioError) {
+            guard let region = json["region"]?.int, (0..<regions).contains(region),
+                let zone = json["zone"]?.string
+            else { throw ScenarioError("a spare needs \"zone\" and a \"region\" below \(regions)") }
+            self.init(region: region, zone: zone, ringName: json["ringName"]?.string)
+        }
+    }
+
+    /// - Returns: its number as a node.
+    public mutating func add(_ spare: Spare) -> Int {
+        self.spares.append(spare)
+        self.clocks.append(ClockSetting())
+        return self.nodeCount - 1
+    }
+}

@@ -1,0 +1,461 @@
+import DaxCore
+public import JSON
+import Primitives
+
+/// Why a scenario cannot be read.
+public struct ScenarioError: Error, Equatable, Sendable {
+    public var message: String
+    init(_ message: String) { self.message = message }
+}
+
+/// Scenarios as JSON, so that a shrunk failure can be kept and replayed.
+///
+/// Times are nanoseconds. Whatever the file leaves out has the value that a new scenario has.
+extension Scenario {
+    public static let format: UInt64 = 1
+
+    public var json: JSONValue {
+        var top: JSONValue = [
+            "type": "scenario", "format": .integer(Self.format), "seed": .string("\(self.seed)"),
+            "duration": .integer(self.duration), "patience": .integer(self.patience),
+            "logRetained": .integer(self.logRetained), "losesPower": .bool(self.losesPower),
+        ]
+        top["plan"] = self.plan.json
+        top["workload"] = self.workload.json
+        top["faults"] = .array(self.faults.map(\.json))
+        if let churn = self.churn { top["churn"] = churn.json }
+        if let reshaping = self.reshaping { top["reshaping"] = reshaping.json }
+        if let capacity = self.capacity { top["capacity"] = .string(capacity.text) }
+        if let backups = self.backups { top["backups"] = backups.json }
+        if let caches = self.caches { top["caches"] = caches.json }
+        if let strong = self.strong { top["strong"] = strong.json }
+        if let watch = self.watch { top["watch"] = watch.json }
+        if let routes = self.routes { top["routes"] = routes.json }
+        if let bank = self.bank { top["bank"] = bank.json }
+        return top
+    }
+
+    public init(json: JSONValue) throws(ScenarioError) {
+        guard json["type"]?.string == "scenario" else {
+            throw ScenarioError("not a scenario file: \"type\": \"scenario\" is missing")
+        }
+        guard json["format"]?.uint64 == Self.format else {
+            throw ScenarioError("the scenario's format is not \(Self.format)")
+        }
+        guard let seed = json.seed else {
+            throw ScenarioError("\"seed\" must be a number in quotes")
+        }
+        guard let plan = json["plan"], let workload = json["workload"] else {
+            throw ScenarioError("a scenario needs \"plan\" and \"workload\"")
+        }
+        let cluster = try ClusterPlan(json: plan)
+        let regions = cluster.regions.count
+        self.init(
+            seed: seed,
+            plan: cluster,
+            workload: try WorkloadPlan(json: workload, regions: regions),
+            duration: try json.number("duration")
+        )
+        self.patience = json["patience"]?.uint64 ?? self.patience
+        self.logRetained = json["logRetained"]?.uint64 ?? self.logRetained
+        self.losesPower = json["losesPower"]?.bool ?? false
+        if let churn = json["churn"] { self.churn = try ChurnPlan(json: churn) }
+        if let plan = json["reshaping"] { self.reshaping = try ReshapePlan(json: plan) }
+        if let text = json["capacity"] {
+            self.capacity = text.string.flatMap { CapacityScale($0) }
+            guard self.capacity != nil else {
+                throw ScenarioError("\"capacity\" must be like \"x0.01\"")
+            }
+        }
+        if let plan = json["backups"] {
+            self.backups = try BackupPlan(json: plan, regions: regions)
+        }
+        if let plan = json["watch"] { self.watch = try PlannedWatch(json: plan) }
+        if let plan = json["caches"] { self.caches = try CachePlan(json: plan, regions: regions) }
+        if let plan = json["routes"] { self.routes = try RoutePlan(json: plan, regions: regions) }
+        if let plan = json["strong"] { self.strong = try StrongPlan(json: plan, regions: regions) }
+        if let plan = json["bank"] { self.bank = try BankPlan(json: plan, regions: regions) }
+        for (index, fault) in (json["faults"]?.array ?? []).enumerated() {
+            do throws(ScenarioError) {
+                self.faults.append(try PlannedFault(json: fault, cluster))
+            } catch {
+                throw ScenarioError("fault \(index + 1): \(error.message)")
+            }
+        }
+    }
+}
+
+extension JSONValue {
+    /// In quotes, since not every reader of JSON keeps 64 bits.
+    var seed: UInt64? { self["seed"]?.string.flatMap { UInt64($0) } }
+
+    func number(_ name: String) throws(ScenarioError) -> UInt64 {
+        guard let value = self[name]?.uint64 else {
+            throw ScenarioError("\"\(name)\" must be a number")
+        }
+        return value
+    }
+
+    func index(_ name: String, below bound: Int) throws(ScenarioError) -> Int {
+        guard let value = self[name]?.int, (0..<bound).contains(value) else {
+            throw ScenarioError("\"\(name)\" must be a number below \(bound)")
+        }
+        return value
+    }
+
+    fileprivate func signed(_ name: String) -> Int64 {
+        self[name]?.numberText.flatMap { Int64($0) } ?? 0
+    }
+
+    fileprivate func numbers(_ name: String) -> [UInt64] {
+        (self[name]?.array ?? []).compactMap(\.uint64)
+    }
+}
+
+// MARK: Cluster
+
+extension LinkSettings {
+    fileprivate var json: JSONValue {
+        var value: JSONValue = [
+            "latency": .integer(self.latency), "jitter": .integer(self.jitter),
+            "lossPpm": .integer(self.lossPerMillion),
+        ]
+        if let bandwidth = self.bandwidth { value["bandwidth"] = .integer(bandwidth) }
+        return value
+    }
+
+    fileprivate init(json: JSONValue) {
+        self.init(
+            latency: json["latency"]?.uint64 ?? 0,
+            jitter: json["jitter"]?.uint64 ?? 0,
+            lossPerMillion: UInt32(clamping: json["lossPpm"]?.uint64 ?? 0),
+            bandwidth: json["bandwidth"]?.uint64
+        )
+    }
+}
+
+extension ClusterPlan.ClockSetting {
+    fileprivate var json: JSONValue {
+        ["offset": .integer(self.offset), "drift": .integer(self.drift)]
+    }
+
+    fileprivate init(json: JSONValue) {
+        self.init(offset: json.signed("offset"), drift: Int32(clamping: json.signed("drift")))
+    }
+}
+
+extension ClusterPlan {
+    fileprivate var json: JSONValue {
+        [
+            "name": .string(self.name),
+            "regions": .array(
+                self.regions.map { ["name": .string($0.name), "nodes": .integer($0.nodes)] }
+            ),
+            "spares": .array(self.spares.map(\.json)),
+            "replicationFactor": .integer(self.replicationFactor),
+            "partitionsPerTable": .integer(self.partitionsPerTable),
+            "stamps": .string(self.isHybrid ? "hybrid" : "wall"),
+            "durability": .string(self.durability.rawValue),
+            "streams": .string(self.streams.rawValue),
+            "links": .array(self.links.map { row in .array(row.map(\.json)) }),
+            "clocks": .array(self.clocks.map(\.json)),
+            "clockGrain": .integer(self.clockGrain), "turnMax": .integer(self.turnMax),
+            "syncTime": .integer(self.syncTime), "uptime": .integer(self.uptime),
+            "replicationDelay": .integer(self.replicationDelay.delay),
+            "replicationJitter": .integer(self.replicationDelay.jitter),
+            "time": .integer(self.time.factor), "immediate": .bool(self.isImmediate),
+        ]
+    }
+
+    fileprivate init(json: JSONValue) throws(ScenarioError) {
+        var regions: [Region] = []
+        for region in json["regions"]?.array ?? [] {
+            guard let name = region["name"]?.string, let nodes = region["nodes"]?.int,
+                (1...200).contains(nodes)
+            else { throw ScenarioError("each region needs \"name\" and \"nodes\" (1 to 200)") }
+            regions.append(Region(name: name, nodes: nodes))
+        }
+        guard (1...32).contains(regions.count) else {
+            throw ScenarioError("a plan needs 1 to 32 \"regions\"")
+        }
+        self.init(name: json["name"]?.string ?? "scenario", regions: [], nodesPerRegion: 0)
+        self.regions = regions
+        for spare in json["spares"]?.array ?? [] {
+            self.spares.append(try Spare(json: spare, regions: regions.count))
+        }
+        self.replicationFactor = json["replicationFactor"]?.int ?? self.replicationFactor
+        self.partitionsPerTable = json["partitionsPerTable"]?.int ?? self.partitionsPerTable
+        self.isHybrid = json["stamps"]?.string != "wall"
+        self.durability = json["durability"]?.string.flatMap(Durability.init) ?? .process
+        self.streams = json["streams"]?.string.flatMap(Streams.init) ?? .values
+        self.links = (json["links"]?.array ?? []).map { row in
+            (row.array ?? []).map { LinkSettings(json: $0) }
+        }
+        self.clocks = (json["clocks"]?.array ?? []).map { ClockSetting(json: $0) }
+        self.clockGrain = json["clockGrain"]?.uint64 ?? 1
+        self.turnMax = json["turnMax"]?.uint64 ?? 0
+        self.syncTime = json["syncTime"]?.uint64 ?? 0
+        self.uptime = json["uptime"]?.uint64 ?? 0
+        self.replicationDelay.delay = json["replicationDelay"]?.uint64 ?? 0
+        self.replicationDelay.jitter = json["replicationJitter"]?.uint64 ?? 0
+        self.isImmediate = json["immediate"] == .bool(true)
+        self.time = json["time"]?.uint64.flatMap(TimeScale.init(factor:)) ?? .real
+        guard self.links.count == regions.count,
+            self.links.allSatisfy({ $0.count == regions.count })
+        else { throw ScenarioError("\"links\" needs a row and a column for each region") }
+        guard self.clocks.count == self.nodeCount else {
+            throw ScenarioError("\"clocks\" needs an entry for each of \(self.nodeCount) nodes")
+        }
+        guard (1...64).contains(self.partitionsPerTable), (1...9).contains(self.replicationFactor)
+        else { throw ScenarioError("partitions must be 1 to 64, and copies 1 to 9") }
+    }
+}
+
+// MARK: Workload
+
+extension WorkloadPlan {
+    fileprivate var json: JSONValue {
+        var value: JSONValue = [
+            "rate": .integer(self.rate), "keys": .integer(self.keys),
+            "hotPercent": .integer(self.hotPercent),
+            "regions": .array(self.regions.map { .integer($0) }),
+            "clientsPerRegion": .integer(self.clientsPerRegion), "homes": .bool(self.hasHomes),
+            "attempts": .integer(self.attemptsMax), "timeout": .integer(self.timeout),
+            "way": .integer(self.wayMax), "padding": .integer(self.padding),
+        ]
+        value["mix"] = [
+            "put": .integer(self.mix.put), "update": .integer(self.mix.update),
+            "conditionalPut": .integer(self.mix.conditionalPut),
+            "delete": .integer(self.mix.delete), "strongGet": .integer(self.mix.strongGet),
+            "eventualGet": .integer(self.mix.eventualGet),
+        ]
+        let skipped = [
+            ("skippedKeys", self.skippedKeys), ("skippedOperations", self.skippedOperations),
+        ]
+        for (name, numbers) in skipped where !numbers.isEmpty {
+            value[name] = .array(numbers.sorted().map { .integer($0) })
+        }
+        if let keys = self.onlyKeys { value["onlyKeys"] = .array(keys.map { .integer($0) }) }
+        if let numbers = self.onlyOperations {
+            value["onlyOperations"] = .array(numbers.map { .integer($0) })
+        }
+        if let writers = self.writers { value["writers"] = .array(writers.map { .integer($0) }) }
+        if !self.failovers.isEmpty {
+            value["failovers"] = .array(
+                self.failovers.map {
+                    ["at": .integer($0.at), "from": .integer($0.from), "to": .integer($0.to)]
+                }
+            )
+        }
+        if let most = self.operationsMax { value["operationsMax"] = .integer(most) }
+        if self.table != TablePlan() { value["table"] = self.table.json }
+        if self.wide != WidePlan() { value["wide"] = self.wide.json }
+        if self.statementPercent > 0 { value["statements"] = .integer(self.statementPercent) }
+        return value
+    }
+
+    fileprivate init(json: JSONValue, regions count: Int) throws(ScenarioError) {
+        let regions = json.numbers("regions").map { Int(clamping: $0) }
+        guard !regions.isEmpty, regions.allSatisfy({ $0 < count }) else {
+            throw ScenarioError("the workload's \"regions\" must be numbers below \(count)")
+        }
+        self.init(regions: regions)
+        self.rate = json["rate"]?.uint64 ?? self.rate
+        self.keys = json["keys"]?.int ?? self.keys
+        self.hotPercent = json["hotPercent"]?.uint64 ?? self.hotPercent
+        self.clientsPerRegion = json["clientsPerRegion"]?.int ?? self.clientsPerRegion
+        self.hasHomes = json["homes"]?.bool ?? false
+        self.attemptsMax = json["attempts"]?.int ?? 1
+        self.timeout = json["timeout"]?.uint64 ?? self.timeout
+        self.wayMax = json["way"]?.uint64 ?? self.wayMax
+        self.padding = json["padding"]?.int ?? 0
+        self.skippedKeys = Set(json.numbers("skippedKeys"))
+        self.skippedOperations = Set(json.numbers("skippedOperations"))
+        if json["onlyKeys"] != nil {
+            self.onlyKeys = json.numbers("onlyKeys").map { Int(clamping: $0) }
+        }
+        if json["onlyOperations"] != nil {
+            self.onlyOperations = json.numbers("onlyOperations").sorted()
+        }
+        if json["writers"] != nil {
+            self.writers = json.numbers("writers").map { Int(clamping: $0) }
+        }
+        for move in json["failovers"]?.array ?? [] {
+            guard let at = move["at"]?.uint64, let from = move["from"]?.int,
+                let to = move["to"]?.int, (0..<count).contains(to)
+            else { throw ScenarioError("a failover needs a time and regions below \(count)") }
+            self.failovers.append(Failover(at: at, from: from, to: to))
+        }
+        self.operationsMax = json["operationsMax"]?.uint64
+        if let table = json["table"] { self.table = try TablePlan(json: table) }
+        if let wide = json["wide"] { self.wide = WidePlan(json: wide) }
+        self.statementPercent = min(100, json["statements"]?.uint64 ?? 0)
+        if let mix = json["mix"] {
+            self.mix.put = mix["put"]?.uint64 ?? 0
+            self.mix.update = mix["update"]?.uint64 ?? 0
+            self.mix.conditionalPut = mix["conditionalPut"]?.uint64 ?? 0
+            self.mix.delete = mix["delete"]?.uint64 ?? 0
+            self.mix.strongGet = mix["strongGet"]?.uint64 ?? 0
+            self.mix.eventualGet = mix["eventualGet"]?.uint64 ?? 0
+        }
+        guard self.mix.total > 0, self.keys > 0, self.rate > 0, self.clientsPerRegion > 0 else {
+            throw ScenarioError("the workload needs a rate, keys, clients and a mix")
+        }
+    }
+}
+
+// MARK: Faults
+
+extension PlannedFault {
+    fileprivate var json: JSONValue {
+        let (name, details) = self.fault.parts
+        let times: [JSONValue.Member] = [
+            .init("at", .integer(self.at)), .init("lasts", .integer(self.lasts)),
+        ]
+        return .object(times + (details.members ?? []) + [.init("fault", .string(name))])
+    }
+
+    fileprivate init(json: JSONValue, _ plan: ClusterPlan) throws(ScenarioError) {
+        self.init(
+            at: try json.number("at"),
+            lasts: json["lasts"]?.uint64 ?? 0,
+            fault: try Self.fault(json, json["fault"]?.string ?? "", plan)
+        )
+    }
+
+    private static func fault(
+        _ json: JSONValue,
+        _ kind: String,
+        _ plan: ClusterPlan
+    ) throws(ScenarioError) -> Fault {
+        func node(_ name: String = "node") throws(ScenarioError) -> Int {
+            try json.index(name, below: plan.nodeCount)
+        }
+        func region(_ name: String = "region") throws(ScenarioError) -> Int {
+            try json.index(name, below: plan.regions.count)
+        }
+        switch kind {
+        case "crash": return .crash(node: try node())
+        case "power": return .powerLoss(node: try node())
+        case "freeze", "pause": return .freeze(node: try node())
+        case "disk-loss": return .diskLoss(node: try node())
+        case "wipe": return .wipe(node: try node())
+        case "silence": return .silence(node: try node(), inbound: true, outbound: true)
+        case "silence-inbound": return .silence(node: try node(), inbound: true, outbound: false)
+        case "silence-outbound": return .silence(node: try node(), inbound: false, outbound: true)
+        case "region-clock": return .regionClock(region: try region(), by: json.signed("by"))
+        case "full-disk": return .fullDisk(node: try node())
+        case "broken-disk": return .brokenDisk(node: try node())
+        case "region-crash": return .regionCrash(region: try region())
+        case "region-isolate": return .regionIsolate(region: try region())
+        case "ambush": return .ambush(region: try region())
+        case "nodes": return .nodes(try NodeChange(json: json, plan))
+        case "cache":
+            let place = try json.index("place", below: CacheLimits.nodesMax)
+            return .cache(region: try region(), place: place, try CacheTrouble(json: json))
+        case "sleep": return .sleep(try json.number("time"))
+        case "reboot":
+            return .reboot(away: try json.number("away"), uptime: try json.number("uptime"))
+        case "deny": return .deny(region: try region())
+        case "rejoin": return .rejoin(region: try region())
+        case "isolate": return .isolate(node: try node(), inbound: true, outbound: true)
+        case "isolate-inbound": return .isolate(node: try node(), inbound: true, outbound: false)
+        case "isolate-outbound": return .isolate(node: try node(), inbound: false, outbound: true)
+        case "cut": return .cut(from: try node("from"), to: try node("to"))
+        case "stall": return .stall(from: try node("from"), to: try node("to"))
+        case "reset": return .reset(from: try node("from"), to: try node("to"))
+        case "region-cut": return .regionCut(from: try region("from"), to: try region("to"))
+        case "region-reset": return .regionReset(from: try region("from"), to: try region("to"))
+        case "pause-replication":
+            return .pauseReplication(from: try region("from"), to: try region("to"))
+        case "link":
+            let link = LinkSettings(json: json["link"] ?? .null)
+            return .link(from: try region("from"), to: try region("to"), link)
+        case "endpoint":
+            let trouble = EndpointTrouble(
+                json["shape"]?.string ?? "",
+                latency: json["latency"]?.uint64 ?? 0,
+                deliversInFlight: json["deliversInFlight"]?.bool ?? false
+            )
+            guard let trouble else {
+                let known = EndpointTrouble.names.joined(separator: ", ")
+                throw ScenarioError("\"shape\" must be one of \(known)")
+            }
+            return .endpoint(region: try region(), trouble)
+        case "clock": return .clock(node: try node(), .init(json: json["clock"] ?? .null))
+        case "clock-step": return .clockStep(node: try node(), by: json.signed("by"))
+        case "slow-disk": return .slowDisk(node: try node(), try json.number("time"))
+        case "bit-rot":
+            let space = UInt8(clamping: try json.index("space", below: 5))
+            return .bitRot(node: try node(), space: space, place: try json.number("place"))
+        default: throw ScenarioError("unknown fault \"\(kind)\"")
+        }
+    }
+}
+
+extension Fault {
+    /// Its name in scenario files, and what they say of it besides.
+    fileprivate var parts: (name: String, details: JSONValue) {
+        func at(_ node: Int) -> JSONValue { ["node": .integer(node)] }
+        func within(_ region: Int) -> JSONValue { ["region": .integer(region)] }
+        func between(_ from: Int, _ to: Int) -> JSONValue {
+            ["from": .integer(from), "to": .integer(to)]
+        }
+        func name(_ word: String, _ inbound: Bool, _ outbound: Bool) -> String {
+            inbound && outbound ? word : inbound ? "\(word)-inbound" : "\(word)-outbound"
+        }
+        switch self {
+        case .crash(let node): return ("crash", at(node))
+        case .powerLoss(let node): return ("power", at(node))
+        case .freeze(let node): return ("freeze", at(node))
+        case .diskLoss(let node): return ("disk-loss", at(node))
+        case .wipe(let node): return ("wipe", at(node))
+        case .fullDisk(let node): return ("full-disk", at(node))
+        case .brokenDisk(let node): return ("broken-disk", at(node))
+        case .isolate(let node, let inbound, let outbound):
+            return (name("isolate", inbound, outbound), at(node))
+        case .silence(let node, let inbound, let outbound):
+            return (name("silence", inbound, outbound), at(node))
+        case .regionCrash(let region): return ("region-crash", within(region))
+        case .regionIsolate(let region): return ("region-isolate", within(region))
+        case .deny(let region): return ("deny", within(region))
+        case .rejoin(let region): return ("rejoin", within(region))
+        case .ambush(let region): return ("ambush", within(region))
+        case .nodes(let change): return ("nodes", change.json)
+        case .cache(let region, let place, let trouble):
+            var details = trouble.json
+            (details["region"], details["place"]) = (.integer(region), .integer(place))
+            return ("cache", details)
+        case .sleep(let time): return ("sleep", ["time": .integer(time)])
+        case .reboot(let away, let uptime):
+            return ("reboot", ["away": .integer(away), "uptime": .integer(uptime)])
+        case .endpoint(let region, let trouble):
+            var details = within(region)
+            details["shape"] = .string(trouble.name)
+            if case .slow(let latency) = trouble { details["latency"] = .integer(latency) }
+            if trouble == .holding { details["deliversInFlight"] = true }
+            return ("endpoint", details)
+        case .cut(let from, let to): return ("cut", between(from, to))
+        case .stall(let from, let to): return ("stall", between(from, to))
+        case .reset(let from, let to): return ("reset", between(from, to))
+        case .regionCut(let from, let to): return ("region-cut", between(from, to))
+        case .regionReset(let from, let to): return ("region-reset", between(from, to))
+        case .pauseReplication(let from, let to): return ("pause-replication", between(from, to))
+        case .regionClock(let region, let by):
+            return ("region-clock", ["region": .integer(region), "by": .integer(by)])
+        case .link(let from, let to, let settings):
+            return ("link", ["from": .integer(from), "to": .integer(to), "link": settings.json])
+        case .clock(let node, let setting):
+            return ("clock", ["node": .integer(node), "clock": setting.json])
+        case .clockStep(let node, let by):
+            return ("clock-step", ["node": .integer(node), "by": .integer(by)])
+        case .slowDisk(let node, let time):
+            return ("slow-disk", ["node": .integer(node), "time": .integer(time)])
+        case .bitRot(let node, let space, let place):
+            return (
+                "bit-rot",
+                ["node": .integer(node), "space": .integer(space), "place": .integer(place)]
+            )
+        }
+    }
+}

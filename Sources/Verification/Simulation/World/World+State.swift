@@ -1,0 +1,73 @@
+import NodeCore
+import Placement
+import Primitives
+import Raft
+import RaftGroups
+
+/// How a cluster stands, in lines for people: printed when a run fails.
+extension World {
+    var stateLines: [String] {
+        var lines: [String] = []
+        for machine in self.listed {
+            var words = [self.name(machine.index)]
+            words.append(machine.isAlive ? "up" : machine.hasFailed ? "disk failed" : "down")
+            words.append("incarnation \(machine.incarnation)")
+            if machine.isPaused { words.append("frozen") }
+            if machine.isSyncing { words.append("syncing") }
+            if machine.isSuspended { words.append("suspended") }
+            if let node = machine.process {
+                if node.loop.node.hearing(now: self.uptime) == .byFew { words.append("isolated") }
+                let ring = node.loop.node.ringStatus(now: self.uptime)
+                if ring.layoutVersion > 0 {
+                    let members = ring.members.map { "\($0.node.index) \($0.phase)" }
+                    words.append(
+                        "layout \(ring.adoptedVersion) of \(ring.layoutVersion) ("
+                            + members.joined(separator: " ")
+                            + "), \(ring.movesLeft) moves left, \(ring.underWay.count) in flight"
+                    )
+                }
+            }
+            let unheard = self.machines.indices.filter { other in
+                other != machine.index && self.census.isListed(other)
+                    && !self.paths[self.place(machine.index, other)].isOpen
+            }
+            if !unheard.isEmpty {
+                words.append(
+                    "no stream to " + unheard.map { self.name($0) }.joined(separator: ", ")
+                )
+            }
+            for lag in machine.process?.loop.node.outboundLag(now: self.uptime) ?? []
+            where lag.backlogChanges > 0 {
+                words.append(
+                    "\(lag.backlogChanges) changes for "
+                        + self.plan.regions[Int(lag.destination.rank)].name
+                )
+            }
+            lines.append(words.joined(separator: ", "))
+            lines += self.groupLines(machine)
+        }
+        return lines
+    }
+
+    private func groupLines(_ machine: Machine) -> [String] {
+        guard let process = machine.process else { return [] }
+        return process.loop.node.groupViews.map { view in
+            let configuration = process.loop.node.configuration(slot: view.slot)
+            let role =
+                view.isLeader ? (view.isLeaderReady ? "leads" : "leads, not ready") : "follows"
+            let leader = view.leader.map { self.name(Int($0.node.index)) } ?? "nobody"
+            let voters = (configuration?.voters ?? []).map { "\($0.node.index).\($0.incarnation)" }
+            let learners = (configuration?.learners ?? []).map {
+                "\($0.node.index).\($0.incarnation)"
+            }
+            return "    group \(view.id.number): term \(view.term.value) "
+                + (view.isLeader ? role : "\(role) \(leader)")
+                + ", applied \(view.applied.value) of \(view.commit.value) of "
+                + "\(view.last.index.value), from \(view.base.index.value)"
+                + (view.isInstalling ? ", installing" : "")
+                + ", voters \(voters.joined(separator: " "))"
+                + (learners.isEmpty ? "" : ", learners \(learners.joined(separator: " "))")
+                + process.loop.node.indexStreamTexts(slot: view.slot).map { "; \($0)" }.joined()
+        }
+    }
+}

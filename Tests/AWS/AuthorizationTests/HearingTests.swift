@@ -1,0 +1,78 @@
+import Authorization
+import DynamoAPI
+import Testing
+
+@Suite("Hearings") struct HearingTests {
+    static let forged = Row.all(
+        """
+        GetItem {"TableName":"$FORGED",$KEY}
+        GetItem {"TableName":"arn:aws-cn:dynamodb:us-east-1:000000000000:table/Things",$KEY}
+        Scan {"TableName":"$ARN/index/Other"}
+        BatchGetItem {"RequestItems":{"$FORGED":{"Keys":[$ITEM]}}}
+        BatchWriteItem {"RequestItems":{"$FORGED":[{"DeleteRequest":{$KEY}}]}}
+        TransactGetItems {"TransactItems":[{"Get":{"TableName":"$FORGED",$KEY}}]}
+        TransactWriteItems {"TransactItems":[{"Delete":{"TableName":"$FORGED",$KEY}}]}
+        ExecuteStatement {"Statement":"SELECT * FROM \\"$FORGED\\""}
+        DeleteTable {"TableName":"$FORGED"}
+        DeleteTable {"TableName":"arn:aws:dynamodb:eu-west-1:000000000000:table/Things"}
+        DeleteTable {"TableName":"Others","TableName":"Things"}
+        UntagResource {"ResourceArn":"$FORGED","TagKeys":["k"]}
+        DescribeStream {"StreamArn":"$FORGED/stream/2015-05-11T21:21:33.291"}
+        DeleteBackup {"BackupArn":"$FORGED/backup/$ID"}
+        """
+    )
+
+    @Test("no spelling of a table leads past a Deny", arguments: Self.forged)
+    func forgery(_ row: Row) throws {
+        let deny = #"{"Effect":"Deny","Action":"*","Resource":["$ARN","$ARN/*"]}"#
+        let user = try Scene.user(Scene.allowAll + "," + deny)
+        let hearing: Hearing
+        do {
+            hearing = try Scene.hearing(row.testDescription)
+        } catch is ServiceError {
+            // A node would refuse it too.
+            return
+        }
+        #expect(hearing.refusal(of: user)?.message.hasSuffix("identity-based policy") == true)
+    }
+
+    @Test("one key of somebody else's refuses a whole transaction") func leadingKeys() throws {
+        let user = try Scene.user(
+            """
+            {"Effect":"Allow","Action":"dynamodb:PutItem","Resource":"$ARN","Condition":
+             {"ForAllValues:StringEquals":{"dynamodb:LeadingKeys":"${aws:username}"}}}
+            """
+        )
+        func refusal(_ keys: [String]) throws -> String? {
+            let puts = keys.map { #"{"Put":{$TABLE,"Item":{"pk":{"S":"\#($0)"}}}}"# }
+            let body = #"{"TransactItems":[\#(puts.joined(separator: ","))]}"#
+            return try Scene.hearing("TransactWriteItems " + body).refusal(of: user)?.message
+        }
+        #expect(try refusal(["ann"]) == nil)
+        let expected = """
+            User: arn:aws:iam::000000000000:user/ann is not authorized to perform: \
+            dynamodb:PutItem on resource: $ARN because no identity-based policy allows the \
+            dynamodb:PutItem action
+            """
+        #expect(try refusal(["ann", "bob"]) == Scene.expanded(expected))
+    }
+
+    @Test("a table's policy that cannot be read denies all, and the root can delete it")
+    func unreadablePolicy() throws {
+        let root = try #require(Keyring().identity(named: "root"))
+        let scan = try Scene.hearing(#"Scan {$TABLE,"IndexName":"ByOwner"}"#, policy: "{}")
+        #expect(scan.refusal(of: root)?.message.hasSuffix("resource-based policy") == true)
+        let delete = try Scene.hearing(#"DeleteResourcePolicy {"ResourceArn":"$ARN"}"#, policy: "")
+        #expect(delete.refusal(of: root) == nil)
+        #expect(delete.refusal(of: try Scene.user(Scene.allowAll)) != nil)
+    }
+
+    @Test("nobody locks themselves out without saying so") func lockingOut() throws {
+        let user = try Scene.user(Scene.allowAll)
+        let start = #"PutResourcePolicy {"ResourceArn":"$ARN","Policy":"# + NeedTests.policy
+        let refusal = try Scene.hearing(start + "}").refusal(of: user)
+        #expect(refusal?.message.hasPrefix("The new resource policy will not allow you") == true)
+        let confirmed = try Scene.hearing(start + #","ConfirmRemoveSelfResourceAccess":true}"#)
+        #expect(confirmed.refusal(of: user) == nil)
+    }
+}

@@ -1,0 +1,59 @@
+import BackupService
+import JSON
+import Primitives
+import Testing
+
+@Suite("A lost index deletes nothing") struct IndexTests {
+    @Test("it is rebuilt from the folders", arguments: [nil, [:], [1]] as [JSONValue?])
+    func rebuilt(index: JSONValue?) {
+        let world = World(days: 7)
+        let backup = world.backUp()
+        let (folders, earliest) = (Set(world.folders.keys), world.reported("windows", "earliestNs"))
+        world.shelf = index
+        world.crash()
+        world.pass(.seconds(100))
+        #expect(Set(world.folders.keys) == folders && folders.count == 2)
+        #expect(world.reported("backups", "arn") == [backup])
+        #expect(world.reported("windows", "days") == [7])
+        #expect(world.reported("windows", "earliestNs") == earliest)
+        #expect(world.notes.contains { $0.hasSuffix("entries rebuilt from the vault: 2") })
+    }
+
+    @Test("folders without a record stay, and each is reported") func unknown() {
+        let world = World(days: 7)
+        world.backUp()
+        let folders = Set(world.folders.keys)
+        (world.shelf, world.records) = ([:], [:])
+        world.crash()
+        world.pass(.seconds(100))
+        #expect(Set(world.folders.keys) == folders && folders.count == 2)
+        #expect(
+            folders.allSatisfy { folder in
+                world.notes.contains { $0.hasPrefix("warning: " + folder) }
+            }
+        )
+        #expect(world.tables["us-east-1/orders"]?.archive == nil)
+    }
+
+    @Test("a deleted table still gets its system backup") func deleted() {
+        let world = World(days: 7)
+        world.durations["copy"] = .seconds(50)
+        world.tables["us-east-1/orders"] = nil
+        world.pass(.seconds(5))
+        #expect(world.reported("backups", "status") == ["CREATING"])
+        world.shelf = nil
+        world.crash()
+        world.pass(.seconds(100))
+        #expect(world.reported("backups", "status") == ["AVAILABLE"])
+    }
+
+    @Test("an archive that was switched off is still deleted") func discarded() {
+        let world = World(days: 7)
+        world.keep(days: nil)
+        #expect(world.folders.count == 1)
+        world.shelf = nil
+        world.crash()
+        world.pass(.seconds(5))
+        #expect(world.folders.isEmpty && world.reported("windows", "days") == [])
+    }
+}

@@ -1,0 +1,168 @@
+import DataModel
+import DaxCore
+import DynamoAPI
+import Primitives
+import Testing
+
+@Suite("What a cache keeps") struct RuleTests {
+    @Test(
+        "an item, or its absence, until the time is up since it was asked for",
+        arguments: [7, nil]
+    )
+    func lifetime(value: Int?) {
+        var bench = Bench { $0.itemLifetime = .seconds(1) }
+        let miss = bench.send(.get("a"))
+        bench.pass(.milliseconds(400))
+        bench.answer(.found("a", value))
+        bench.pass(.milliseconds(500))
+        let hit = bench.send(.get("a"))
+        #expect(
+            [miss, hit].map { bench.replies[$0]?.source } == [.miss, .hit(age: .milliseconds(900))]
+        )
+        #expect(bench.response(hit) == .found("a", value))
+        bench.pass(.milliseconds(100))
+        #expect(bench.nodes[0]?.store.bytes == 0)
+        bench.send(.get("a"))
+        #expect(bench.asks.count == 1)
+    }
+
+    @Test("the whole item, whatever part was asked for") func projection() {
+        var bench = Bench()
+        let part = Operation.get("a") { $0.projection = Array("pk".utf8) }
+        let miss = bench.send(part)
+        #expect(bench.asks[0].operation == Operation.get("a").tellingVersions())
+        bench.answer(.found("a", 1))
+        let hit = bench.send(part)
+        for id in [miss, hit] { #expect(bench.response(id) == .getItem(.init(item: key("a")))) }
+        #expect(bench.held("a") == 1)
+    }
+
+    @Test("nothing of a strong read, which it does not answer either") func strong() {
+        var bench = Bench()
+        bench.warm("a", 1)
+        let read = bench.send(.get("a") { $0.consistentRead = true })
+        bench.answer(.found("a", 2))
+        #expect(bench.response(read) == .found("a", 2))
+        #expect(bench.held("a") == 1)
+    }
+
+    @Test("those used last, within its bytes") func eviction() {
+        var bench = Bench { $0.bytesMax = 3 * (CacheLimits.entryOverheadBytes + 40) }
+        for name in ["a", "b", "c"] { bench.warm(name, 1) }
+        bench.send(.get("a"))
+        bench.warm("d", 1)
+        #expect(["a", "b", "c", "d"].map { bench.held($0) } == [1, nil, 1, 1])
+        #expect(bench.nodes[0]?.store.evicted == 1)
+    }
+
+    @Test("a page, whatever is written; and no item of it") func pages() {
+        var bench = Bench()
+        var page = PageResponse(items: [item("a", 1)], count: 1, scannedCount: 9)
+        page.consumed = ConsumedCapacity(table: "things", halfUnits: 5)
+        let miss = bench.send(.scan(ScanRequest(table: "things")))
+        bench.answer(.page(page))
+        #expect(bench.held("a") == nil)
+        bench.send(.put("a", 2))
+        bench.answer(.changed)
+        let hit = bench.send(.scan(ScanRequest(table: "things")))
+        page.consumed = nil
+        for id in [miss, hit] { #expect(bench.response(id) == .page(page)) }
+        #expect(bench.nodes[0]?.figures.tables.map(\.savedHalfUnits) == [5])
+    }
+
+    @Test("of a batch what was found and what is absent, not what is unprocessed") func batch() {
+        var bench = Bench()
+        bench.warm("a", 1)
+        let table = { (names: [String]) in BatchGetTable(table: "things", keys: names.map(key)) }
+        let read = bench.send(.batchGetItem(.init(tables: [table(["a", "b", "c", "d"])])))
+        #expect(bench.asks[0].operation == .batchGetItem(.init(tables: [table(["b", "c", "d"])])))
+        let answer = { (items: [Item]) in
+            let results = [BatchGetResult(table: "things", items: items)]
+            return OperationResponse.batchGetItem(
+                .init(results: results, unprocessed: [table(["d"])])
+            )
+        }
+        bench.answer(answer([item("b", 2)]))
+        #expect(bench.response(read) == answer([item("a", 1), item("b", 2)]))
+        #expect(["b", "c", "d"].map { bench.held($0) } == [2, 0, nil])
+    }
+
+    @Test("what was there when a write is refused, nothing when its fate is unknown")
+    func failedWrites() {
+        var bench = Bench()
+        bench.warm("a", 1)
+        bench.send(.put("a", 2))
+        bench.answer(.failure(.conditionFailed(item: nil)))
+        #expect(bench.held("a") == 1)
+        bench.send(.put("a", 3))
+        bench.answer(.failure(.internalServer))
+        #expect(bench.held("a") == nil)
+    }
+
+    @Test("what an update has made, before it is answered") func updates() {
+        var bench = Bench()
+        let first = bench.send(.update("a", returning: .none))
+        #expect(
+            bench.asks[0].operation == Operation.update("a", returning: .allNew).tellingVersions()
+        )
+        bench.answer(.itemChanged(.init(attributes: item("a", 1))))
+        #expect(bench.response(first) == .changed && bench.held("a") == 1)
+        let second = bench.send(.update("a", returning: .allOld))
+        let former = OperationResponse.itemChanged(.init(attributes: item("a", 1)))
+        bench.answer(former)
+        #expect(bench.response(second) == nil && bench.held("a") == nil)
+        bench.answer(.found("a", 2))
+        #expect(bench.response(second) == former && bench.held("a") == 2)
+    }
+
+    @Test("no miss that a write has overtaken, even if the write has left no entry") func lateFill()
+    {
+        var bench = Bench()
+        bench.send(.get("a"))
+        bench.send(.put("a", 2))
+        bench.answer(.failure(.internalServer), at: 1)
+        bench.answer(.found("a", 1))
+        #expect(bench.held("a") == nil)
+    }
+
+    @Test("of writes that overlap, what the database has afterwards") func overlap() {
+        var bench = Bench()
+        for value in [1, 2] { bench.send(.put("a", value)) }
+        bench.answer(.changed, at: 1)
+        bench.answer(.changed)
+        #expect(bench.held("a") == nil)
+        #expect(
+            bench.asks.map(\.operation) == [
+                Operation.get("a") { $0.consistentRead = true }.tellingVersions()
+            ]
+        )
+        bench.answer(.found("a", 2))
+        #expect(bench.held("a") == 2)
+    }
+
+    @Test("what the winner of a race has written, although the loser ends last") func race() {
+        var bench = Bench()
+        for value in [1, 2] { bench.send(.put("a", value)) }
+        bench.answer(.changed)
+        bench.answer(.failure(.conditionFailed(item: nil)))
+        // A third loses too, while the item is read.
+        bench.send(.put("a", 3))
+        bench.answer(.failure(.conditionFailed(item: nil)), at: 1)
+        bench.answer(.found("a", 1))
+        #expect(bench.held("a") == nil)
+        bench.answer(.found("a", 1))
+        #expect(bench.held("a") == 1 && bench.asks.isEmpty)
+    }
+
+    @Test("what a transaction has written, read after its answer") func transaction() {
+        var bench = Bench()
+        for name in ["a", "b"] { bench.warm(name, 1) }
+        let actions: [ItemWrite.Action] = [.put(item("a", 2)), .check(key: key("b"))]
+        let writes = actions.map { ItemWrite(table: "things", action: $0) }
+        let id = bench.send(.transactWriteItems(.init(actions: writes)))
+        bench.answer(.transactWriteItems(.init()))
+        #expect(bench.response(id) != nil && bench.held("a") == nil)
+        bench.answer(.transactGetItems(.init(items: [item("a", 2)])))
+        #expect([bench.held("a"), bench.held("b")] == [2, 1])
+    }
+}

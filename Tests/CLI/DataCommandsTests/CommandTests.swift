@@ -1,0 +1,70 @@
+import ClusterCommands
+import CommandKit
+import DataCommands
+import JSON
+import Testing
+
+@Suite("Commands") struct CommandTests {
+    @Test("every example is one of its own command") func examples() throws {
+        let parser = ArgumentParser(commands: PorterCommands.all)
+        for spec in PorterCommands.all {
+            #expect(!spec.examples.isEmpty)
+            for example in spec.examples {
+                let words = example.line.split(separator: "\"").enumerated().flatMap {
+                    place,
+                    part in
+                    place.isMultiple(of: 2) ? part.split(separator: " ") : [part]
+                }
+                guard case .run(let command) = try parser.parse(words.dropFirst().map(String.init))
+                else {
+                    Issue.record("\(example.line) only prints help")
+                    continue
+                }
+                #expect(command.spec.name == spec.name)
+            }
+        }
+    }
+
+    @Test("names and values of a filter get placeholders") func filter() throws {
+        let json = try WrittenFilter.specification(
+            where: #"year != -1.5 and not (begins_with("a b".c[2], 'it''s') OR year IN (true))"#,
+            select: "year, size"
+        )
+        let names: JSONValue = ["#n0": "year", "#n1": "a b", "#n2": "c", "#n3": "size"]
+        let values: JSONValue = [":v0": ["N": "-1.5"], ":v1": ["S": "it's"], ":v2": ["BOOL": true]]
+        #expect(
+            json?["FilterExpression"]
+                == "#n0 <> :v0 and not (begins_with(#n1.#n2[2], :v1) OR #n0 IN (:v2))"
+        )
+        #expect(json?["ProjectionExpression"] == "#n0, #n3")
+        #expect(json?["ExpressionAttributeNames"] == names)
+        #expect(json?["ExpressionAttributeValues"] == values)
+        #expect(throws: ClusterError.self) {
+            try WrittenFilter.specification(where: "a = 'b", select: nil)
+        }
+    }
+
+    @Test("the list tells what limits retention, why work failed, and what nobody knows")
+    func list() throws {
+        let text = """
+            {"limitBytes": 4000000, "windows": [
+              {"table": "full", "region": "r", "days": 35, "limitedBy": "bytes", "bytes": 3900000},
+              {"table": "far", "region": "r", "latestNs": 1000000000, "trouble": "r is silent"},
+              {"table": "new", "region": "r", "days": 1, "earliestNs": null, "bytes": null}],
+             "jobs": [
+              {"kind": "restore", "table": "t", "status": "failed",
+               "failure": {"code": "Damaged", "message": "a checksum is wrong"}},
+              {"kind": "import", "table": "u", "status": "running", "attempts": 2,
+               "progress": {"items": 70, "bytes": 25, "total": 100}}]}
+            """
+        let shown = BackupsView(try JSONValue(parsing: Array(text.utf8)), .plain).text
+            .split(separator: " ").joined(separator: " ")
+        for part in [
+            "3.9 MB less than 35 days: backup-limit is 4.0 MB\n", "new r not yet ? ? ? 1 day\n",
+            "failed: a checksum is wrong (Damaged)\n", "70 items, 25 %, attempt 2\n",
+            " or later ? ? r is silent\n",
+        ] {
+            #expect(shown.contains(part), "\(shown)")
+        }
+    }
+}

@@ -1,0 +1,86 @@
+import ClusterCommands
+import CommandKit
+import DataCommands
+import Demos
+import Experiments
+import JSON
+import Replays
+import Testing
+
+@Suite("Demonstrations") struct PictureTests {
+    private static let regions = Picture(
+        .init("us-east-1", "Virginia", [.init("counter", 10), .init("came here", 10)]),
+        .init("eu-west-1", "Ireland", [.init("counter", 7), .init("came here", 7, .bad("lost"))])
+    )
+
+    @Test("two regions stand side by side, joined by their line") func whole() {
+        let lines = """
+            ╭─ us-east-1 · Virginia ───────╮            ╭─ eu-west-1 · Ireland ────────╮
+            │ counter    10                │            │ counter     7                │
+            │ came here  10                ├────────────┤ came here   7  lost          │
+            ╰──────────────────────────────╯            ╰──────────────────────────────╯
+            """
+        #expect(Self.regions.lines(.plain).joined(separator: "\n") == lines)
+    }
+
+    @Test("faults and what waits are shown where they are") func broken() throws {
+        var picture = Self.regions
+        picture.right.rows[0].value = nil
+        picture.show(faults: try JSONValue(parsing: Array(Self.faults.utf8)))
+        picture.show(lag: try JSONValue(parsing: Array(Self.lag.utf8)))
+        let lines = """
+            ╭─ us-east-1 · Virginia ───────╮            ╭─ eu-west-1 · Ireland ────────╮
+            │ counter    10                │12 queued ▶ │ counter     –                │
+            │ came here  10                ├─── cut ────┤ came here   7  lost          │
+            ╰────────────────── clock +2s ─╯ ◀ 8 queued ╰───────────────────── silent ─╯
+            """
+        #expect(picture.lines(.plain).joined(separator: "\n") == lines)
+    }
+
+    private static let faults = """
+        {"faults": [
+          {"kind": "partition", "title": "partition us-east-1 ⇄ eu-west-1", "healing": false},
+          {"kind": "slow", "title": "slow us-east-1-a → us-east-1-b latency 1s", "healing": false},
+          {"kind": "clock", "title": "clock us-east-1 +2s", "healing": false},
+          {"kind": "region-down", "title": "region-down eu-west-1 silent", "healing": false},
+          {"kind": "slow", "title": "slow us-east-1 ⇄ eu-west-1 latency 1s", "healing": true}
+        ]}
+        """
+
+    private static let lag = """
+        {"lag": [
+          {"source": "us-east-1", "destination": "eu-west-1", "backlogChanges": 12},
+          {"source": "eu-west-1", "destination": "us-east-1", "backlogChanges": 8}
+        ]}
+        """
+
+    @Test("colours add nothing but colour") func colours() {
+        let plain = Self.regions.lines(.plain)
+        let coloured = Self.regions.lines(TextStyle(isColored: true))
+        #expect(coloured != plain)
+        #expect(coloured.map { $0.replacing(/\u{1B}\[\d+m/, with: "") } == plain)
+    }
+
+    @Test("what is too long does not move the frame") func narrow() {
+        var picture = Self.regions
+        picture.left.rows[1].remark = .bad("lost, and nobody knows where it went")
+        #expect(picture.lines(.plain).allSatisfy { $0.count == 76 })
+    }
+
+    @Test("what one should try next can be typed as printed", arguments: Playbill.all.map(\.name))
+    func next(name: String) throws {
+        let playbill = try #require(Playbill.all.first { $0.name == name })
+        let parser = ArgumentParser(
+            commands: CommandCatalog.all + ExperimentCommands.all + ReplayCommand.all
+                + PorterCommands.all
+        )
+        let width = playbill.next.map(\.command.count).max() ?? 0
+        for (line, purpose) in playbill.next {
+            guard case .run = try parser.parse(line.split(separator: " ").map(String.init)) else {
+                Issue.record("atoll \(line) only prints help")
+                continue
+            }
+            #expect("    atoll \(line)  # \(purpose)".count + width - line.count <= 80)
+        }
+    }
+}

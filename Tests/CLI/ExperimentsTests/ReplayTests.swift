@@ -1,0 +1,102 @@
+import Checkers
+import Dashboard
+import JSON
+import Primitives
+import Replays
+import Simulation
+import Testing
+
+/// Films of simulated runs: the same seed gives the same one, and a failure has its path.
+@Suite("Replays") struct ReplayTests {
+    private static func film(
+        _ seed: UInt64,
+        _ bug: Primitives.Bug? = nil,
+        messagesMax: Int = 200_000
+    ) throws
+        -> (json: JSONValue, report: Report)
+    {
+        var given = Swarm.Given()
+        given.duration = .seconds(10)
+        given.throttles = false
+        let scenario = Swarm.scenario(seed: seed, given)
+        var options = SimulationOptions()
+        options.bug = bug
+        options.checksInvariants = true
+        options.filming = Filming()
+        let report = Simulator.run(scenario, options)
+        let film = SimulatedFilm(scenario, report).film(title: "a", messagesMax: messagesMax)
+        return (try JSONValue(parsing: film.bytes()), report)
+    }
+
+    @Test("a seed has one film") func isTheSame() throws {
+        let (one, _) = try Self.film(1)
+        let (other, _) = try Self.film(1)
+        #expect(one.serialized() == other.serialized())
+        #expect(one["kind"]?.string == "simulation")
+        #expect(one["verdict"] == .null)
+    }
+
+    @Test("it opens at the first fault") func opensAtFault() throws {
+        let (film, _) = try Self.film(1)
+        #expect(film["opensAt"]?.int == film["faults"]?.array?.first?["from"]?.int)
+    }
+
+    @Test("of too many messages those around the first fault are shown") func keepsWindow() throws {
+        let (film, _) = try Self.film(1, messagesMax: 1_000)
+        let messages = try #require(film["messages"]?.array)
+        let opensAt = try #require(film["opensAt"]?.int)
+        #expect(messages.count == 1_000)
+        #expect(messages[0].array?[0].int ?? .max < opensAt)
+        #expect(messages[999].array?[0].int ?? 0 > opensAt)
+        #expect(film["messageNote"]?.string?.contains("too many messages") == true)
+    }
+
+    @Test("links that are cut together are one fault") func joinsFaults() throws {
+        var given = Swarm.Given()
+        given.duration = .seconds(2)
+        given.plan = ClusterPlan(name: "two", regions: ["a", "b"], nodesPerRegion: 1)
+        var scenario = Swarm.scenario(seed: 1, given)
+        scenario.faults = [(0, 1), (1, 0)].map { from, to in
+            PlannedFault(at: .seconds(1), lasts: .seconds(1) / 2, fault: .cut(from: from, to: to))
+        }
+        var options = SimulationOptions()
+        options.filming = Filming()
+        let report = Simulator.run(scenario, options)
+        let film = SimulatedFilm(scenario, report).film(title: "two")
+        #expect(film.faults.count == 1)
+        #expect(film.faults.first?.nodes == [0, 1])
+        #expect(film.faults.first?.title == "cut a-a > b-a, and 1 more")
+    }
+
+    @Test("a verdict's path has the operations of the counterexample") func tellsPath() throws {
+        let (film, report) = try Self.film(11, .acknowledgedBeforeCommit)
+        let failure = try #require(report.failures.first)
+        #expect(failure.check == .linearizability)
+        let path = try #require(film["verdict"]?["path"]?.array)
+        let texts = path.compactMap { $0["text"]?.string }
+        for line in failure.text.split(separator: "\n").dropFirst() {
+            let operation = line.split(separator: "] ")[1].split(separator: ", timestamp ")[0]
+            #expect(texts.contains(String(operation)), "\(operation)")
+        }
+        #expect(texts.contains { $0.contains(" holds w") })
+        #expect(texts.contains { $0.hasSuffix("is acknowledged before any replica has it") })
+        let times = path.compactMap { $0["at"]?.int }
+        #expect(times == times.sorted())
+        #expect(film["verdict"]?["at"]?.int == times.last)
+    }
+
+    @Test(
+        "failures of every kind have a path",
+        arguments: [
+            (4, Primitives.Bug.tieByArrival), (4, .tombstoneDropped), (4, .readWithoutLease),
+            (1, .staleMapAccepted),
+        ] as [(UInt64, Primitives.Bug)]
+    )
+    func everyKindHasPath(seed: UInt64, bug: Primitives.Bug) throws {
+        let (film, report) = try Self.film(seed, bug)
+        #expect(!report.failures.isEmpty)
+        let path = try #require(film["verdict"]?["path"]?.array)
+        #expect(path.count > 2)
+        #expect(film["verdict"]?["at"]?.int ?? 0 > 0)
+    }
+}

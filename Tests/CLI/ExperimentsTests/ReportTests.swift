@@ -1,0 +1,69 @@
+import CommandKit
+import Experiments
+import JSON
+import Testing
+
+@Suite("Reports") struct ReportTests {
+    private func line(_ text: String, _ result: String, _ measured: String, _ value: Int)
+        -> JSONValue
+    {
+        [
+            "text": .string(text), "result": .string(result), "measured": .string(measured),
+            "value": .integer(value), "breachedAt": result == "broken" ? .number("44.7") : .null,
+            "reason": .null,
+        ]
+    }
+
+    private func report(_ verdict: String, _ lines: [JSONValue], seed: String? = nil) -> JSONValue {
+        [
+            "title": "<Lose> & \"win\"", "name": "nightly", "verdict": .string(verdict),
+            "reason": "why", "end": 12, "seed": seed.map { .string($0) } ?? .null,
+            "expectations": .array(lines), "figures": [],
+        ]
+    }
+
+    @Test("one case an expectation, and its message is the whole reason")
+    func junit() {
+        let lines = [
+            self.line("late < 1s", "held", "31 ms", 0), self.line("lost < 4", "broken", "10", 10),
+        ]
+        let text = JUnit.text(self.report("broken", lines))
+        #expect(text.contains("tests=\"2\" failures=\"1\" errors=\"0\""))
+        #expect(text.contains("name=\"&lt;Lose&gt; &amp; &quot;win&quot;\""))
+        let message = "lost &lt; 4: measured 10, first breach at 44.7 s"
+        #expect(text.contains("<failure message=\"\(message)\"/>"))
+    }
+
+    @Test("an experiment that says nothing fails in continuous integration")
+    func undecided() {
+        let text = JUnit.text(
+            self.report("undecided", [self.line("lost = 0", "undecided", "?", 0)])
+        )
+        #expect(text.contains("<skipped") && text.contains("<error message=\"why\"/>"))
+    }
+
+    @Test("nothing in the data ends the script that holds them")
+    func page() throws {
+        var report = self.report("held", [])
+        report["title"] = "</script><script>alert(1)</script>"
+        let page = String(decoding: ReportFiles.page(report), as: UTF8.self)
+        #expect(!page.contains("alert(1)</script>"))
+        #expect(page.contains("\\u003c/script>\\u003cscript>alert(1)"))
+        #expect(!page.contains("REPORT_JSON"))
+    }
+
+    @Test("of several runs the worst decides, beside the median")
+    func series() {
+        let runs = [3, 9, 4].enumerated().map { index, value in
+            let result = value > 8 ? "broken" : "held"
+            let line = self.line("lost < 9", result, "\(value)", value)
+            return self.report(result, [line], seed: "\(index + 1)")
+        }
+        let json = ReportSeries(reports: runs).json
+        #expect(json["verdict"] == "broken" && json["seed"] == "2")
+        #expect(json["reason"] == "2 of 3 runs passed; seed 2: why")
+        let line = json.list("expectations")[0]
+        #expect(line["measured"] == "4" && line["worst"] == "9" && line["result"] == "broken")
+        #expect(json.list("runs").count == 3)
+    }
+}

@@ -1,0 +1,164 @@
+import CommandKit
+import Foundation
+import JSON
+import TableTemplates
+import Testing
+
+private let cluster = ["us-east-1", "eu-west-1"]
+
+/// Reads a text as if it were a file of that name.
+private func read(
+    _ text: String,
+    as name: String = "template.yaml",
+    regions: [String]? = nil,
+    _ parameters: [String: String] = [:]
+) throws -> TableFile {
+    let home = NSTemporaryDirectory() + "atoll-tables-\(UUID().uuidString)"
+    let folder = home + "/shop"
+    defer { try? FileManager.default.removeItem(atPath: home) }
+    try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+    let path = "\(folder)/\(name)"
+    try text.write(toFile: path, atomically: true, encoding: .utf8)
+    var settings = TableFile.Settings(regions: cluster)
+    settings.chosen = regions
+    settings.parameters = parameters
+    return try TableFile.read(path, settings)
+}
+
+/// What is wrong with a text, without the folder.
+private func faults(in text: String, _ parameters: [String: String] = [:]) -> String {
+    do {
+        let file = try read(text, parameters)
+        return "read: \(file.tables.map(\.name))"
+    } catch let error as ClusterError {
+        return error.message.replacing(/\S*\/shop\//, with: "") + "\n" + error.hint
+    } catch {
+        return "\(error)"
+    }
+}
+
+private func read(_ text: String, _ parameters: [String: String]) throws -> TableFile {
+    try read(text, as: "template.yaml", regions: nil, parameters)
+}
+
+@Suite("Tables as \"aws dynamodb describe-table\" prints them") struct DescribedTableTests {
+    /// With all that an answer of the service has beside the table's definition.
+    private static func answer(_ name: String, _ more: String = "") -> String {
+        """
+        {
+            "Table": {
+                "AttributeDefinitions": [
+                    {"AttributeName": "customer", "AttributeType": "S"},
+                    {"AttributeName": "id", "AttributeType": "S"}
+                ],
+                "TableName": "\(name)",
+                "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}],
+                "TableStatus": "ACTIVE",
+                "CreationDateTime": "2024-05-11T21:21:33.291000+02:00",
+                "ProvisionedThroughput": {
+                    "NumberOfDecreasesToday": 0, "ReadCapacityUnits": 0, "WriteCapacityUnits": 0
+                },
+                "TableSizeBytes": 1289, "ItemCount": 12,
+                "TableArn": "arn:aws:dynamodb:eu-west-1:111122223333:table/\(name)",
+                "TableId": "0f3b2b5e-7d3c-4c43-9b5c-3d0a0c3d8f5e",
+                "BillingModeSummary": {"BillingMode": "PAY_PER_REQUEST"},
+                "GlobalSecondaryIndexes": [
+                    {
+                        "IndexName": "by-customer",
+                        "KeySchema": [{"AttributeName": "customer", "KeyType": "HASH"}],
+                        "Projection": {"ProjectionType": "ALL"},
+                        "IndexStatus": "ACTIVE",
+                        "ProvisionedThroughput": {
+                            "NumberOfDecreasesToday": 0, "ReadCapacityUnits": 0,
+                            "WriteCapacityUnits": 0
+                        },
+                        "IndexSizeBytes": 0, "ItemCount": 0,
+                        "IndexArn": "arn:aws:dynamodb:eu-west-1:111122223333:table/\(name)/index/x"
+                    }
+                ],
+                \(more)
+                "WarmThroughput": {
+                    "ReadUnitsPerSecond": 12000, "WriteUnitsPerSecond": 4000, "Status": "ACTIVE"
+                },
+                "DeletionProtectionEnabled": true
+            }
+        }
+        """
+    }
+
+    @Test("a table is made as it was, where it is, without what the service counted")
+    func one() throws {
+        let file = try read(Self.answer("orders"))
+        let table = try #require(file.tables.first)
+        #expect(table.name == "orders" && table.regions == ["eu-west-1"])
+        #expect(table.protected == ["eu-west-1"])
+        #expect(table.leftOut.isEmpty && file.notes.isEmpty)
+        #expect(table.request["BillingMode"] == "PAY_PER_REQUEST")
+        #expect(
+            table.request["GlobalSecondaryIndexes"] == [
+                [
+                    "IndexName": "by-customer",
+                    "KeySchema": [["AttributeName": "customer", "KeyType": "HASH"]],
+                    "Projection": ["ProjectionType": "ALL"],
+                ]
+            ]
+        )
+        #expect(table.request["TableStatus"] == nil && table.request["ItemCount"] == nil)
+    }
+
+    @Test("replicas count with the region that answered, which does not name itself")
+    func replicas() throws {
+        let replicas = #""Replicas": [{"RegionName": "us-east-1", "ReplicaStatus": "ACTIVE"}],"#
+        #expect(try read(Self.answer("notes", replicas)).tables[0].regions == cluster)
+        let faults = faults(
+            in: Self.answer("notes", replicas.replacing("us-east-1", with: "sa-east-1"))
+        )
+        #expect(faults.contains("notes is in 'sa-east-1', which the cluster lacks"))
+        #expect(faults.contains("regions: [us-east-1, eu-west-1, sa-east-1]"))
+    }
+
+    @Test("many stand in a list, or one behind the other as a loop prints them")
+    func many() throws {
+        let (a, b) = (Self.answer("one"), Self.answer("two"))
+        #expect(try read(a + "\n" + b).tables.map(\.name) == ["one", "two"])
+        #expect(try read("[\(a), \(b)]").tables.map(\.name) == ["one", "two"])
+        #expect(faults(in: a + a).contains("duplicate table one"))
+    }
+
+    @Test("what create-table takes names no region, and so means all")
+    func order() throws {
+        let order = """
+            {"TableName": "notes", "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}],
+            "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}],
+            "BillingMode": "PROVISIONED", "Tags": [{"Key": "isle", "Value": "\\ud835\\udc9c"}],
+            "ProvisionedThroughput": {"ReadCapacityUnits": 5, "WriteCapacityUnits": 6}}
+            """
+        let table = try read(order).tables[0]
+        #expect(table.regions == cluster)
+        #expect(table.request["BillingMode"] == "PAY_PER_REQUEST", "as global tables have to be")
+        #expect(table.request["ProvisionedThroughput"] == nil)
+        #expect(table.request["Tags"] == [["Key": "isle", "Value": "𝒜"]])
+        let alone = try read(order, regions: ["us-east-1"]).tables[0]
+        #expect(alone.regions == ["us-east-1"])
+        #expect(alone.request["ProvisionedThroughput"]?["WriteCapacityUnits"] == 6)
+    }
+
+    @Test(
+        "what describes no table is told so, with what is read",
+        arguments: [
+            (#"{"TableNames": ["a"]}"#, "has only table names"), ("a b", "describes no table"),
+            ("", "describes no table"), ("{", "invalid YAML"),
+            (#"{"Resources": {}}"#, "no table in"),
+        ]
+    )
+    func others(text: String, message: String) {
+        let found = faults(in: text)
+        #expect(found.contains(message) && found.contains("Supported files"), "\(found)")
+    }
+
+    @Test("what the service would refuse is refused before anything is made")
+    func rules() {
+        let text = Self.answer("orders").replacing(#""customer", "K"#, with: #""client", "K"#)
+        #expect(faults(in: text).contains("template.yaml:2: orders: One or more parameter values"))
+    }
+}

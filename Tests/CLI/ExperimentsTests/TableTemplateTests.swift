@@ -1,0 +1,238 @@
+import CommandKit
+import Foundation
+import JSON
+import TableTemplates
+import Testing
+
+/// Files of one test, gone with it.
+private final class TemplateFolder {
+    let path: String
+
+    init() throws {
+        self.path = NSTemporaryDirectory() + "atoll-template-\(UUID().uuidString)"
+        try FileManager.default.createDirectory(
+            atPath: self.path + "/shop",
+            withIntermediateDirectories: true
+        )
+    }
+
+    deinit { try? FileManager.default.removeItem(atPath: self.path) }
+
+    func read(
+        _ text: String,
+        as name: String = "template.yaml",
+        _ parameters: [String: String] = [:]
+    ) throws -> TableFile {
+        let file = "\(self.path)/shop/\(name)"
+        try text.write(toFile: file, atomically: true, encoding: .utf8)
+        var settings = TableFile.Settings(regions: ["us-east-1", "eu-west-1", "ap-south-1"])
+        settings.parameters = parameters
+        return try TableFile.read(file, settings)
+    }
+
+    func fault(in text: String, _ parameters: [String: String] = [:]) -> String {
+        do {
+            let file = try self.read(text, parameters)
+            return "read: \(file.tables.map(\.name))"
+        } catch let error as ClusterError {
+            return error.message.replacing("\(self.path)/shop/", with: "")
+        } catch {
+            return "\(error)"
+        }
+    }
+
+    func read(_ text: String, _ parameters: [String: String]) throws -> TableFile {
+        try self.read(text, as: "template.yaml", parameters)
+    }
+}
+
+/// Written after public ones: names by stage, a global table with a region for production alone,
+/// SAM's short form, and much that is no table.
+private let shop = """
+    AWSTemplateFormatVersion: '2010-09-09'
+    Transform: AWS::Serverless-2016-10-31
+    Parameters:
+      Stage: {Type: String, AllowedValues: [dev, prod]}
+      Prefix: {Type: String, Default: shop}
+    Mappings:
+      Capacity:
+        dev: {Read: 1}
+        prod: {Read: 20}
+    Conditions:
+      IsProd: !Equals [!Ref Stage, prod]
+      IsTest: !And [!Not [!Condition IsProd], !Equals [!Ref Prefix, test]]
+    Globals:
+      Function: {Environment: {Variables: {TABLE: !Ref Orders}}}
+    Resources:
+      Key: {Type: AWS::KMS::Key}
+      Handler:
+        Type: AWS::Serverless::Function
+        Properties:
+          Policies: [{DynamoDBCrudPolicy: {TableName: !Ref Orders}}]
+      Orders:
+        Type: AWS::DynamoDB::GlobalTable
+        DeletionPolicy: Retain
+        Properties:
+          TableName: !Sub '${Prefix}-orders-${Stage}'
+          BillingMode: PAY_PER_REQUEST
+          StreamSpecification: {StreamViewType: NEW_AND_OLD_IMAGES}
+          SSESpecification: {SSEEnabled: true, SSEType: KMS}
+          AttributeDefinitions:
+            - {AttributeName: pk, AttributeType: S}
+            - {AttributeName: placed, AttributeType: N}
+          KeySchema:
+            - AttributeName: pk
+              KeyType: HASH
+          GlobalSecondaryIndexes:
+            - IndexName: by-date
+              KeySchema: [{AttributeName: placed, KeyType: HASH}]
+              Projection: {ProjectionType: INCLUDE, NonKeyAttributes: [total]}
+          TimeToLiveSpecification: {AttributeName: expires, Enabled: true}
+          Replicas:
+            - Region: !Ref AWS::Region
+              DeletionProtectionEnabled: !If [IsProd, true, false]
+              SSESpecification: {KMSMasterKeyId: !GetAtt Key.Arn}
+              Tags: [{Key: key, Value: !GetAtt Key.Arn}]
+            - !If
+              - IsProd
+              - Region: eu-west-1
+              - !Ref AWS::NoValue
+      Sessions:
+        Type: AWS::Serverless::SimpleTable
+        Properties:
+          PrimaryKey: {Name: sid, Type: Number}
+          TableName: !Join ['-', [!Ref 'AWS::StackName', sessions]]
+      Audit:
+        Type: AWS::DynamoDB::Table
+        Condition: IsProd
+        Properties:
+          AttributeDefinitions: [{AttributeName: id, AttributeType: B}]
+          KeySchema: [{AttributeName: id, KeyType: HASH}]
+          ProvisionedThroughput:
+            ReadCapacityUnits: !FindInMap [Capacity, !Ref Stage, Read]
+            WriteCapacityUnits: 2
+    """
+
+@Suite("Tables of a CloudFormation template") struct TableTemplateTests {
+    @Test("names, regions, indexes and times to live come out as the stack would have them")
+    func whole() throws {
+        let file = try TemplateFolder().read(shop, ["Stage": "prod"])
+        #expect(file.tables.map(\.name) == ["shop-orders-prod", "shop-sessions", "Audit"])
+        let orders = file.tables[0]
+        #expect(orders.regions == ["us-east-1", "eu-west-1"] && orders.expiry == "expires")
+        #expect(orders.protected == ["us-east-1"])
+        #expect(orders.request["StreamSpecification"]?["StreamEnabled"] == true)
+        let projection = orders.request["GlobalSecondaryIndexes"]?.array?.first?["Projection"]
+        #expect(projection?["NonKeyAttributes"] == ["total"])
+        #expect(orders.leftOut.sorted() == ["SSESpecification", "Tags"])
+        #expect(file.tables[1].request["AttributeDefinitions"]?.array?[0]["AttributeType"] == "N")
+        let audit = file.tables[2]
+        #expect(audit.regions.count == 3, "it names no region")
+        #expect(audit.request["BillingMode"] == "PAY_PER_REQUEST")
+        #expect(file.notes.contains { $0.hasPrefix("Audit uses on-demand capacity here") })
+    }
+
+    @Test("what the file does not say is told: names, and what a condition leaves out")
+    func notes() throws {
+        let notes = try TemplateFolder().read(shop, ["Stage": "dev"]).notes.joined(separator: "\n")
+        #expect(notes.contains("skipped Audit: condition IsProd is false"))
+        #expect(notes.contains("assuming the stack name shop"))
+        let named = try TemplateFolder().read(
+            shop,
+            ["Stage": "prod", "Audit": "log", "AWS::StackName": "s", "AWS::Region": "ap-south-1"]
+        )
+        #expect(named.tables.map(\.name) == ["shop-orders-prod", "s-sessions", "log"])
+        #expect(named.tables[0].regions == ["eu-west-1", "ap-south-1"])
+        #expect(named.notes.map { $0.prefix(18) } == ["log uses on-demand"])
+    }
+
+    @Test("a parameter without a value is told once, with the way to give it one")
+    func parameters() throws {
+        #expect(
+            try TemplateFolder().fault(in: shop) == """
+                no tables were created
+                  template.yaml:25: parameter Stage has no default; set it: \
+                --parameter Stage=VALUE (dev, prod)
+                """
+        )
+    }
+
+    /// A table whose name is a function, and what stands before the resources.
+    private static func table(_ name: String, _ head: String = "") -> String {
+        """
+        \(head)
+        Resources:
+          T:
+            Type: AWS::DynamoDB::Table
+            Properties:
+              TableName: \(name)
+              AttributeDefinitions: [{AttributeName: id, AttributeType: S}]
+              KeySchema: [{AttributeName: id, KeyType: HASH}]
+        """
+    }
+
+    @Test(
+        "functions are worked out",
+        arguments: [
+            ("!Sub ['${A}-${!B}-${AWS::AccountId}', {A: x1}]", "x1-${B}-000000000000"),
+            ("!Select [1, !Split ['-', a1-orders]]", "orders"),
+            ("{'Fn::Join': ['.', [abc, !Select ['0', !Ref Names]]]}", "abc.one"),
+            ("!If [Never, !GetAtt X.Y, orders]", "orders"),
+            ("!If [!Equals [a, a], orders, b]", "orders"), ("!ImportValue shared", "given"),
+            ("!FindInMap [M, a, b, {DefaultValue: spare}]", "spare"), ("!!str orders", "orders"),
+        ]
+    )
+    func functions(text: String, name: String) throws {
+        let head = """
+            Parameters: {Names: {Type: CommaDelimitedList, Default: 'one, two'}}
+            Conditions: {Never: !Or [!Equals [a, b], !Equals [!Ref AWS::Region, x]]}
+            """
+        let found = try TemplateFolder().fault(in: Self.table(text, head), ["shared": "given"])
+        // Names are looked at by the service's rules.
+        let isName = !name.contains("$")
+        #expect(isName ? found == "read: [\"\(name)\"]" : found.contains(name), "\(found)")
+    }
+
+    @Test(
+        "what cannot be known is refused where it stands",
+        arguments: [
+            (
+                "!GetAtt Other.Name",
+                "Other.Name can be resolved only on AWS; set it: --parameter Other.Name="
+            ),
+            ("!Sub '${Nobody}'", "Nobody can be resolved only on AWS"),
+            ("!Base64 x", "Fn::Base64 is not supported"),
+            ("!If [Nowhere, a, b]", "the template has no condition Nowhere"),
+            ("!Ref Path", "parameter Path comes from SSM"), ("[a]", "TableName is a list"),
+            ("!If [Round, a, b]", "are circular"), ("!If [Round, a]", "takes 3 values"),
+        ]
+    )
+    func unknown(text: String, message: String) throws {
+        let head = """
+            Parameters: {Path: {Type: 'AWS::SSM::Parameter::Value<String>', Default: /x}}
+            Conditions: {Round: !Not [!Condition Round]}
+            """
+        let found = try TemplateFolder().fault(in: Self.table(text, head))
+        #expect(found.contains(message) && found.split(separator: "\n").count == 2, "\(found)")
+    }
+
+    @Test("the CDK's older construct has replicas as resources of their own")
+    func development() throws {
+        let text = """
+            {"Resources": {
+              "CartsEE95721F": {"Type": "AWS::DynamoDB::Table", "Properties": {
+                "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}],
+                "BillingMode": "PAY_PER_REQUEST",
+                "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}},
+              "CartsReplica1": {"Type": "Custom::DynamoDBReplica", "Properties": {
+                "ServiceToken": {"Fn::GetAtt": ["Provider", "Outputs.Arn"]},
+                "TableName": {"Ref": "CartsEE95721F"}, "Region": "ap-south-1"},
+                "Condition": "IsElsewhere"},
+              "Topic": {"Type": "AWS::SNS::Topic"}},
+            "Conditions": {"IsElsewhere":
+              {"Fn::Not": [{"Fn::Equals": ["ap-south-1", {"Ref": "AWS::Region"}]}]}}}
+            """
+        let table = try TemplateFolder().read(text, as: "Shop.template.json").tables[0]
+        #expect(table.name == "CartsEE95721F" && table.regions == ["us-east-1", "ap-south-1"])
+    }
+}

@@ -1,0 +1,140 @@
+import Dashboard
+import Foundation
+import JSON
+import Testing
+import TopUI
+
+/// Whole screens, as the files in `Screens` have them.
+///
+/// `REWRITE=1` writes what is drawn now into the files; read the difference.
+@Suite("Screens") struct ScreenTests {
+    private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
+        .appendingPathComponent("Screens")
+
+    private static let screens: [(name: String, screen: TopScreen)] = [
+        ("well", screen(SampleFilm())), ("cut", screen(SampleFilm.cut)),
+        ("cut-ascii", screen(SampleFilm.cut) { $0.charset = .ascii }),
+        (
+            "cut-large",
+            screen(SampleFilm.cut) { $0.size = ScreenSize(columns: 160, rows: 40) }
+        ),
+        ("ten-regions", screen(SampleFilm.ten) { $0.selection = .node(3) }),
+        ("unknown", screen(Self.unknown)), ("function", screen(Self.failing)),
+        ("help", screen(SampleFilm()) { $0.page = .help }),
+        ("silent", screen(SampleFilm()) { ($0.contact, $0.now) = (.silent, 191_000_000) }),
+        ("ended", screen(SampleFilm()) { $0.contact = .ended }),
+        ("small", screen(SampleFilm()) { $0.size = ScreenSize(columns: 40, rows: 10) }),
+        ("once", once),
+    ]
+
+    private static func screen(
+        _ sample: SampleFilm,
+        _ change: (inout TopScreen) -> Void = { _ in }
+    ) -> TopScreen {
+        let size = ScreenSize(columns: 80, rows: 24)
+        var screen = TopScreen(film: sample.film, size: size, now: SampleFilm.end)
+        screen.timeZone = 0
+        change(&screen)
+        return screen
+    }
+
+    private static var once: TopScreen {
+        var screen = TopScreen.still(SampleFilm.cut.film, columns: 100, charset: .unicode)
+        screen.timeZone = 0
+        return screen
+    }
+
+    private static var failing: SampleFilm {
+        var film = SampleFilm()
+        film.triggers = [
+            [
+                "id": "1", "region": 0, "table": "orders", "function": "mailer",
+                "oldest": 9_000_000,
+                "error": "KeyError: 'price'",
+            ]
+        ]
+        film.events = [SampleFilm.event(170, "trigger", "orders → mailer waits in us-east-1")]
+        return film
+    }
+
+    /// eu-west-1 hangs, so nobody knows what it does and what it lacks.
+    private static var unknown: SampleFilm {
+        var film = SampleFilm()
+        film.changes = [
+            ("outages", 1, "never answers"), ("behind", 0, "≥12"), ("oldest", 0, "≤5000000"),
+        ]
+        for column in ["reads", "writes", "errors", "waiting"] {
+            film.changes.append((column, 1, .null))
+        }
+        for node in 3...5 { film.changes += [("states", node, "frozen"), ("leads", node, .null)] }
+        for way in [0, 2, 3, 5] { film.changes.append(("lag", way, .null)) }
+        for way in [2, 3, 5] { film.changes += [("behind", way, .null), ("oldest", way, .null)] }
+        return film
+    }
+
+    @Test("are drawn as the files have them", arguments: screens.map(\.name))
+    func transcript(name: String) throws {
+        let screen = try #require(Self.screens.first { $0.name == name }?.screen)
+        let file = Self.folder.appendingPathComponent(name + ".txt")
+        let text = screen.frame.text
+        if ProcessInfo.processInfo.environment["REWRITE"] != nil {
+            try Data(text.utf8).write(to: file)
+        }
+        #expect(text == (try String(contentsOf: file, encoding: .utf8)))
+    }
+
+    @Test("tell of caches, and for how long they are stale") func caches() {
+        var film = SampleFilm()
+        film.caches = [
+            ["name": "cache", "region": 0, "nodes": ["us-east-1-dax-a"], "states": ["dead"]],
+            [
+                "name": "cache", "region": 1, "nodes": ["eu-west-1-dax-a", "eu-west-1-dax-b"],
+                "states": ["replica", "primary"], "hits": 999, "misses": 1, "compared": 40,
+                "stale": 2, "left": 252_000_000,
+            ],
+        ]
+        var screen = Self.screen(film)
+        let text = screen.frame.text
+        let words = [
+            "DAX in eu-west-1 serves stale items for another 4:12", "a dead", "a  b*", "99 %",
+            "2 of 40, for another 4:12",
+        ]
+        for part in words { #expect(text.contains(part)) }
+        film.regions = SampleFilm.ten.regions
+        screen = Self.screen(film)
+        #expect(screen.frame.text.contains("serves stale items"))
+    }
+
+    @Test("of any size and shape can be drawn") func sizes() {
+        for sample in [SampleFilm(), SampleFilm.cut, SampleFilm.ten, SampleFilm(regions: ["a"])] {
+            var screen = Self.screen(sample)
+            for size in [(1, 1), (80, 5), (81, 24), (100, 25), (149, 30), (150, 24), (300, 90)] {
+                screen.size = ScreenSize(columns: size.0, rows: size.1)
+                for selection in [Selection.region(0), .node(2), .way(0), .fault("f1")] {
+                    screen.selection = selection
+                    #expect(screen.frame.rows.count == size.1)
+                }
+            }
+        }
+    }
+
+    @Test(
+        "count a region as up whose endpoint fails only some requests, while its nodes serve",
+        arguments: [
+            (0, "3 regions up, eu-west-1 fails some requests"),
+            (2, "2 of 3 regions up, eu-west-1 without a majority"),
+        ]
+    )
+    func partialOutage(dead: Int, sentence: String) {
+        var film = SampleFilm()
+        film.changes = [("outages", 1, "fails some requests")]
+        for node in 3..<3 + dead { film.changes.append(("states", node, "dead")) }
+        #expect(Self.screen(film).frame.text.contains(sentence))
+    }
+
+    @Test("are not moved by what happens") func calm() {
+        let (before, after) = (Self.screen(SampleFilm()).frame, Self.screen(SampleFilm.cut).frame)
+        // From the regions' heading to the last way's name.
+        for row in 3..<15 { #expect(before.rows[row].prefix(34) == after.rows[row].prefix(34)) }
+    }
+}

@@ -1,0 +1,34 @@
+import DynamoAPI
+import Foundation
+import Testing
+
+@Suite("The registry of operations")
+struct RegistryTests {
+    @Test("has 62 operations of DynamoDB and 4 of Streams, each once")
+    func complete() {
+        let dynamo = Registry.areas.flatMap { area in
+            area.present.filter { $0.api != .lambda }.map(\.name) + area.absent
+        }
+        #expect(dynamo.count == 66 && Set(dynamo).count == 66)
+        #expect(Registry.all.filter { $0.api == .streams }.count == 4)
+        #expect(Set(Registry.all.map(\.target)).count == Registry.all.count)
+    }
+
+    @Test("an operation that reads or writes items says how its capacity is counted")
+    func capacity() {
+        for operation in Registry.all {
+            #expect((operation.capacity == .none) == (operation.need == .control))
+        }
+    }
+
+    @Test("is what docs/reference/operations.md says; if not: atoll operations --markdown")
+    func page() throws {
+        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+            .deletingLastPathComponent().deletingLastPathComponent()
+        let page = try String(
+            contentsOf: root.appending(path: "docs/reference/operations.md"),
+            encoding: .utf8
+        )
+        #expect(page == Registry.markdown)
+    }
+}

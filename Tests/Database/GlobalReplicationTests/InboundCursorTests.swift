@@ -1,0 +1,76 @@
+import GlobalReplication
+import Primitives
+import Testing
+
+@Suite("Inbound cursors")
+struct InboundCursorTests {
+    let source = RegionID(1)
+
+    @Test("duplicates, overlaps and gaps are told apart")
+    func verdicts() {
+        var cursors = InboundCursors()
+        func verdict(_ previous: UInt64, _ upTo: UInt64) -> InboundCursors.Verdict {
+            cursors.verdict(source: self.source, epoch: 5, previous: previous, upTo: upTo)
+        }
+        #expect(verdict(0, 3) == .inOrder)
+        #expect(verdict(1, 3) == .gap(have: 0))
+        cursors.advance(to: .init(source: self.source, epoch: 5, ordinal: 10))
+        #expect(verdict(0, 10) == .duplicate)
+        #expect(verdict(4, 12) == .inOrder)
+        #expect(verdict(11, 12) == .gap(have: 10))
+        cursors.advance(to: .init(source: self.source, epoch: 5, ordinal: 8))
+        #expect(cursors.ordinal(source: self.source, epoch: 5) == 10)
+    }
+
+    @Test("another epoch is another stream")
+    func epochs() {
+        var cursors = InboundCursors()
+        cursors.advance(to: .init(source: self.source, epoch: 5, ordinal: 10))
+        #expect(
+            cursors.verdict(source: self.source, epoch: 6, previous: 10, upTo: 11)
+                == .gap(have: 0)
+        )
+        #expect(cursors.ordinal(source: RegionID(2), epoch: 5) == 0)
+    }
+
+    @Test("the heir of a merge is as far as the slower parent, and takes nothing in twice")
+    func merged() {
+        let halves = KeyRange.splitEvenly(2)
+        var (lower, upper) = (InboundCursors(), InboundCursors())
+        lower.advance(to: .init(source: self.source, epoch: 1, ordinal: 9))
+        upper.advance(to: .init(source: self.source, epoch: 1, ordinal: 4))
+        // Of the lower half alone; and of both, which has not reached the upper one yet.
+        lower.advance(to: .init(source: self.source, epoch: 2, range: halves[0], ordinal: 7))
+        lower.advance(to: .init(source: self.source, epoch: 3, ordinal: 2))
+        let heir = InboundCursors(of: [(halves[0], lower), (halves[1], upper)], in: .whole)
+        #expect(heir.entries.map(\.ordinal) == [4, 7, 0])
+        #expect(halves.map { heir.entries[0].includes(9, of: $0.start.bytes) } == [true, false])
+        let upperHeir = InboundCursors(of: [(.whole, heir)], in: halves[1])
+        #expect(upperHeir.entries.map(\.epoch) == [1, 3])
+    }
+
+    @Test("the streams of many partitions that serve are all remembered")
+    func many() {
+        var cursors = InboundCursors()
+        let ranges = KeyRange.splitEvenly(2 * InboundCursors.epochsMax)
+        for (epoch, range) in ranges.enumerated() {
+            cursors.advance(
+                to: .init(source: self.source, epoch: UInt64(epoch), range: range, ordinal: 1)
+            )
+        }
+        #expect(cursors.entries.count == ranges.count)
+    }
+
+    @Test("the oldest epochs of a source are forgotten, other sources' are not")
+    func bounded() {
+        var cursors = InboundCursors()
+        cursors.advance(to: .init(source: RegionID(0), epoch: 1, ordinal: 1))
+        for epoch in 1...UInt64(InboundCursors.epochsMax + 4) {
+            cursors.advance(to: .init(source: self.source, epoch: epoch, ordinal: epoch))
+        }
+        #expect(cursors.entries.count == InboundCursors.epochsMax + 2)
+        #expect(cursors.ordinal(source: RegionID(0), epoch: 1) == 1)
+        #expect(cursors.ordinal(source: self.source, epoch: 3) == 0)
+        #expect(cursors.ordinal(source: self.source, epoch: 4) == 4)
+    }
+}

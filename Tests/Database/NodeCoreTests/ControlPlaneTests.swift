@@ -1,0 +1,124 @@
+import Catalog
+import DynamoAPI
+import Placement
+import Primitives
+import Testing
+
+/// What a region's catalog answers to operations on tables, without a node.
+@Suite("The control plane decides") struct ControlPlaneTests {
+    private static let layout = ClusterLayout(regions: ["there", "here"], members: [])
+
+    /// The catalog of region 1 with one table of it and region 0.
+    private static func plane(
+        _ status: ReplicaStatus,
+        _ adjust: (inout TableRecord) -> Void = { _ in }
+    ) -> ControlPlane {
+        var catalog = CatalogSamples.catalog()
+        var record = CatalogSamples.record("music", Requests.plain, .active)
+        record.global = CatalogSamples.global
+        record.global?.mark(RegionID(1), status)
+        adjust(&record)
+        _ = catalog.apply(.createTable(record), at: 1)
+        return ControlPlane(
+            catalog,
+            CatalogRounds(
+                region: RegionID(1),
+                former: [],
+                delay: 0,
+                streamsKeptFor: .seconds(86_400)
+            ),
+            Self.layout,
+            partitionsPerTable: 4,
+            wall: WallTime(nanoseconds: 9),
+            hasKinesis: true
+        )
+    }
+
+    private func refusal(_ plane: ControlPlane, _ operation: TableOperation) -> String? {
+        do throws(ServiceError) {
+            _ = try plane.decide(operation)
+            return nil
+        } catch {
+            return error.message
+        }
+    }
+
+    @Test("a change names the version of the table that it was made of") func versions() throws {
+        let plane = Self.plane(.active)
+        let decision = try plane.decide(.delete("music"))
+        guard case .propose(.changeTable(let next), table: "music", answer: nil) = decision else {
+            return #expect(Bool(false), "\(decision)")
+        }
+        #expect(next.version == 1)
+        #expect(next.global?.status(of: RegionID(1)) == .deleting)
+    }
+
+    @Test("a replica that leaves is being deleted, whatever is asked of it") func leaving() {
+        let plane = Self.plane(.deleting)
+        #expect(refusal(plane, .delete("music"))?.contains("being deleted") == true)
+        let question = TableOptionOperation.describeTimeToLive(table: "music")
+        #expect(refusal(plane, .option(question))?.contains("DELETING") == true)
+    }
+
+    @Test("one that is being filled is being created") func joining() {
+        let plane = Self.plane(.creating)
+        #expect(refusal(plane, .delete("music"))?.contains("being created") == true)
+        let question = TableOptionOperation.describeTimeToLive(table: "music")
+        #expect(refusal(plane, .option(question))?.contains("CREATING") == true)
+    }
+
+    @Test("a replica that its region protects is not deleted from another") func protectedReplica()
+    {
+        var removal = UpdateTableRequest(table: "music")
+        removal.replicas = [.delete(region: "there")]
+        #expect(refusal(Self.plane(.active), .update(removal)) == nil)
+        let plane = Self.plane(.active) { record in
+            var there = record
+            there.settings.isDeletionProtected = true
+            let time = WallTime(nanoseconds: 9)
+            there = there.stamped(asChangeOf: record, by: RegionID(0), at: time)
+            record = record.merged(with: there.shared)
+        }
+        #expect(refusal(plane, .update(removal))?.contains("protected") == true)
+    }
+
+    @Test("a protected table stays") func protection() {
+        let plane = Self.plane(.active) { $0.settings.isDeletionProtected = true }
+        #expect(refusal(plane, .delete("music"))?.contains("protected") == true)
+    }
+
+    @Test("both hold of the last replica, too", arguments: [ReplicaStatus.creating, .deleting])
+    func lastReplica(status: ReplicaStatus) throws {
+        let plane = Self.plane(status) { $0.global?.remove(RegionID(0)) }
+        guard case .describe(let table) = try plane.decide(.describe("music")) else {
+            throw TestFailure()
+        }
+        #expect(
+            plane.description(of: table).status == (status == .creating ? .creating : .deleting)
+        )
+        var update = UpdateTableRequest(table: "music")
+        update.replicas = [.create(region: "there")]
+        #expect(refusal(plane, .update(update))?.contains("in use") == true)
+    }
+
+    @Test("of destinations that were switched off a table keeps the latest")
+    func destinations() throws {
+        let plane = Self.plane(.active) { record in
+            record.options.kinesis = (0..<30 as Range<Int>).map {
+                var former = KinesisDestination(
+                    "\($0)",
+                    .millisecond,
+                    number: UInt64($0),
+                    enabledAt: record.createdAt
+                )
+                former.status = .disabled
+                return former
+            }
+        }
+        let change = TableOptionOperation.changeKinesis(.enable(nil), table: "music", stream: "30")
+        guard case .propose(.changeTable(let next), _, _) = try plane.decide(.option(change)) else {
+            throw TestFailure()
+        }
+        #expect(next.options.kinesis.map(\.stream) == (11...30).map { "\($0)" })
+    }
+}

@@ -1,0 +1,292 @@
+import DataModel
+import DynamoAPI
+import NodeCore
+import PartitionStore
+import Primitives
+import Simulation
+import Testing
+
+/// What the nodes of a cluster have their hosts call, when functions hang and tables go.
+@Suite("Calls of functions") struct FunctionCallTests {
+    private static let done = FunctionAnswer.done(failures: [], state: nil)
+
+    private func cluster(nodes: Int = 3, partitions: Int = 1) -> Cluster {
+        var plan = Cluster.Plan(seed: 1)
+        plan.nodesPerRegion = nodes
+        plan.replicationFactor = nodes
+        plan.partitionsPerTable = partitions
+        plan.tune = {
+            $0.hasKinesis = true
+            $0.shards.ageMax = .seconds(3)
+            $0.shards.keptFor = .seconds(10)
+        }
+        return Cluster.withTable("music", plan)
+    }
+
+    private func put(_ values: Range<Int>, _ cluster: Cluster) {
+        for value in values {
+            cluster.insist(Requests.put("music", Requests.item("a", value: value)), of: 0)
+        }
+    }
+
+    private func kinesis(_ change: KinesisChange, _ name: String) -> DynamoAPI.Operation {
+        .table(.option(.changeKinesis(change, table: "music", stream: name)))
+    }
+
+    @Test("Kinesis gets what changed before the end of a table that has no stream")
+    func exportOutlivesTable() {
+        let cluster = self.cluster()
+        var isThere = false
+        var values: Set<Int?> = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            guard isThere, case .exported(let changes, _) = call.event else {
+                return cluster.put(.answered(call.id, .failed("not there")), to: node)
+            }
+            values.formUnion(changes.map(\.current?.value))
+            cluster.put(.answered(call.id, Self.done), to: node)
+        }
+        cluster.insist(self.kinesis(.enable(nil), "stream"), of: 0)
+        cluster.run(for: .milliseconds(10))
+        self.put(0..<5, cluster)
+        cluster.insist(.table(.delete("music")), of: 0)
+        cluster.run(for: .seconds(1))
+        isThere = true
+        #expect(cluster.run(within: .seconds(5)) { values.count == 5 } != nil)
+        #expect(StreamConsumer(cluster: cluster).list("music").isEmpty)
+        let took = cluster.run(within: .seconds(15), every: .milliseconds(100)) {
+            cluster.machines.allSatisfy { $0.process?.loop.node.groupViews.count == 1 }
+        }
+        #expect(took != nil, "its logs go as those of streams do")
+        #expect(cluster.violations == [])
+    }
+
+    @Test("an export is not active before a leader that hears of it late keeps its changes")
+    func exportWaitsForPartitions() throws {
+        let cluster = self.cluster(partitions: 4)
+        var values: Set<Int?> = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            guard case .exported(let changes, _) = call.event else { return }
+            values.formUnion(changes.map(\.current?.value))
+            cluster.put(.answered(call.id, Self.done), to: node)
+        }
+        let first = try #require(cluster.catalogLeader(knownTo: 0))
+        let late = try #require(
+            cluster.leaders(of: "music", in: 0).values.filter { $0 != first }.min()
+        )
+        cluster.delay(first, late, .milliseconds(200))
+        cluster.insist(self.kinesis(.enable(nil), "stream"), of: first)
+        func says(_ status: String) -> Bool {
+            let answer = cluster.ask(.table(.option(.describeKinesis(table: "music"))), of: first)
+            guard case .written(let bytes)? = answer.response else { return false }
+            return String(decoding: bytes, as: UTF8.self).contains(status)
+        }
+        #expect(says("ENABLING"))
+        for _ in 0..<200 where !says("ACTIVE") { cluster.run(for: .milliseconds(10)) }
+        #expect(says("ACTIVE"))
+        for number in 0..<20 {
+            cluster.ask(Requests.put("music", Requests.item("k\(number)", value: number)), of: late)
+            {
+                #expect($0.isSuccess)
+            }
+        }
+        #expect(cluster.run(within: .seconds(5)) { values.count == 20 } != nil, "\(values)")
+        #expect(cluster.violations == [])
+    }
+
+    // MARK: Triggers
+
+    private func trigger(
+        _ cluster: Cluster,
+        _ settings: [TriggerChange],
+        from start: Trigger.Start = .trimHorizon
+    ) throws {
+        var update = UpdateTableRequest(table: "music")
+        update.stream = .enable(.newImage)
+        _ = cluster.ask(.table(.update(update)), of: 0)
+        let stream = try #require(StreamConsumer(cluster: cluster).list("music").first)
+        cluster.insist(.table(.trigger(.create(stream, start, settings))), of: 0)
+        cluster.run(for: .milliseconds(10))
+    }
+
+    @Test(
+        "who begins with the latest gets all later changes and no earlier one, whatever clocks do",
+        arguments: [true, false]
+    )
+    func latestAndClocks(isMadeAhead: Bool) throws {
+        let cluster = self.cluster()
+        var taken: [Int?] = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            if case .changes(let changes, _, _) = call.event, call.function == "late" {
+                taken += changes.map(\.current?.value)
+            }
+            cluster.put(.answered(call.id, Self.done), to: node)
+        }
+        try self.trigger(cluster, [.function("early")])
+        self.put(0..<3, cluster)
+        cluster.run(for: .seconds(1))
+        let ahead = isMadeAhead ? cluster.begin(.regionClock(region: 0, by: 1_000_000_000)) : nil
+        try self.trigger(cluster, [.function("late")], from: .latest)
+        cluster.run(for: .milliseconds(300))
+        if let ahead { cluster.heal(ahead) }
+        _ = cluster.begin(.regionClock(region: 0, by: -30_000_000_000))
+        self.put(3..<6, cluster)
+        cluster.run(for: .seconds(1))
+        #expect(taken == [3, 4, 5])
+    }
+
+    @Test(
+        "the next leader repeats nothing of a stream that has ended",
+        arguments: [Trigger.Start.trimHorizon, .time(WallTime(nanoseconds: 1))]
+    )
+    func placeInEndedStream(start: Trigger.Start) throws {
+        let cluster = self.cluster()
+        var taken: [Int?] = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            if case .changes(let changes, _, _) = call.event, call.function == "late" {
+                taken += changes.map(\.current?.value)
+            }
+            cluster.after(.milliseconds(200)) {
+                cluster.put(.answered(call.id, Self.done), to: node)
+            }
+        }
+        try self.trigger(cluster, [.function("early")])
+        self.put(0..<9, cluster)
+        try self.trigger(cluster, [.function("late"), .batchSize(1)], from: start)
+        var update = UpdateTableRequest(table: "music")
+        update.stream = .disable
+        cluster.insist(.table(.update(update)), of: 0)
+        cluster.run(for: .seconds(3))
+        cluster.crash(try #require(cluster.leader(of: "music", partition: 0)))
+        cluster.run(for: .seconds(3))
+        #expect(taken == Array(0..<9))
+    }
+
+    @Test("who does not hear the catalog's leader calls nobody: the trigger may be gone")
+    func cutOffFromCatalog() throws {
+        let cluster = self.cluster(partitions: 4)
+        var callers: Set<Int> = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            callers.insert(node)
+            cluster.put(.answered(call.id, Self.done), to: node)
+        }
+        try self.trigger(cluster, [.function("any")])
+        cluster.run(for: .seconds(1))
+        let first = try #require(cluster.catalogLeader(knownTo: 0))
+        let late = try #require(
+            cluster.leaders(of: "music", in: 0).values.filter { $0 != first }.min()
+        )
+        cluster.cut([first], from: [late])
+        cluster.run(for: .seconds(2))
+        for number in 0..<20 {
+            cluster.insist(
+                Requests.put("music", Requests.item("k\(number)", value: 1)),
+                of: 3 - first - late
+            )
+        }
+        cluster.run(for: .seconds(1))
+        #expect(!callers.isEmpty && !callers.contains(late))
+        cluster.healAll()
+        #expect(cluster.run(within: .seconds(3)) { callers.contains(late) } != nil)
+    }
+
+    @Test("the next leader knows that changes were missed")
+    func missedIsCarried() throws {
+        let cluster = self.cluster()
+        var isFailing = true
+        cluster.takeCalls { [unowned cluster] call, node in
+            cluster.put(.answered(call.id, isFailing ? .failed("not yet") : Self.done), to: node)
+        }
+        func hasMissed() -> Bool {
+            cluster.machines.flatMap {
+                $0.process?.loop.node.triggerReports(now: cluster.now) ?? []
+            }.contains { $0.account.hasMissed }
+        }
+        try self.trigger(cluster, [.function("slow"), .batchSize(1)])
+        self.put(0..<20, cluster)
+        cluster.run(for: .seconds(25))
+        isFailing = false
+        #expect(cluster.run(within: .seconds(30), every: .milliseconds(100)) { hasMissed() } != nil)
+        cluster.run(for: .seconds(1))
+        cluster.crash(try #require(cluster.leader(of: "music", partition: 0)))
+        cluster.run(for: .seconds(3))
+        #expect(hasMissed())
+    }
+
+    @Test("a destination of failures that does not answer holds up its own trigger alone")
+    func silentDestination() throws {
+        let cluster = self.cluster()
+        var calls: [String: Int] = [:]
+        var reports: [(id: UInt64, node: Int)] = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            calls[call.function, default: 0] += 1
+            switch call.function {
+            case "silent": reports.append((call.id, node))
+            case "failing": cluster.put(.answered(call.id, .failed("it fails")), to: node)
+            default: cluster.put(.answered(call.id, Self.done), to: node)
+            }
+        }
+        try self.trigger(
+            cluster,
+            [.function("failing"), .batchSize(1), .retriesMax(0), .onFailure("silent")]
+        )
+        self.put(0..<270, cluster)
+        cluster.run(for: .milliseconds(500))
+        try self.trigger(cluster, [.function("other")])
+        #expect(cluster.run(within: .seconds(1)) { calls["other"] != nil } != nil)
+        // None is lost for that.
+        let took = cluster.run(within: .seconds(2)) {
+            for (id, node) in reports { cluster.put(.answered(id, Self.done), to: node) }
+            reports = []
+            return calls["silent"] == 270
+        }
+        #expect(took != nil, "\(calls)")
+    }
+
+    @Test("reports that hang are bounded for a node, and hold up no trigger that makes none")
+    func manySilentDestinations() throws {
+        let cluster = self.cluster(nodes: 1, partitions: 4)
+        var calls: [String: Int] = [:]
+        cluster.takeCalls { [unowned cluster] call, node in
+            calls[call.function, default: 0] += 1
+            guard call.function != "silent" else { return }
+            cluster.put(.answered(call.id, .failed("it fails")), to: node)
+        }
+        for number in 0..<10 {
+            try self.trigger(
+                cluster,
+                [.function("f\(number)"), .batchSize(1), .retriesMax(0), .onFailure("silent")]
+            )
+        }
+        for number in 0..<200 {
+            cluster.insist(Requests.put("music", Requests.item("k\(number)", value: 1)), of: 0)
+        }
+        cluster.run(for: .milliseconds(500))
+        // Each of the 40 readers may add one with the call that it has under way.
+        #expect((512...552).contains(calls["silent", default: 0]), "\(calls)")
+        try self.trigger(cluster, [.function("other")])
+        #expect(cluster.run(within: .seconds(1)) { calls["other"] != nil } != nil)
+    }
+
+    @Test("a batch that fails for ever is given up when its shard is no longer kept")
+    func poison() throws {
+        let cluster = self.cluster()
+        var taken: [Int?] = []
+        cluster.takeCalls { [unowned cluster] call, node in
+            guard case .changes(let changes, _, _) = call.event, changes[0].current?.value != 0
+            else { return cluster.put(.answered(call.id, .failed("poison")), to: node) }
+            taken += changes.map(\.current?.value)
+            cluster.put(.answered(call.id, Self.done), to: node)
+        }
+        try self.trigger(cluster, [.function("careful")])
+        self.put(0..<1, cluster)
+        cluster.run(for: .seconds(9))
+        self.put(1..<2, cluster)
+        cluster.run(for: .seconds(1))
+        #expect(taken == [])
+        #expect(cluster.run(within: .seconds(12)) { taken == [1] } != nil)
+        let told = cluster.machines.flatMap {
+            $0.process?.loop.node.triggerReports(now: cluster.now) ?? []
+        }
+        #expect(told.first?.account.abandoned == 1)
+    }
+}

@@ -1,0 +1,119 @@
+import Catalog
+import DynamoAPI
+import Placement
+import Primitives
+import Testing
+
+/// What a catalog keeps of deleted tables.
+@Suite("Sealed tables") struct SealedTableTests {
+    private var catalog = CatalogSamples.catalog()
+
+    private mutating func apply(_ command: CatalogCommand) -> Catalog.Change {
+        self.catalog.apply(command, at: self.catalog.version + 1)
+    }
+
+    /// Makes a table that serves, and deletes it; returns the partitions that are gone.
+    @discardableResult
+    private mutating func seal(
+        _ name: String,
+        stream: StreamDescription? = CatalogSamples.stream,
+        _ status: TableStatus = .active
+    ) throws -> [PartitionID] {
+        var record = CatalogSamples.record(name, Requests.plain, status)
+        record.settings.stream = stream
+        record.options.globals = [CatalogSamples.index(1)]
+        _ = self.apply(.createTable(record))
+        let table = try #require(self.catalog.table(named: name))
+        let time = WallTime(nanoseconds: 5_000_000_000)
+        let command = CatalogCommand.deleteTable(table.id, version: table.version, at: time)
+        guard case .deleted(_, let partitions) = self.apply(command) else {
+            throw ServiceError.tableNotFound(name)
+        }
+        #expect(self.catalog.checkInvariants() == [])
+        return partitions
+    }
+
+    @Test("keep their partitions, but are no tables") mutating func places() throws {
+        let dropped = try self.seal("music")
+        let sealed = try #require(self.catalog.sealedTables.first)
+        let partitions = self.catalog.partitions(of: sealed.id)
+        #expect(dropped.count == 4 && partitions.count == 4)
+        #expect(Set(dropped).isDisjoint(with: partitions.map(\.id)))
+        #expect(self.catalog.tables.isEmpty && self.catalog.map.partition(partitions[0].id) == nil)
+        #expect(self.catalog.place(of: partitions[0].id) == partitions[0])
+        #expect(self.catalog.home(of: partitions[0].id) == sealed.id)
+        // A node that lost its disk has its places there, too.
+        let node = partitions[0].replicas[0].node
+        let next = ReplicaID(node: node, incarnation: 2)
+        _ = self.apply(.registerNode(next, boot: 1))
+        #expect(self.catalog.place(of: partitions[0].id)?.replicas[0] == next)
+    }
+
+    @Test("are those that served and had a stream") mutating func others() throws {
+        #expect(try self.seal("plain", stream: nil).count == 8)
+        #expect(try self.seal("unborn", .creating).count == 8)
+        #expect(self.catalog.sealedTables.isEmpty)
+    }
+
+    @Test("are limited in number: the oldest go first") mutating func limit() throws {
+        for _ in 0..<Catalog.sealedTablesMax { try self.seal("music") }
+        let first = self.catalog.sealedTables[0]
+        let partitions = self.catalog.partitions(of: first.id).map(\.id)
+        let dropped = try self.seal("music")
+        #expect(Set(partitions).isSubset(of: dropped) && dropped.count == 8)
+        #expect(self.catalog.sealedTables.count == Catalog.sealedTablesMax)
+        #expect(self.catalog.streamedTable(first.id) == nil)
+    }
+
+    @Test("let their triggers be changed and removed, and nothing else") mutating func triggers()
+        throws
+    {
+        try self.seal("music")
+        var sealed = self.catalog.sealedTables[0]
+        let former = sealed
+        let made = WallTime(nanoseconds: 1)
+        let trigger = Trigger(1, stream: made, .latest, TriggerSettings(), createdAt: made)
+        sealed.options.triggers = [trigger]
+        sealed.settings.isDeletionProtected = true
+        guard case .changed(let change) = self.apply(.changeTable(sealed)) else {
+            throw ServiceError.tableNotFound("music")
+        }
+        #expect(change.table == sealed.id && change.dropped.isEmpty && change.added.isEmpty)
+        #expect(self.catalog.sealedTables[0].options.triggers == [trigger])
+        #expect(!self.catalog.sealedTables[0].settings.isDeletionProtected)
+        #expect(self.apply(.changeTable(former)) == .stale(sealed.id))
+        #expect(self.catalog.checkInvariants() == [])
+    }
+
+    @Test("take no change that was made of the table while it was there")
+    mutating func overtaken() throws {
+        var record = CatalogSamples.record("music", Requests.plain, .active)
+        record.settings.stream = CatalogSamples.stream
+        _ = self.apply(.createTable(record))
+        let table = try #require(self.catalog.table(named: "music"))
+        _ = self.apply(.deleteTable(table.id, version: table.version, at: table.createdAt))
+        #expect(self.apply(.changeTable(table)) == .stale(table.id))
+    }
+
+    @Test("are forgotten when no stream of theirs can be read") mutating func rounds() throws {
+        try self.seal("music")
+        let sealed = self.catalog.sealedTables[0].id
+        var rounds = CatalogRounds(
+            region: RegionID(1),
+            former: [],
+            delay: 0,
+            streamsKeptFor: .seconds(10)
+        )
+        for (second, steps) in [14: [], 15: [.propose(.forgetSealed(sealed))]]
+            as [UInt64: [CatalogRounds.Step]]
+        {
+            rounds.begin(now: .zero, wall: WallTime(nanoseconds: second * 1_000_000_000))
+            #expect(rounds.round(self.catalog) == steps)
+        }
+        guard case .forgotten(let partitions) = self.apply(.forgetSealed(sealed)) else {
+            throw ServiceError.tableNotFound("music")
+        }
+        #expect(partitions.count == 4 && self.catalog.sealedTables.isEmpty)
+        #expect(self.apply(.forgetSealed(sealed)) == .forgotten(partitions: []))
+    }
+}

@@ -1,0 +1,146 @@
+import Catalog
+import DataModel
+import DynamoAPI
+import NodeCore
+import Placement
+import Primitives
+import Testing
+
+/// A catalog with one table, and a policy that hears the same of it once a second.
+private struct Region {
+    private var catalog: Catalog
+    private var policy = SplitPolicy()
+    private var limits = SplitLimits()
+    private var now = Instant.zero
+    private let wall = WallTime(nanoseconds: 0)
+    private let nodes = (0..<3).map { NodeID(UInt16($0)) }
+
+    /// What each node says of each partition, by their places; node 0 leads.
+    typealias Say = (_ node: Int, _ place: Int, inout HeatReport.Entry?) -> Void
+
+    init(born: Int) {
+        let members = self.nodes.map {
+            RingMember(node: $0, name: "n\($0.index)", zone: "z\($0.index)")
+        }
+        self.catalog = Catalog(region: RegionID(0), ring: HashRing(members), replicationFactor: 3)
+        self.limits.splitAfter = .seconds(4)
+        self.limits.mergeAfter = .seconds(10)
+        let table = TableRecord(
+            id: TableID(0),
+            name: "t",
+            schema: Requests.plain,
+            partitionCount: born,
+            settings: TableSettings(
+                billingMode: .payPerRequest,
+                throughput: .none
+            ),
+            createdAt: self.wall,
+            status: .active
+        )
+        self.apply(.createTable(table))
+    }
+
+    var partitions: [PartitionID] {
+        self.catalog.partitions(of: self.catalog.tables[0].id).map(\.id)
+    }
+
+    private mutating func apply(_ command: CatalogCommand) {
+        _ = self.catalog.apply(command, at: self.catalog.version + 1)
+    }
+
+    mutating func carryOut(_ reshaping: Reshaping) {
+        self.apply(.lineage(.begin(reshaping, .hand, at: self.wall)))
+        let id = self.catalog.lineage.underWay[0].id
+        self.apply(.lineage(.drain(id)))
+        self.apply(.lineage(.close(id)))
+        self.apply(.lineage(.finish(id, at: self.wall)))
+    }
+
+    /// All that is decided in so many seconds; none of it is carried out.
+    mutating func run(seconds: Int, _ say: Say = { _, _, _ in }) -> [SplitPolicy.Decision] {
+        var decisions: [SplitPolicy.Decision] = []
+        for _ in 0..<seconds {
+            self.now = self.now + .seconds(1)
+            for (node, id) in self.nodes.enumerated() {
+                let entries: [HeatReport.Entry] = self.partitions.enumerated().compactMap {
+                    place,
+                    partition in
+                    var entry: HeatReport.Entry? =
+                        .init(partition, Heat(), bytes: node == 0 ? 1_000 : nil)
+                    say(node, place, &entry)
+                    return entry
+                }
+                self.policy.take(HeatReport(entries), from: id, now: self.now)
+            }
+            decisions += self.policy.round(self.catalog, self.limits, now: self.now)
+        }
+        return decisions
+    }
+}
+
+@Suite("What splits and merges by itself") struct SplitPolicyTests {
+    private let keys = (0..<40).compactMap {
+        try? ItemKey(Requests.plain, keyAttributes: Requests.key("k\($0)"))
+    }
+
+    private func reading(_ units: UInt64, _ keys: [ItemKey]) -> Region.Say {
+        { _, _, entry in
+            entry?.heat.reads = units * 1_000
+            entry?.keys = keys
+        }
+    }
+
+    @Test("reads of all replicas together, for long enough and without a break") func heat() {
+        var region = Region(born: 1)
+        #expect(region.run(seconds: 9, self.reading(999, self.keys)).isEmpty)
+        #expect(region.run(seconds: 4, self.reading(1_000, self.keys)).isEmpty)
+        #expect(region.run(seconds: 1).isEmpty)
+        #expect(region.run(seconds: 4, self.reading(1_000, self.keys)).isEmpty)
+        #expect(region.run(seconds: 1, self.reading(1_000, self.keys)).map(\.cause) == [.heat])
+        #expect(region.run(seconds: 9, self.reading(5_000, [self.keys[0]])).isEmpty)
+    }
+
+    @Test("a large partition at its middle, and only so many at once") func size() {
+        var region = Region(born: 4)
+        let decisions = region.run(seconds: 1) { node, place, entry in
+            guard node == 0 else { return }
+            entry?.bytes = (10 << 30) + UInt64(place)
+            entry?.middle = KeyBoundary(UInt64(place) << 62 + 5)
+        }
+        #expect(
+            decisions.map(\.reshaping)
+                == [1, 2].map {
+                    .split(region.partitions[$0], at: KeyBoundary(UInt64($0) << 62 + 5))
+                }
+        )
+    }
+
+    @Test("only what was split is merged, and not at once") func cold() {
+        var region = Region(born: 2)
+        #expect(region.run(seconds: 30).isEmpty)
+        region.carryOut(.split(region.partitions[1], at: KeyBoundary(3 << 62)))
+        #expect(region.run(seconds: 10).isEmpty)
+        let merge = Reshaping.merge(region.partitions[1], region.partitions[2])
+        #expect(region.run(seconds: 1).map(\.reshaping) == [merge])
+        // By hand it has come back to as many as it was born with.
+        region.carryOut(.merge(region.partitions[0], region.partitions[1]))
+        #expect(region.run(seconds: 30).isEmpty)
+    }
+
+    @Test("what is unknown, lukewarm or not small is not merged", arguments: 0..<4)
+    func notCold(reason: Int) {
+        var region = Region(born: 1)
+        region.carryOut(.split(region.partitions[0], at: KeyBoundary(1 << 63)))
+        let decisions = region.run(seconds: 30) { node, place, entry in
+            switch reason {
+            case 0: if node == 2, place == 1 { entry = nil }
+            case 1: entry?.bytes = nil
+            case 2: if node == 0 { entry?.heat.writes = 125_000 }
+            default: if node == 0 { entry?.bytes = 10 << 27 }
+            }
+        }
+        #expect(decisions.isEmpty)
+        #expect(region.run(seconds: 10).isEmpty)
+        #expect(region.run(seconds: 1).map(\.cause) == [.cold])
+    }
+}

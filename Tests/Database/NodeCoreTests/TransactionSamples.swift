@@ -1,0 +1,113 @@
+import DataModel
+import DynamoAPI
+import GlobalReplication
+import NodeCore
+import PartitionStore
+import Primitives
+
+/// What nodes say to each other about transactions, in every shape.
+enum TransactionSamples {
+    static let all: [NodeCore.Message] =
+        Self.work.map { .work(call: 1, MessageSamples.group, .transaction($0)) }
+        + Self.results.map { .workDone(call: 1, .transaction($0)) }
+
+    private static let id = TransactionID(time: 1 << 60, number: .max)
+    private static let stamp = Stamp(time: 3, region: RegionID(0))
+    private static let use = TokenUse(token: [1, 2], fingerprint: .max)
+    private static let item = Requests.item("a", value: 1)
+
+    private static let actions: [ActionPlan] = {
+        var update = ItemWrite(
+            table: "music",
+            action: .update(key: Self.item, Array("SET #n = :v".utf8))
+        )
+        update.terms.condition = Array("#n <> :v".utf8)
+        update.terms.bindings.names = [NameBinding(placeholder: Array("#n".utf8), name: [0x61])]
+        update.terms.bindings.values = [
+            ValueBinding(placeholder: Array(":v".utf8), value: ["a", 1, true])
+        ]
+        update.terms.returnsItemOnConditionFailure = true
+        let writes = [
+            ItemWrite(table: "music", action: .put(Self.item)), update,
+            ItemWrite(table: "m", action: .delete(key: Self.item)),
+            ItemWrite(
+                table: "m",
+                action: .check(key: Self.item),
+                condition: Array("attribute_exists(a)".utf8)
+            ),
+        ]
+        let plans = writes.compactMap { try? ActionPlan($0) }
+        precondition(plans.count == writes.count, "every sample can be parsed")
+        return plans
+    }()
+
+    private static let decided = [
+        DecidedTransaction(Self.id, isCommitted: true, writes: 7),
+        DecidedTransaction(Self.id, isCommitted: false),
+    ]
+
+    private static let time = WallTime(nanoseconds: 1 << 60)
+    private static let dated =
+        [DecidedTransaction(Self.id, isCommitted: true, writes: 7, at: Self.time)]
+        + Self.decided.dropFirst()
+
+    private static let work: [TransactionWork] = [
+        .prepare(
+            PrepareWork(
+                TransactionTag(Self.id, writes: 100),
+                home: MessageSamples.group,
+                token: Self.use,
+                isWhole: true,
+                table: TableID(9),
+                actions: Self.actions,
+                isCounted: true
+            )
+        ),
+        .commit(Self.id, writes: nil, nil),
+        .commit(
+            Self.id,
+            writes: 7,
+            CommitNote(others: [MessageSamples.group], token: nil, readUnits: [2, 400])
+        ),
+        .cancel(Self.id), .settle([Self.id, Self.id]), .forget([]),
+        .carryOut(Self.decided),
+        .look(keys: [[UInt8](repeating: 7, count: 12)], tellsItems: true),
+        .claimToken(Self.use, Self.id), .releaseToken(Self.use, Self.id),
+        .noteToken(Self.use, Self.id),
+        .commit(Self.id, writes: nil, nil, decidedAt: Self.time), .carryOut(Self.dated),
+    ]
+
+    private static let answer: ActionAnswer = {
+        var answer = ActionAnswer()
+        answer.reason = CancellationReason(.conditionalCheckFailed, "no", item: Self.item)
+        answer.reason.note = VersionNote(previousStamp: Self.stamp, previousWrite: [1])
+        answer.refusesAll = true
+        answer.holder = Self.id
+        answer.cost = WriteCost(units: 3, collection: 9)
+        answer.collectionKey = Self.item
+        answer.readUnits = 4
+        answer.note = VersionNote(stamp: Self.stamp, write: [])
+        return answer
+    }()
+
+    private static let record = TokenRecord(
+        fingerprint: 7,
+        transaction: Self.id,
+        readUnits: [2, 2],
+        at: RecordedAt(Clocks(HybridClock(mode: .hybrid, region: RegionID(0))))
+    )
+
+    private static let results: [TransactionResult] = [
+        .prepared([Self.answer, ActionAnswer()]), .refused([]), .tooLarge,
+        .tokenUsed(Self.record, isRunning: false),
+        .committed([nil, Self.stamp]), .committed([]), .cancelled, .done,
+        .settled(Self.decided), .settled([]),
+        .committed([], at: Self.time), .settled(Self.dated),
+        .oversized,
+        .sights([
+            nil, ItemSight(image: [0], version: .stamped(Self.stamp)),
+            ItemSight(image: nil, version: .absent(lastRemoval: 8)),
+        ]),
+        .token(fingerprint: 1),
+    ]
+}

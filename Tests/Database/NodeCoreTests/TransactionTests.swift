@@ -1,0 +1,392 @@
+import DataModel
+import DynamoAPI
+import NodeCore
+import Primitives
+import Simulation
+import Testing
+
+@Suite("Transactions: all of it or nothing, whoever dies") struct TransactionTests {
+    // MARK: Clusters and requests
+
+    static func cluster(_ seed: UInt64, partitions: Int = 4, regions: Int = 1) -> Cluster {
+        var plan = Cluster.Plan(seed: seed)
+        plan.partitionsPerTable = partitions
+        plan.regions = regions
+        return Cluster.withTable("music", plan)
+    }
+
+    /// Names whose items lie in different partitions of the table.
+    static func names(_ cluster: Cluster, _ count: Int) throws -> [String] {
+        let width = Token.max / UInt64(cluster.plan.partitionsPerTable) + 1
+        var found: [Int: String] = [:]
+        for number in 0..<1_000 {
+            let key = try ItemKey(Requests.plain, from: Requests.key("n\(number)"))
+            let partition = Int(key.token / width)
+            if found[partition] == nil { found[partition] = "n\(number)" }
+        }
+        return try (0..<count).map { try #require(found[$0]) }
+    }
+
+    static func put(_ name: String, _ value: Int, ifAbsent: Bool = false) -> ItemWrite {
+        ItemWrite(
+            table: "music",
+            action: .put(Requests.item(name, value: value)),
+            condition: ifAbsent ? Array("attribute_not_exists(p)".utf8) : nil
+        )
+    }
+
+    static func add(_ name: String, _ amount: Int, least: Int? = nil) -> ItemWrite {
+        var action = ItemWrite(
+            table: "music",
+            action: .update(key: Requests.key(name), Array("ADD v :a".utf8)),
+            condition: least.map { _ in Array("v >= :least".utf8) }
+        )
+        action.terms.bindings.values = [
+            .init(placeholder: Array(":a".utf8), value: .number(DecimalNumber(amount)))
+        ]
+        if let least {
+            action.terms.bindings.values?.append(
+                .init(placeholder: Array(":least".utf8), value: .number(DecimalNumber(least)))
+            )
+        }
+        return action
+    }
+
+    static func check(_ name: String, _ condition: String) -> ItemWrite {
+        ItemWrite(
+            table: "music",
+            action: .check(key: Requests.key(name)),
+            condition: Array(condition.utf8)
+        )
+    }
+
+    static func write(_ actions: [ItemWrite], token: String? = nil) -> Operation {
+        .transactWriteItems(
+            TransactWriteItemsRequest(actions: actions, token: token.map { Array($0.utf8) })
+        )
+    }
+
+    static func get(_ names: [String]) -> Operation {
+        .transactGetItems(
+            TransactGetItemsRequest(
+                gets: names.map { TransactGet(table: "music", key: Requests.key($0)) }
+            )
+        )
+    }
+
+    private func values(_ names: [String], _ cluster: Cluster, of machine: Int = 0) -> [Int?] {
+        names.map {
+            cluster.insist(Requests.get("music", Requests.key($0)), of: machine).item?.value
+        }
+    }
+
+    // MARK: What clients see
+
+    @Test("all happens, or nothing and every reason is told", arguments: [1, 4])
+    func allOrNothing(partitions: Int) throws {
+        let cluster = Self.cluster(1, partitions: partitions)
+        let names = partitions == 1 ? ["a", "b", "c"] : try Self.names(cluster, 3)
+        let first = cluster.ask(Self.write(names.map { Self.put($0, 10, ifAbsent: true) }), of: 0)
+        #expect(first.isSuccess)
+        #expect(self.values(names, cluster) == [10, 10, 10])
+        let again = cluster.ask(
+            Self.write([
+                Self.put(names[0], 1, ifAbsent: true), Self.add(names[1], 1),
+                Self.check(names[2], "attribute_not_exists(p)"),
+            ]),
+            of: 1
+        )
+        let reasons = try #require(again.error?.reasons)
+        #expect(
+            reasons.map(\.code) == [.conditionalCheckFailed, .none, .conditionalCheckFailed]
+        )
+        #expect(self.values(names, cluster) == [10, 10, 10])
+        let moved = cluster.ask(
+            Self.write([Self.add(names[0], -3, least: 3), Self.add(names[1], 3)]),
+            of: 2
+        )
+        #expect(moved.isSuccess)
+        #expect(self.values(names, cluster) == [7, 13, 10])
+        guard case .transactGetItems(let read)? = cluster.ask(Self.get(names), of: 1).response
+        else { throw TestFailure() }
+        #expect(read.items.map { $0?.value } == [7, 13, 10])
+        let twice = cluster.ask(
+            Self.write([Self.put(names[0], 1), Self.check(names[0], "attribute_exists(p)")]),
+            of: 0
+        )
+        #expect(
+            twice.error?.message
+                == "Transaction request cannot include multiple operations on one item"
+        )
+        #expect(cluster.violations == [])
+    }
+
+    @Test("a token: repeated once more, it changes nothing; with other items it is refused")
+    func tokens() throws {
+        let cluster = Self.cluster(2)
+        let names = try Self.names(cluster, 4)
+        for count in [1, 2] {
+            let token = "token-\(count)"
+            let adds = names.prefix(count).map { Self.add($0, 1) }
+            #expect(cluster.ask(Self.write(adds, token: token), of: 0).isSuccess)
+            // Where others look for the token it is on record with the next tick.
+            cluster.run(for: .milliseconds(50))
+            // Whoever is asked, and whoever leads by then.
+            let leader = try #require(cluster.leader(of: "music", partition: 0))
+            cluster.crash(leader)
+            cluster.run(for: .seconds(1))
+            let other = (leader + 1) % 3
+            #expect(cluster.ask(Self.write(adds, token: token), of: other).isSuccess)
+            for actions in [[Self.add(names[0], 2)], [Self.add(names[3], 1)]] {
+                let outcome = cluster.ask(Self.write(actions, token: token), of: other)
+                #expect(outcome.error?.kind == .idempotentParameterMismatch)
+            }
+            cluster.start(leader)
+            cluster.run(for: .seconds(6))
+        }
+        #expect(self.values(names, cluster) == [2, 1, nil, nil])
+        #expect(cluster.violations == [])
+    }
+
+    @Test("the same request made twice at once: both hear the same")
+    func twins() throws {
+        for seed in Seeds.first(10) {
+            let cluster = Self.cluster(seed)
+            let names = try Self.names(cluster, 3)
+            for round in 0..<10 {
+                let adds = names.map { Self.add($0, 1) }
+                let request = Self.write(adds, token: "twins-\(round)")
+                var outcomes: [Outcome] = []
+                let first = round % 3
+                cluster.ask(request, of: first) { outcomes.append($0) }
+                cluster.run(for: .microseconds(UInt64(50 * round)))
+                cluster.ask(request, of: (first + 1) % 3) { outcomes.append($0) }
+                _ = cluster.run(within: .seconds(10)) { outcomes.count == 2 }
+                let kinds = outcomes.map { $0.isSuccess ? "done" : "\($0.error?.kind as Any)" }
+                #expect(kinds == ["done", "done"], "SEED=\(seed) round \(round)")
+                #expect(self.values(names, cluster) == names.map { _ in round + 1 })
+            }
+            #expect(cluster.violations == [])
+        }
+    }
+
+    @Test("a cancelled request does not use its token up")
+    func cancelledToken() throws {
+        let cluster = Self.cluster(3)
+        let names = try Self.names(cluster, 2)
+        let request = Self.write(
+            [Self.put(names[0], 1), Self.check(names[1], "attribute_exists(p)")],
+            token: "once"
+        )
+        #expect(cluster.ask(request, of: 0).error?.kind == .transactionCancelled)
+        cluster.insist(Requests.put("music", Requests.item(names[1], value: 1)), of: 0)
+        #expect(cluster.ask(request, of: 1).isSuccess)
+        #expect(self.values(names, cluster) == [1, 1])
+    }
+
+    // MARK: Whoever dies
+
+    /// What the coordinator sends for a transaction.
+    private static func isWork(_ message: Message) -> Bool {
+        guard case .work(_, _, .transaction(let work)) = message else { return false }
+        if case .noteToken = work { return false }
+        return true
+    }
+
+    @Test("a coordinator that dies between any two steps leaves all of it or nothing")
+    func deadCoordinator() throws {
+        var outcomes: Set<Bool> = []
+        for step in 0..<9 {
+            let cluster = Self.cluster(UInt64(10 + step))
+            let names = try Self.names(cluster, 4)
+            let leaders = Set((0..<4).compactMap { cluster.leader(of: "music", partition: $0) })
+            let coordinator = try #require(leaders.first)
+            var sent = 0
+            cluster.filter = { message, from, _ in
+                guard from == coordinator, Self.isWork(message) else { return true }
+                sent += 1
+                guard sent > step else { return true }
+                if sent == step + 1 { cluster.after(.zero) { cluster.crash(coordinator) } }
+                return false
+            }
+            let outcome = cluster.ask(Self.write(names.map { Self.put($0, 1) }), of: coordinator)
+            cluster.filter = nil
+            let other = (coordinator + 1) % 3
+            // Marks are looked into after two seconds.
+            cluster.run(for: .seconds(6))
+            let values = self.values(names, cluster, of: other)
+            #expect(Set(values).count == 1, "step \(step): \(values)")
+            if outcome.isSuccess { #expect(values[0] == 1) }
+            outcomes.insert(values[0] == 1)
+            // Nothing is marked any more.
+            for name in names {
+                let put = Requests.put("music", Requests.item(name, value: 2))
+                #expect(cluster.ask(put, of: other).isSuccess, "step \(step)")
+            }
+            #expect(cluster.violations == [])
+        }
+        #expect(outcomes.count == 2, "some steps are before the decision, some behind it")
+    }
+
+    /// What a write is refused with, once somebody can tell.
+    private func refusal(
+        of write: Operation,
+        _ cluster: Cluster,
+        _ machine: Int
+    ) -> ServiceError.Kind? {
+        for _ in 0..<20 {
+            let outcome = cluster.ask(write, of: machine)
+            guard outcome.error?.kind == .internalServer else { return outcome.error?.kind }
+            cluster.run(for: .milliseconds(10))
+        }
+        return .internalServer
+    }
+
+    @Test("leaders that die with marks: their successors have them, and whoever asks hears of it")
+    func deadLeader() throws {
+        for seed in Seeds.first(5) {
+            let cluster = Self.cluster(seed)
+            let names = try Self.names(cluster, 2)
+            let leader = try #require(cluster.leader(of: "music", partition: 1))
+            let coordinator = (leader + 1) % 3
+            // The decision does not get through, and then the leader of a marked item dies.
+            cluster.filter = { message, _, _ in
+                if case .work(_, _, .transaction(.commit)) = message { return false }
+                return true
+            }
+            var outcome: Outcome?
+            let request = Self.write(names.map { Self.put($0, 1) }, token: "t")
+            cluster.ask(request, of: coordinator) { outcome = $0 }
+            cluster.run(for: .milliseconds(20))
+            let put = Requests.put("music", Requests.item(names[1], value: 5))
+            let isHeld = cluster.ask(put, of: coordinator).error?.kind == .transactionConflict
+            cluster.crash(leader)
+            cluster.run(for: .milliseconds(900))
+            if isHeld {
+                #expect(self.refusal(of: put, cluster, coordinator) == .transactionConflict)
+            }
+            cluster.filter = nil
+            _ = cluster.run(within: .seconds(20)) { outcome != nil }
+            cluster.run(for: .seconds(6))
+            let values = self.values(names, cluster, of: coordinator)
+            #expect(Set(values).count == 1, "SEED=\(seed) \(values)")
+            #expect(cluster.ask(request, of: coordinator).isSuccess, "SEED=\(seed)")
+            #expect(self.values(names, cluster, of: coordinator) == [1, 1])
+            #expect(cluster.violations == [])
+        }
+    }
+
+    @Test(
+        "a decision that comes after recovery's is none",
+        arguments: [nil, .decidedTwice] as [Primitives.Bug?]
+    )
+    func lateDecision(bug: Primitives.Bug?) throws {
+        var plan = Cluster.Plan(seed: 8)
+        plan.partitionsPerTable = 4
+        plan.tune = { $0.bug = bug }
+        let cluster = Cluster.withTable("music", plan)
+        let leaders = (0..<4).compactMap { cluster.leader(of: "music", partition: $0) }
+        let names = try Self.names(cluster, 4)
+        let other = try #require((1..<4).first { leaders[$0] != leaders[0] })
+        // The coordinator hears of the marks, and is heard itself only when others have asked the
+        // home partition about them.
+        let coordinator = try #require((0..<3).first { $0 != leaders[0] && $0 != leaders[other] })
+        var isLate = false
+        cluster.filter = { message, from, _ in
+            guard from == coordinator, case .work(_, _, .transaction(.commit)) = message else {
+                return true
+            }
+            return isLate
+        }
+        let request = Self.write([Self.put(names[0], 1), Self.put(names[other], 1)])
+        var outcome: Outcome?
+        cluster.ask(request, of: coordinator) { outcome = $0 }
+        cluster.run(for: .seconds(4))
+        #expect(outcome == nil)
+        isLate = true
+        _ = cluster.run(within: .seconds(20)) { outcome != nil }
+        cluster.run(for: .seconds(6))
+        #expect(self.values([names[0], names[other]], cluster) == [nil, nil])
+        // With the mistake the client hears of a success that never was.
+        #expect(outcome?.isSuccess == (bug != nil))
+    }
+
+    @Test("items whose transaction nobody can decide are told of, with what they wait for")
+    func heldItems() throws {
+        let cluster = Self.cluster(7)
+        let leaders = (0..<4).compactMap { cluster.leader(of: "music", partition: $0) }
+        let names = try Self.names(cluster, 4)
+        // Another node leads the home partition, and nothing gets through to it any more.
+        let home = leaders[0]
+        let other = try #require((1..<4).first { leaders[$0] != home })
+        cluster.filter = { message, _, _ in
+            switch message {
+            case .work(_, _, .transaction(.commit)), .work(_, _, .transaction(.settle)): false
+            default: true
+            }
+        }
+        let request = Self.write([Self.put(names[0], 1), Self.put(names[other], 1)])
+        cluster.ask(request, of: leaders[other]) { _ in }
+        cluster.run(for: .seconds(1))
+        #expect(self.held(cluster) == [], "who is young may still be decided about")
+        cluster.run(for: .seconds(3))
+        let held = try #require(self.held(cluster).first { $0.partition == "music \(other + 1)" })
+        #expect(held.waitsFor == "music 1")
+        #expect(held.items == 1)
+        #expect(try #require(held.age) >= .seconds(3))
+        cluster.filter = nil
+        cluster.run(for: .seconds(6))
+        #expect(self.held(cluster) == [])
+        #expect(cluster.violations == [])
+    }
+
+    private func held(_ cluster: Cluster) -> [TransactionReport.Held] {
+        cluster.machines.compactMap(\.process).flatMap {
+            $0.loop.node.transactionReport(now: cluster.now).held
+        }
+    }
+
+    @Test("more than a log entry holds, in one partition")
+    func large() throws {
+        let cluster = Self.cluster(4, partitions: 1)
+        let names = (0..<14).map { "n\($0)" }
+        for name in names {
+            let item = Requests.item(name, value: 0, padding: 390 << 10)
+            cluster.insist(Requests.put("music", item), of: 0)
+        }
+        #expect(cluster.ask(Self.write(names.map { Self.add($0, 1) }), of: 0).isSuccess)
+        #expect(self.values(names, cluster) == names.map { _ in 1 })
+        #expect(cluster.violations == [])
+    }
+
+    @Test("an item that comes and goes between two looks is noticed")
+    func passingItem() throws {
+        let cluster = Self.cluster(5)
+        let names = try Self.names(cluster, 2)
+        cluster.insist(Requests.put("music", Requests.item(names[0], value: 1)), of: 0)
+        let leader = try #require(cluster.leader(of: "music", partition: 1))
+        let coordinator = (leader + 1) % 3
+        var outcome: Outcome?
+        var looks = 0
+        cluster.filter = { message, from, _ in
+            guard case .workDone(_, .transaction(.sights)) = message, from == leader else {
+                return true
+            }
+            looks += 1
+            return true
+        }
+        // The second look at the other partition takes its time.
+        cluster.ask(Self.get([names[1], names[0]]), of: coordinator) { outcome = $0 }
+        _ = cluster.run(within: .seconds(1), every: .microseconds(20)) { looks == 1 }
+        cluster.delay(coordinator, leader, .milliseconds(50))
+        cluster.insist(Requests.put("music", Requests.item(names[1], value: 1)), of: leader)
+        cluster.insist(Requests.delete("music", Requests.key(names[1])), of: leader)
+        _ = cluster.run(within: .seconds(5)) { outcome != nil }
+        // The second look finds that something passed, and all is looked at again.
+        #expect(looks == 4)
+        guard case .transactGetItems(let read)? = outcome?.response else { throw TestFailure() }
+        #expect(read.items.map { $0?.value } == [nil, 1])
+    }
+}
+
+struct TestFailure: Error {}

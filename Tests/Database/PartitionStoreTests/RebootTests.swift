@@ -1,0 +1,44 @@
+import GlobalReplication
+import PartitionStore
+import Primitives
+import Testing
+
+/// Log entries hold instants of the monotonic clock, which begins anew with the machine.
+@Suite("Changes from before the machine was started anew") struct RebootTests {
+    private static let before = Instant(nanoseconds: .seconds(100_000))
+    private static let after = Instant(nanoseconds: .seconds(20))
+
+    private static func source() throws -> Rig {
+        var rig = Rig()
+        rig.clocks.now = Self.before
+        try rig.run(Rig.put("a", 1, 1))
+        return rig
+    }
+
+    @Test("do not wait for their time to come again") func delay() throws {
+        let rig = try Self.source()
+        for (now, isHeld) in [(Self.before, true), (Self.after, false)] {
+            let pace = ChangeCollector.Pace(ReplicationDelay(delay: .seconds(1)), way: 1, now: now)
+            var collector = ChangeCollector(after: ReplicationCursor(), bytesMax: .max, pace: pace)
+            try collector.take(rig.log[0], at: 1)
+            #expect(collector.isEmpty == isHeld)
+        }
+    }
+
+    @Test("have no lag of zero, when their time comes again") func lag() {
+        var meter = LagMeter()
+        meter.applied(committedAt: Self.before, appliedAt: Self.after)
+        #expect(meter.summary(lastSeconds: 60, now: Self.before).count == 0)
+    }
+
+    @Test("blame no clock for a conflict") func lead() throws {
+        var rig = Rig(region: 1)
+        rig.clocks.hybrid = HybridClock(mode: .hybrid, region: RegionID(1), exactZero: 0)
+        rig.clocks.now = Self.after
+        try rig.run(Rig.put("a", 1, 2))
+        _ = try rig.receive(try #require(try Self.source().batch(after: ReplicationCursor())))
+        try rig.settle()
+        let conflict = try #require(try rig.conflicts().first)
+        #expect(conflict.winnerLead == nil && conflict.loserLead == nil)
+    }
+}

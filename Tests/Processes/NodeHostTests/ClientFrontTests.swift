@@ -1,0 +1,300 @@
+import DynamoAPI
+import EventLoop
+import HTTP
+import JSON
+import NodeCore
+import NodeHost
+import Primitives
+import TestSupport
+import Testing
+
+/// A node's port, whose control requests a test answers when it likes.
+private final class World {
+    let loop: EventLoop
+    let front: ClientFront
+    let taken: Taken
+
+    /// What the front passed on.
+    final class Taken {
+        var requests: [ClientFront.ControlRequest] = []
+        /// With the turn in which each came.
+        var operations: [(id: RequestID, isScan: Bool, turn: UInt64)] = []
+        /// Each operation reads so many bytes of items.
+        var bytesEach: UInt64 = 0
+    }
+
+    init(_ limits: FrontLimits = FrontLimits()) throws {
+        let taken = Taken()
+        self.taken = taken
+        let loop = try EventLoop()
+        self.loop = loop
+        self.front = ClientFront(
+            loop: self.loop,
+            seed: 1,
+            endpoint: ServiceEndpoint(region: "us-east-1"),
+            limits: limits,
+            bytesRead: { taken.bytesEach * UInt64(taken.operations.count) },
+            hearing: { .byAll },
+            onOperation: { [unowned loop] operation, id in
+                let isScan = if case .scan = operation { true } else { false }
+                taken.operations.append((id, isScan, loop.turn))
+            },
+            onControl: { taken.requests.append($0) }
+        )
+        try self.front.listen(port: 0)
+    }
+
+    var requests: [ClientFront.ControlRequest] { self.taken.requests }
+    var operations: Int { self.taken.operations.count }
+
+    func client() -> FakeClient { FakeClient(port: self.front.port ?? 0, on: self.loop) }
+
+    func wait(_ condition: @escaping () -> Bool) -> Bool { self.loop.run(until: condition) }
+
+    func answer(_ index: Int, _ text: String) {
+        self.front.answer(self.requests[index].id, status: 200, .json, Array(text.utf8))
+    }
+
+    func answer(operation index: Int, bytes: Int = 2) {
+        let body = [UInt8](repeating: 0x20, count: bytes)
+        self.front.answer(
+            self.taken.operations[index].id,
+            .relayed(status: 200, fields: [], body: body)
+        )
+    }
+
+    /// So many connections, each with this request, which the front has read.
+    func crowd(_ count: Int, _ request: [UInt8]) -> [FakeClient] {
+        let clients = (0..<count).map { _ in self.client() }
+        #expect(self.wait { clients.allSatisfy { $0.tcp != nil } })
+        self.checkHealth()
+        for client in clients { client.send(request) }
+        self.checkHealth()
+        return clients
+    }
+
+    /// It is answered whatever waits; what was sent before it has been read by then.
+    func checkHealth() {
+        let check = self.client()
+        check.send(Self.get("/"))
+        #expect(self.wait { check.answers.count == 1 })
+    }
+
+    static let scan = World.operation("Scan")
+    static let getItem = World.operation("GetItem", #","Key":{"pk":{"S":"a"}}"#)
+
+    static func operation(_ name: String, _ members: String = "") -> [UInt8] {
+        HTTPRequestBuilder.dynamoDB(name, host: "h")
+            .bytes(body: Array((#"{"TableName":"music""# + members + "}").utf8))
+    }
+
+    static func get(_ path: String) -> [UInt8] {
+        HTTPRequestBuilder(method: "GET", target: path, host: "h").bytes()
+    }
+}
+
+@Suite("A node's own port") struct ClientFrontTests {
+    @Test("a request that was sent ahead begins when the one before is answered")
+    func order() throws {
+        let world = try World()
+        let client = world.client()
+        for index in 0..<5 { client.send(World.get("/_atoll/\(index)")) }
+        for index in 0..<5 {
+            #expect(world.wait { world.requests.count > index })
+            #expect(world.requests.count == index + 1)
+            world.answer(index, "\(index)")
+        }
+        #expect(world.wait { client.answers.count == 5 })
+        #expect(client.answers.map(\.body) == ["0", "1", "2", "3", "4"])
+    }
+
+    @Test("a client that does not read is given no more answers, and all of them once it does")
+    func backlog() throws {
+        let world = try World()
+        let client = world.crowd(1, World.getItem + World.getItem)[0]
+        client.tcp?.pauseReading()
+        world.answer(operation: 0, bytes: 16 << 20)
+        world.checkHealth()
+        #expect(world.operations == 1)
+        client.tcp?.resumeReading()
+        #expect(world.wait { world.operations == 2 })
+        world.answer(operation: 1)
+        #expect(world.wait { client.answers.count == 2 })
+    }
+
+    @Test("answers that nobody reads are bounded over all connections: the oldest goes")
+    func unread() throws {
+        var limits = FrontLimits()
+        limits.unreadBytesMax = 17 << 20
+        limits.unreadPatience = 0
+        limits.patience.sweepInterval = 1_000_000
+        let world = try World(limits)
+        let clients = (0..<2).map { _ in world.crowd(1, World.getItem)[0] }
+        for (index, client) in clients.enumerated() {
+            client.tcp?.pauseReading()
+            world.answer(operation: index, bytes: 16 << 20)
+            world.checkHealth()
+        }
+        let turn = world.loop.turn
+        #expect(world.wait { world.loop.turn > turn + 10 })
+        for client in clients { client.tcp?.resumeReading() }
+        #expect(world.wait { clients[0].isClosed && clients[1].answers.count == 1 })
+        #expect(clients[0].answers.isEmpty)
+    }
+
+    @Test("an answer that is too long to be sent becomes an error that says so")
+    func tooLong() throws {
+        var limits = FrontLimits()
+        #expect(
+            limits.answerBytesMax + limits.backlogBytesMax < TCPConnection.outboundBytesMaxDefault
+        )
+        limits.answerBytesMax = 1_000
+        let world = try World(limits)
+        let client = world.crowd(1, World.getItem)[0]
+        world.answer(operation: 0, bytes: 1_001)
+        #expect(world.wait { client.answers.count == 1 })
+        #expect(client.answers[0].status == 400 && client.answers[0].body.contains("fewer items"))
+    }
+
+    @Test("a turn takes in a slice of what is ready, however much that is")
+    func slices() throws {
+        let world = try World()
+        world.taken.bytesEach = 1 << 20
+        _ = world.crowd(40, World.getItem)
+        #expect(world.wait { world.operations == 40 })
+        let turns = Dictionary(grouping: world.taken.operations, by: \.turn)
+        #expect(turns.values.allSatisfy { $0.count <= 2 })
+    }
+
+    @Test("only so much of scans and of large requests is under way, and others pass them")
+    func underWay() throws {
+        let padding = String(repeating: "x", count: 2_000)
+        let put = World.operation("PutItem", #","Item":{"pk":{"S":"\#(padding)"}}"#)
+        let select = World.operation("ExecuteStatement", #","Statement":"SELECT * FROM music""#)
+        for request in [World.scan, put, select] {
+            var limits = FrontLimits()
+            limits.scansMax = 2
+            limits.smallBodyBytesMax = 1_000
+            limits.largeBytesMax = 3_000
+            let world = try World(limits)
+            let crowd = world.crowd(5, request)
+            #expect(world.wait { world.operations >= 2 })
+            let other = world.crowd(1, World.getItem)[0]
+            #expect(world.wait { world.operations >= 3 })
+            try #require(world.operations == 3 && !world.taken.operations[2].isScan)
+            world.answer(operation: 2)
+            #expect(world.wait { other.answers.count == 1 })
+            for index in [0, 1, 3, 4, 5] {
+                try #require(world.wait { world.operations > index })
+                world.answer(operation: index)
+            }
+            #expect(world.wait { crowd.allSatisfy { $0.answers.count == 1 } })
+        }
+    }
+
+    @Test("statements that write do not wait for each other, or for those that read")
+    func writingStatements() throws {
+        var limits = FrontLimits()
+        limits.scansMax = 1
+        let world = try World(limits)
+        let texts = ["SELECT * FROM music", "DELETE FROM music WHERE pk = 'a'"]
+        for text in texts {
+            _ = world.crowd(3, World.operation("ExecuteStatement", #","Statement":"\#(text)""#))
+        }
+        #expect(world.wait { world.operations == 4 })
+    }
+
+    @Test("what has waited too long is refused, so that SDKs ask again, and is not carried out")
+    func late() throws {
+        var limits = FrontLimits()
+        limits.scansMax = 1
+        limits.lanes.patience = 1_000_000
+        let world = try World(limits)
+        let crowd = world.crowd(3, World.scan)
+        #expect(world.wait { crowd.flatMap(\.answers).count == 2 })
+        #expect(crowd.flatMap(\.answers).allSatisfy { $0.body.contains("ThrottlingException") })
+        #expect(world.operations == 1)
+    }
+
+    @Test("what waits for a client that has gone is not carried out")
+    func gone() throws {
+        var limits = FrontLimits()
+        limits.scansMax = 1
+        let world = try World(limits)
+        let clients = (0..<3).map { _ in world.crowd(1, World.scan)[0] }
+        clients[1].tcp?.abort()
+        world.checkHealth()
+        world.answer(operation: 0)
+        try #require(world.wait { world.operations == 2 })
+        world.answer(operation: 1)
+        #expect(world.wait { clients[2].answers.count == 1 })
+    }
+
+    @Test("nothing behind Connection: close is carried out, and the answer arrives")
+    func behindTheLast() throws {
+        let world = try World()
+        let client = world.client()
+        let operation = HTTPRequestBuilder.dynamoDB("ListTables", host: "h").bytes(
+            body: Array("{}".utf8)
+        )
+        let last = "GET /_atoll/last HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n"
+        client.send(Array(last.utf8) + operation)
+        #expect(world.wait { world.requests.count == 1 })
+        client.send(operation)
+        world.loop.timer(afterNanoseconds: 5_000_000) { world.answer(0, "done") }
+        #expect(world.wait { client.isClosed })
+        #expect(client.answers.map(\.body) == ["done"])
+        #expect(world.operations == 0)
+    }
+
+    @Test("what is no HTTP is answered once, behind the answers before it")
+    func malformed() throws {
+        let world = try World()
+        let client = world.client()
+        client.send(World.get("/_atoll/slow") + Array("nonsense\r\n".utf8))
+        #expect(world.wait { world.requests.count == 1 })
+        client.send(Array("more\r\n".utf8))
+        world.loop.timer(afterNanoseconds: 5_000_000) { world.answer(0, "slow") }
+        #expect(world.wait { client.isClosed })
+        #expect(client.answers.map(\.status) == [200, 400])
+    }
+
+    @Test("a request that does not become whole ends its connection, a silent one stays")
+    func unfinished() throws {
+        var limits = FrontLimits()
+        limits.patience.request = 30_000_000
+        limits.patience.sweepInterval = 5_000_000
+        let world = try World(limits)
+        let silent = world.client()
+        let waiting = world.client()
+        let half = world.client()
+        waiting.send(World.get("/_atoll/slow"))
+        half.send(World.get("/") + Array("POST / HTTP/1.1\r\nHost: h\r\n".utf8))
+        #expect(world.wait { half.isClosed })
+        #expect(half.answers.map(\.status) == [200])
+        #expect(!silent.isClosed && !waiting.isClosed)
+        silent.send(World.get("/"))
+        world.answer(0, "slow")
+        #expect(world.wait { silent.answers.count == 1 && waiting.answers.count == 1 })
+    }
+
+    @Test("when all places are taken, the quietest connection makes room")
+    func makesRoom() throws {
+        var limits = FrontLimits()
+        limits.connectionsMax = 3
+        limits.patience.idle = 0
+        let world = try World(limits)
+        let waiting = world.client()
+        waiting.send(World.get("/_atoll/slow"))
+        #expect(world.wait { world.requests.count == 1 })
+        let silent = [world.client(), world.client()]
+        #expect(world.wait { silent.allSatisfy { $0.tcp != nil } })
+        let check = world.client()
+        check.send(World.get("/"))
+        #expect(world.wait { check.answers.count == 1 })
+        #expect(world.wait { silent.contains { $0.isClosed } })
+        #expect(silent.count { $0.isClosed } == 1 && !waiting.isClosed)
+        world.answer(0, "slow")
+        #expect(world.wait { waiting.answers.count == 1 })
+    }
+}

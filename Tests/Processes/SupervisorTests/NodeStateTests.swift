@@ -1,0 +1,120 @@
+import ClusterCommands
+import CommandKit
+import JSON
+import Supervisor
+import Testing
+
+@Suite("A node is ready when it serves and holds everything") struct NodeStateTests {
+    private func report(ready: Bool = true, disk: String = "ok") -> JSONValue {
+        ["ready": .bool(ready), "disk": .string(disk)]
+    }
+
+    @Test("whose disk is full answers errors, and is not ready")
+    func fullDisk() {
+        let full = self.report(disk: "full")
+        #expect(NodeState(phase: "ready", report: full).text == "disk full")
+        #expect(NodeState(phase: "ready", report: self.report(disk: "fails")).text == "disk fails")
+        #expect(NodeState.isStalled(full) && !NodeState.isStalled(self.report()))
+    }
+
+    @Test("who lost his disk is refilled until he was seen whole, also when nobody can tell")
+    func refill() {
+        var state = NodeState(phase: "ready", report: self.report())
+        #expect(state.text == "ready")
+        state.filling = .init()
+        state.filling?.refilling = 1
+        #expect(state.text == "refilling")
+        // The leader of what is refilled has died.
+        state.filling?.refilling = 0
+        #expect(state.text == "ready")
+        state.isRefilled = false
+        #expect(state.text == "refilling")
+        state.filling = nil
+        #expect(state.text == "refilling")
+        state.phase = "starting"
+        #expect(state.text == "starting")
+    }
+
+    @Test("what a process cannot say is told for it")
+    func silent() {
+        var state = NodeState(phase: "ready", report: nil)
+        #expect(state.text == "silent")
+        state.isFrozen = true
+        #expect(state.text == "frozen")
+        state.isRunning = false
+        #expect(state.text == "dead")
+        state = NodeState(phase: "ready", report: self.report(ready: false))
+        #expect(state.text == "leaderless")
+        state = NodeState(phase: "ready", report: self.report())
+        state.hasCatalog = false
+        #expect(state.text == "leaderless")
+    }
+
+    @Test("how far a refill is, or that nobody knows")
+    func figures() {
+        func line(_ copies: JSONValue) -> String {
+            let node: JSONValue = ["name": "r-a", "state": "refilling", "copies": copies]
+            let status: JSONValue = ["regions": [["name": "r", "nodes": [node]]]]
+            return StatusView(status, .plain).text
+        }
+        #expect(line(["whole": 5, "placed": 9]).contains("rebuilding: 5 of 9"))
+        #expect(line(["whole": 0, "placed": 0]).contains("rebuilding: ?"))
+        #expect(line(.null).contains("rebuilding: ?"))
+    }
+}
+
+@Suite("The word for a cluster fits the count of its nodes") struct ClusterWordTests {
+    private func word(
+        _ states: [JSONValue],
+        gateway: JSONValue = "ready",
+        outage: JSONValue = .null,
+        isImpaired: Bool = false
+    ) -> String {
+        let nodes = states.map { state -> JSONValue in
+            // Whatever a node says of itself meanwhile.
+            ["state": state, "report": ["ready": true]]
+        }
+        return ClusterWord.text(
+            phase: "ready",
+            regions: [["outage": outage, "nodes": .array(nodes)]],
+            gateway: ["state": gateway],
+            isImpaired: isImpaired
+        )
+    }
+
+    @Test("it is ready when every node is, and degraded while one is refilled")
+    func word() {
+        #expect(self.word(["ready", "ready"]) == "ready")
+        for state: JSONValue in ["refilling", "dead", "silent", "disk full", "leaderless"] {
+            #expect(self.word(["ready", state]) == "degraded", "\(state)")
+        }
+        #expect(self.word(["ready"], gateway: "dead") == "degraded")
+        #expect(self.word(["ready"], outage: "never answers") == "degraded")
+        #expect(self.word(["ready"], isImpaired: true) == "degraded")
+    }
+}
+
+@Suite("The progress of a refill goes back only when a copy is lost") struct RefillMarkTests {
+    private func whole(_ looks: [(whole: Int, refilling: Int, placed: Int)]) -> [Int] {
+        var mark = RefillMark()
+        return looks.map { look in
+            var filling = CopyReport.Filling()
+            (filling.whole, filling.refilling, filling.placed) = look
+            return mark.take(filling).whole
+        }
+    }
+
+    @Test("a copy that falls behind, or whose group elects a leader, stays refilled")
+    func steady() {
+        let looks = [(9, 8, 17), (10, 7, 17), (9, 7, 17), (6, 3, 17), (12, 4, 17), (17, 0, 17)]
+        #expect(self.whole(looks) == [9, 10, 10, 10, 12, 17])
+        // Many tables more are none that was lost.
+        #expect(self.whole([(17, 0, 17), (16, 0, 21)]) == [17, 17])
+    }
+
+    @Test("one that is made anew does not count any more")
+    func lost() {
+        #expect(self.whole([(17, 0, 17), (14, 3, 17), (13, 3, 17)]) == [17, 14, 14])
+        #expect(self.whole([(17, 0, 17), (9, 0, 13)]) == [17, 9], "a table was deleted")
+    }
+}

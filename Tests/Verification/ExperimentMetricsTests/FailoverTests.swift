@@ -1,0 +1,86 @@
+import ExperimentMetrics
+import History
+import Testing
+
+/// A region is silent from 1 s to 20 s, and a client asks every 100 ms; times are milliseconds.
+@Suite("The parts of a failover") struct FailoverTests {
+    private static let ms: UInt64 = 1_000_000
+
+    /// The whole and its four parts, where requests that begin in `failing` wait for a second.
+    private func readings(
+        _ routes: [(RouteChange.Kind, UInt64)]?,
+        failing: Range<UInt64>
+    ) -> [Reading] {
+        let attempts = stride(from: UInt64(0), to: 25_000, by: 100).map { start in
+            Attempt(
+                start: start * Self.ms,
+                end: (start + (failing.contains(start) ? 1_000 : 2)) * Self.ms,
+                region: 0,
+                kind: .getItem,
+                answer: failing.contains(start) ? .none : .served
+            )
+        }
+        let history = History(header: HistoryHeader(host: .gateway, regions: ["a", "b"]))
+        let measures = Measures(
+            RunLog(host: .gateway),
+            history.names,
+            attempts: attempts,
+            outages: [
+                Outage(name: "f1", text: "a", from: 1_000 * Self.ms, until: 20_000 * Self.ms)
+            ],
+            routes: routes?.map { RouteChange($0, at: $1 * Self.ms) }
+        )
+        return ([.failover] + Figure.failoverParts).map { measures.reading(of: Subject($0)) }
+    }
+
+    private func known(_ values: UInt64...) -> [Reading] { values.map { .known($0 * Self.ms) } }
+
+    @Test("they add up to the whole; what came before the fault is none of them") func byChecks() {
+        let readings = self.readings(
+            [(.redirected, 500), (.noticed, 4_000), (.answered, 4_000), (.redirected, 5_500)],
+            failing: 1_000..<5_500
+        )
+        #expect(readings == self.known(5_500, 3_000, 0, 1_500, 1_000))
+    }
+
+    @Test("a region that nobody is sent to is not what was detected") func standby() {
+        let readings = self.readings(
+            [(.noticed, 2_000), (.noticed, 4_000), (.answered, 4_000), (.redirected, 5_500)],
+            failing: 1_000..<5_500
+        )
+        #expect(readings == self.known(5_500, 3_000, 0, 1_500, 1_000))
+    }
+
+    @Test("a switch before the checks have noticed counts from the clients' alarm") func byHand() {
+        let readings = self.readings(
+            [(.switched, 6_000), (.answered, 6_000), (.redirected, 6_500), (.noticed, 9_000)],
+            failing: 1_000..<6_500
+        )
+        #expect(readings == self.known(6_500, 1_000, 4_000, 500, 1_000))
+    }
+
+    @Test("what was not seen is unknown") func unseen() {
+        let isKnown = { (routes: [(RouteChange.Kind, UInt64)]?, failing: Range<UInt64>) in
+            self.readings(routes, failing: failing).map { $0.value != nil }
+        }
+        #expect(!isKnown(nil, 1_000..<20_000).contains(true))
+        #expect(isKnown([], 1_000..<20_000) == [false, true, false, false, false])
+        let early: [(RouteChange.Kind, UInt64)] = [
+            (.switched, 1_200), (.answered, 1_200), (.redirected, 1_500),
+        ]
+        #expect(isKnown(early, 1_000..<1_500) == [true, false, false, true, true])
+        #expect(isKnown(early, 0..<0) == [false, false, false, true, false])
+        #expect(isKnown([(.forgotten, 900)] + early, 1_000..<1_500)[0])
+        #expect(!isKnown([(.forgotten, 1_100)] + early, 1_000..<1_500).contains(true))
+    }
+
+    @Test("a healing is no failover") func healed() {
+        let begun: [(RouteChange.Kind, UInt64)] = [(.noticed, 4_000), (.answered, 4_000)]
+        let late = self.readings(begun + [(.redirected, 21_000)], failing: 1_000..<20_000)
+        #expect(late[0] == .unknown("the fault ended before clients failed over"))
+        let vain = self.readings(begun + [(.redirected, 5_000)], failing: 1_000..<20_000)
+        #expect(
+            vain[0] == .atLeast(19_000 * Self.ms, "requests kept failing until the fault ended")
+        )
+    }
+}

@@ -1,0 +1,462 @@
+import Checkers
+import ExperimentMetrics
+import History
+import Testing
+
+@Suite("Measures") struct MeasuresTests {
+    private func seconds(_ value: Double) -> UInt64 { UInt64(value * 1e9) }
+
+    @Test("one request that hangs is as long an outage as it lasts")
+    func hanging() throws {
+        var record = Record()
+        for start in stride(from: 0, to: 1_000, by: 100) { record.ask(at: UInt64(start)) }
+        record.fault("region-down us-east-1 silent", from: 1_000, until: 9_000)
+        record.ask(at: 1_100, after: 8_000)
+        for start in stride(from: 9_200, to: 10_000, by: 100) { record.ask(at: UInt64(start)) }
+        let measures = try record.measures()
+        let down = try #require(measures.reading(of: Subject(.unavailable)).value)
+        #expect((self.seconds(7.9)...self.seconds(8.2)).contains(down))
+        #expect(measures.reading(of: Subject(.detection)) == .known(self.seconds(1.1)))
+        // Only the region that was asked can be judged.
+        let other = measures.reading(of: Subject(.unavailable, region: "eu-west-1"))
+        #expect(other.value == nil)
+    }
+
+    @Test("a program that fails over is served, though it looks again at the region that it left")
+    func failover() throws {
+        var record = Record()
+        record.ask(at: 0)
+        record.fault("region-down us-east-1 errors", from: 1_000, until: 9_000)
+        for start in [1_000, 6_000] as [UInt64] {
+            record.ask(at: start, error: "InternalServerError")
+        }
+        let overall = Subject(.unavailable, isOverall: true)
+        #expect(try record.measures().reading(of: overall).value == self.seconds(5.002))
+        #expect(try record.measures().reading(of: overall) != .known(self.seconds(5.002)))
+        for start in stride(from: 1_010, to: 8_000, by: 100) {
+            record.ask(in: 1, at: UInt64(start))
+        }
+        let measures = try record.measures()
+        #expect(measures.reading(of: Subject(.unavailable)).value == self.seconds(5.1))
+        #expect(measures.reading(of: overall) == .known(self.seconds(0.2)))
+        let limit = Expectation("", overall, .below, self.seconds(0.15))
+        #expect(measures.breach(of: limit) == self.seconds(6.05))
+        // Who hangs is not served by what others get.
+        record.ask(at: 2_000, after: nil)
+        #expect(try record.measures().reading(of: overall).value ?? 0 > self.seconds(5.9))
+    }
+
+    @Test("a fault that met nobody hides no harm that another one did") func harm() throws {
+        var record = Record()
+        record.fault("region-down us-east-1 errors", from: 0, until: 500)
+        record.ask(at: 100, error: "InternalServerError")
+        record.ask(at: 600)
+        record.fault("kill us-east-1-a", from: 1_000, until: 2_000)
+        #expect(
+            try record.measures().reading(of: Subject(.unavailable))
+                == .atLeast(self.seconds(0.1), "no request was made during kill us-east-1-a")
+        )
+    }
+
+    @Test("failures far apart with nothing good between them are one outage")
+    func backOff() throws {
+        var record = Record()
+        record.ask(at: 0)
+        record.fault("region-down us-east-1 errors", from: 900, until: 9_000)
+        for start in [1_000, 2_000, 4_000, 8_000] as [UInt64] {
+            record.ask(at: start, error: "InternalServerError")
+        }
+        record.ask(at: 9_100)
+        let down = try #require(try record.measures().reading(of: Subject(.unavailable)).value)
+        #expect((self.seconds(7)...self.seconds(7.2)).contains(down))
+    }
+
+    @Test("a condition that does not hold is an answer, not an outage")
+    func refusals() throws {
+        var record = Record()
+        record.fault("kill us-east-1-a", from: 0, until: 500)
+        record.ask("a", at: 10, error: "ConditionalCheckFailedException")
+        record.ask("b", at: 20, error: "ServiceUnavailableException")
+        let measures = try record.measures()
+        #expect(measures.reading(of: Subject(.availability)) == .known(500_000))
+    }
+
+    @Test(
+        "what is the client's own affair is served, by whichever name",
+        arguments: ["ConditionalCheckFailed", "Repeated", "rows without their keys"]
+    )
+    func ownAffairs(error: String) throws {
+        var record = Record()
+        record.ask(at: 10, error: error)
+        #expect(try record.measures().reading(of: Subject(.availability)) == .known(1_000_000))
+    }
+
+    @Test("a table that is not there is an outage where another region has it, and only there")
+    func absence() throws {
+        let absent = "ResourceNotFoundException"
+        var record = Record()
+        record.ask(at: 0, error: absent)
+        #expect(try record.measures().silence?.contains("a table that does not exist") == true)
+        record.ask(at: 10)
+        record.ask(in: 1, at: 20, error: absent)
+        // It was deleted.
+        record.ask(at: 30, error: absent)
+        record.ask(in: 1, at: 40, error: absent)
+        let answers = try record.measures().attempts.map(\.answer)
+        #expect(answers == [.absent, .served, .failed, .absent, .absent])
+    }
+
+    @Test("who gave up does not know how long an answer takes")
+    func impatience() throws {
+        var record = Record()
+        record.ask(at: 0, after: 1_000, error: "Timeout")
+        let latency = try record.measures().reading(of: Subject(.latency))
+        #expect(latency == .atLeast(Record.ms(1_000), "requests got no response"))
+    }
+
+    @Test("what was good before a fault counts against its alarm")
+    func alarm() throws {
+        var record = Record()
+        for start in 0..<1_100 as Range<UInt64> {
+            record.ask(at: start, after: 0, error: start < 1_000 ? nil : "InternalServerError")
+        }
+        record.fault("endpoint us-east-1 errors", from: 1_000, until: 1_100)
+        #expect(try record.measures().reading(of: Subject(.detection)) == .known(Record.ms(10)))
+    }
+
+    @Test("what was not measured is not zero")
+    func noZeros() throws {
+        var record = Record()
+        record.write("a", in: 1, at: 0, after: 50)
+        record.write("b", in: 0, at: 1_000, after: 50)
+        let measures = try record.measures(since: 500)
+        #expect(measures.reading(of: Subject(.lag, region: "eu-west-1")).value == nil)
+        #expect(measures.reading(of: Subject(.converged)).value == nil)
+    }
+
+    @Test("what a fault holds up counts, although it began before what is measured")
+    func earlierFault() throws {
+        var record = Record()
+        record.write("a", in: 0, at: 50, after: 8_948)
+        record.fault("partition us-east-1 ⇄ eu-west-1", from: 100, until: 8_000)
+        record.ask(at: 6_000)
+        record.write("b", in: 0, at: 9_500, after: 50)
+        let measures = try record.measures(since: 5_000)
+        #expect(measures.reading(of: Subject(.late, unit: .count)) == .known(1))
+        #expect(measures.reading(of: Subject(.converged)) == .known(Record.ms(1_000)))
+        #expect(measures.reading(of: Subject(.lag)) == .known(Record.ms(8_948)))
+    }
+
+    @Test("what a fault still holds up is not called none, although it was written before")
+    func stranded() throws {
+        var record = Record()
+        record.write("a", in: 0, at: 50, after: nil)
+        record.fault("partition us-east-1 ⇄ eu-west-1", from: 100, until: nil)
+        record.write("b", in: 1, at: 6_000, after: nil)
+        let late = try record.measures(since: 5_000).reading(of: Subject(.late, unit: .count))
+        #expect(late.value == 0 && late != .known(0))
+    }
+
+    @Test("a table of the same name that another region makes for itself waits for nothing")
+    func namesakeTables() throws {
+        var record = Record()
+        let table = record.history.names.table("t")
+        for region in [0, 1] as [RegionRank] {
+            record.history.append(.table(TableBirth(table, in: region, time: UInt64(region))))
+        }
+        record.write("a", in: 0, at: 10, after: nil)
+        let measures = try record.measures()
+        #expect(measures.reading(of: Subject(.lost)) == .known(0))
+        #expect(measures.reading(of: Subject(.lag)).value == nil)
+    }
+
+    @Test("a version that lost, and that no recorded request made, may be a lost write")
+    func strays() throws {
+        var record = Record()
+        record.apply("a", HistoryStamp(10, 0), in: 0, at: 11)
+        let winner = record.ask("z", in: 1, at: 20)
+        record.apply("z", winner, in: 1, at: 21)
+        record.apply("z", winner, in: 0, at: 60)
+        let lost = try record.measures().reading(of: Subject(.lost))
+        #expect(lost.value == 0 && lost != .known(0))
+    }
+
+    @Test("late is what the lost region alone had, not what waits to return to it")
+    func late() throws {
+        var record = Record()
+        record.write("a", in: 0, at: 0, after: 50)
+        record.write("b", in: 0, at: 900, after: 9_000)
+        record.write("c", in: 0, at: 980, after: 9_000)
+        record.fault("region-down us-east-1 dead", from: 1_000, until: 9_000)
+        record.ask(at: 1_500, error: "ServiceUnavailableException")
+        record.write("d", in: 1, at: 2_000, after: 7_500)
+        let measures = try record.measures()
+        #expect(measures.reading(of: Subject(.late, unit: .count)) == .known(2))
+        #expect(measures.reading(of: Subject(.late)) == .known(Record.ms(98)))
+        #expect(measures.reading(of: Subject(.converged)) == .known(Record.ms(982)))
+        #expect(measures.reading(of: Subject(.lost)) == .known(0))
+        #expect(measures.fates().map(\.write) == ["b", "c"])
+    }
+
+    @Test("what has not arrived when the record ends is no small lag")
+    func censored() throws {
+        var record = Record()
+        record.write("a", in: 0, at: 0, after: 50)
+        record.fault("partition us-east-1 ⇄ eu-west-1", from: 100, until: 200)
+        record.write("b", in: 0, at: 150, after: nil)
+        record.ask(at: 5_150)
+        let measures = try record.measures()
+        let lag = measures.reading(of: Subject(.lag))
+        #expect(
+            lag
+                == .atLeast(
+                    Record.ms(5_000),
+                    "writes were still unreplicated when the recording ended"
+                )
+        )
+        let expected = Expectation("", Subject(.lag), .below, self.seconds(10))
+        guard case .undecided = expected.result(of: lag) else {
+            Issue.record("a lag that is not over holds nothing")
+            return
+        }
+        #expect(Expectation("", Subject(.lag), .below, self.seconds(1)).result(of: lag) == .broken)
+    }
+
+    @Test("ten increments that lose to one write are ten lost writes")
+    func beneathALoser() throws {
+        var record = Record()
+        record.fault("partition us-east-1 ⇄ eu-west-1", from: 0, until: 500)
+        var stamps: [HistoryStamp] = []
+        for number in 0..<10 {
+            let start = UInt64(number * 10)
+            stamps.append(record.ask("a\(number)", at: start, isUpdate: true))
+            record.apply("a\(number)", stamps[number], in: 0, at: start + 1)
+        }
+        let winner = record.ask("z", in: 1, at: 200)
+        record.apply("z", winner, in: 1, at: 201)
+        // Only the latest of the ten is sent on.
+        record.apply("a9", stamps[9], in: 1, at: 600, .older)
+        record.apply("z", winner, in: 0, at: 610)
+        let measures = try record.measures()
+        #expect(measures.reading(of: Subject(.lost)) == .known(10))
+        #expect(measures.reading(of: Subject(.conflicts)) == .known(1))
+        let isAllByTheWinner = measures.fates().allSatisfy {
+            $0.fate == .overwritten(by: "z", of: "eu-west-1")
+        }
+        #expect(isAllByTheWinner)
+        let limit = Expectation("lost < 4", Subject(.lost), .below, 4)
+        #expect(measures.breach(of: limit) != nil)
+    }
+
+    @Test("without requests nothing is known, and nothing holds")
+    func silence() throws {
+        var record = Record()
+        record.ask("a", at: 0)
+        record.fault("kill us-east-1-a", from: 1_000, until: 2_000)
+        record.ask("b", at: 5_000)
+        let measures = try record.measures()
+        #expect(measures.silence == "no request was made during kill us-east-1-a")
+        for figure in Figure.allCases {
+            #expect(measures.reading(of: Subject(figure)).value == nil)
+        }
+    }
+
+    @Test(
+        "a strong read is old once a later write was acknowledged, and not while that is under way"
+    )
+    func oldReads() throws {
+        var record = Record()
+        record.ask("a", at: 0)
+        record.ask("b", at: 10, after: 20)
+        record.ask("c", at: 12, error: "ReplicatedWriteConflictException")
+        #expect(try record.measures().reading(of: Subject(.anomalies)).value == nil)
+        record.read("a", in: 1, at: 20)
+        record.read("b", in: 1, at: 40)
+        #expect(try record.measures().reading(of: Subject(.anomalies)) == .known(0))
+        #expect(try record.measures().reading(of: Subject(.oldReads)) == .known(0))
+        record.read("a", in: 1, at: 50)
+        let measures = try record.measures()
+        #expect(measures.reading(of: Subject(.anomalies)) == .known(1))
+        #expect(measures.reading(of: Subject(.refusedWrites)) == .known(1))
+        #expect(measures.oldReads().map(\.gap) == [Record.ms(20)])
+    }
+
+    @Test("a change that functions of two regions took was delivered twice") func deliveries()
+        throws
+    {
+        var record = Record()
+        record.ask("a", at: 0)
+        let subject = Subject(.deliveredTwice)
+        #expect(try record.measures().reading(of: subject).value == nil)
+        for (time, region) in [(1, 0), (2, 1), (3, 0)] as [(UInt64, RegionRank)] {
+            record.deliver(HistoryStamp(time == 3 ? 9 : 5, 0), in: region, at: time)
+        }
+        #expect(try record.measures().reading(of: subject) == .known(1))
+        let later = try record.measures(undelivered: "not over")
+        #expect(later.reading(of: subject) == .atLeast(1, "not over"))
+    }
+
+    @Test("an own newer write is no arrival of another region's")
+    func arrivalsAreOfTheirRegion() throws {
+        var record = Record()
+        record.fault("partition us-east-1 ⇄ eu-west-1", from: 0, until: 6_000)
+        let early = record.ask("a", at: 10)
+        record.apply("a", early, in: 0, at: 11)
+        let late = record.ask("b", in: 1, at: 100)
+        record.apply("b", late, in: 1, at: 101)
+        record.apply("a", early, in: 1, at: 6_040, .older)
+        record.apply("b", late, in: 0, at: 6_050)
+        let lag = try record.measures().reading(of: Subject(.lag, percentile: 1_000))
+        #expect(lag == .known(Record.ms(6_028)))
+    }
+
+    @Test("writes without a stamp, and with a name that was used before, are told by their time")
+    func namesakes() throws {
+        var record = Record()
+        record.fault("partition us-east-1 ⇄ eu-west-1", from: 0, until: 500)
+        for (index, start) in ([10, 20, 30] as [UInt64]).enumerated() {
+            let stamp = record.ask("same", at: start, isStamped: index != 1, isUpdate: true)
+            record.apply("same", stamp, in: 0, at: start + 1)
+        }
+        let winner = record.ask("z", in: 1, at: 200)
+        record.apply("z", winner, in: 1, at: 201)
+        record.apply("same", HistoryStamp(30, 0), in: 1, at: 600, .older)
+        record.apply("z", winner, in: 0, at: 610)
+        #expect(try record.measures().reading(of: Subject(.lost)) == .known(3))
+    }
+
+    @Test("of puts only the last is lost: it had replaced the others")
+    func puts() throws {
+        var record = Record()
+        record.fault("partition us-east-1 ⇄ eu-west-1", from: 0, until: 500)
+        for start in [10, 20, 30] as [UInt64] {
+            record.apply("p\(start)", record.ask("p\(start)", at: start), in: 0, at: start + 1)
+        }
+        let winner = record.ask("z", in: 1, at: 200)
+        record.apply("z", winner, in: 1, at: 201)
+        record.apply("p30", HistoryStamp(30, 0), in: 1, at: 600, .older)
+        record.apply("z", winner, in: 0, at: 610)
+        let measures = try record.measures()
+        #expect(measures.reading(of: Subject(.lost)) == .known(1))
+        #expect(measures.fates().map(\.write) == ["p30"])
+    }
+
+    @Test("a put takes what was built up before it: only it is lost")
+    func putAfterUpdates() throws {
+        var record = Record()
+        record.fault("partition us-east-1 ⇄ eu-west-1", from: 0, until: 500)
+        for start in [10, 20, 30, 40] as [UInt64] {
+            let stamp = record.ask("u\(start)", at: start, isUpdate: start < 40)
+            record.apply("u\(start)", stamp, in: 0, at: start + 1)
+        }
+        let winner = record.ask("z", in: 1, at: 200)
+        record.apply("z", winner, in: 1, at: 201)
+        record.apply("u40", HistoryStamp(40, 0), in: 1, at: 600, .older)
+        record.apply("z", winner, in: 0, at: 610)
+        #expect(try record.measures().fates().map(\.write) == ["u40"])
+    }
+
+    @Test("who has gone elsewhere before learns nothing of an outage")
+    func warmUp() throws {
+        var record = Record()
+        record.ask(at: 0)
+        record.fault("region-down us-east-1 silent", from: 1_000, until: 5_000)
+        for start in [500, 1_500, 2_500, 6_000] as [UInt64] { record.ask(in: 1, at: start) }
+        #expect(try record.measures().silence?.contains("affected no client") == true)
+    }
+
+    @Test("calm between two outages does not make them better")
+    func twoOutages() throws {
+        var record = Record()
+        for start in stride(from: 0, to: 10_000, by: 100) as StrideTo<Int> {
+            let isOut = (1_000..<2_000).contains(start) || (8_000..<9_000).contains(start)
+            record.ask(at: UInt64(start), error: isOut ? "InternalServerError" : nil)
+        }
+        record.fault("kill us-east-1-a", from: 990, until: 1_950)
+        record.fault("kill us-east-1-b", from: 7_990, until: 8_950)
+        #expect(try record.measures().reading(of: Subject(.availability)) == .known(600_000))
+    }
+
+    @Test("who leaves during an outage does not end it")
+    func leaving() throws {
+        var record = Record()
+        record.ask(at: 0)
+        record.fault("region-down us-east-1 cut", from: 900, until: 12_000)
+        for start in [1_000, 2_000, 3_000] as [UInt64] { record.ask(at: start, error: "x") }
+        record.write("late", in: 1, at: 500, after: 12_000)
+        let down = try record.measures().reading(of: Subject(.unavailable))
+        guard case .atLeast = down else {
+            Issue.record("\(down): nobody was served afterwards")
+            return
+        }
+    }
+
+    @Test("what a client is not told does not serve it")
+    func unheard() throws {
+        var record = Record()
+        record.ask(at: 0)
+        record.fault("endpoint us-east-1 silent", from: 900, until: 9_000)
+        record.ask("a", at: 899, after: nil)
+        let id = record.lastID
+        record.history.append(.unheard(Departure(id: id, time: Record.ms(901))))
+        record.history.append(.ok(Completion(id: id, time: Record.ms(902))))
+        record.history.append(.left(Departure(id: id, time: Record.ms(8_900))))
+        record.ask(at: 9_100)
+        let down = try #require(try record.measures().reading(of: Subject(.unavailable)).value)
+        #expect((self.seconds(7.9)...self.seconds(8.3)).contains(down))
+    }
+}
+
+@Suite("Figures of caches") struct CacheFigureTests {
+    /// `a` is written at 0 and `b` at 1,000; each reaches the other region 100 ms later.
+    private func written() -> Record {
+        var record = Record()
+        for (name, time) in [("a", 0), ("b", 1_000)] as [(String, UInt64)] {
+            let stamp = record.ask(name, at: time)
+            record.visit(.write, name, in: 0, at: time)
+            record.apply(name, stamp, in: 0, at: time + 1)
+            record.apply(name, stamp, in: 1, at: time + 100)
+        }
+        return record
+    }
+
+    @Test("a hit is stale once a newer write is acknowledged and in its region's table")
+    func stale() throws {
+        var record = self.written()
+        #expect(try record.measures().reading(of: Subject(.staleReads)).value == nil)
+        record.visit(.hit, "a", in: 0, at: 1_002)
+        record.visit(.hit, "a", in: 1, at: 1_090)
+        record.visit(.miss, "a", in: 1, at: 1_110)
+        record.visit(.hit, "b", in: 1, at: 5_000)
+        #expect(try record.measures().reading(of: Subject(.staleReads)) == .known(0))
+        #expect(try record.measures().reading(of: Subject(.hits)) == .known(750_000))
+        record.visit(.hit, "a", in: 1, at: 1_500)
+        #expect(try record.measures().reading(of: Subject(.staleness)) == .known(Record.ms(400)))
+        record.visit(.hit, nil, in: 1, at: 1_500)
+        #expect(try record.measures().reading(of: Subject(.staleness)) == .known(Record.ms(1_400)))
+        #expect(try record.measures().reading(of: Subject(.staleReads)) == .known(2))
+        let home = Subject(.staleReads, region: "us-east-1")
+        #expect(try record.measures().reading(of: home) == .known(0))
+        record.visit(.hit, "nobody's", in: 1, at: 1_600)
+        #expect(try record.measures().reading(of: Subject(.staleReads)) != .known(2))
+    }
+
+    @Test("old items after a failover have not ended until they were read anew, or written")
+    func failover() throws {
+        let subject = Subject(.staleAfterFailover)
+        var record = self.written()
+        record.visit(.hit, "a", in: 1, at: 3_500)
+        #expect(try record.measures().reading(of: subject).value == nil)
+        record.caches.failovers = [(Record.ms(2_000), 1)]
+        let open = Reading.atLeast(
+            Record.ms(1_500),
+            "1 stale items were still being served at the end"
+        )
+        #expect(try record.measures().reading(of: subject) == open)
+        record.visit(.miss, "b", in: 1, at: 4_000)
+        #expect(try record.measures().reading(of: subject) == .known(Record.ms(1_500)))
+        // What arrived after the failover is not its doing.
+        record.caches.failovers = [(Record.ms(1_050), 1)]
+        #expect(try record.measures().reading(of: subject) == .known(0))
+    }
+}

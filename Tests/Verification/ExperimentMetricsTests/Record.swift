@@ -1,0 +1,159 @@
+import ExperimentMetrics
+import History
+
+/// A record told event by event, in milliseconds.
+struct Record {
+    var history = History(
+        header: HistoryHeader(host: .gateway, regions: ["us-east-1", "eu-west-1"])
+    )
+    private(set) var lastID: UInt64 = 0
+    private var sequence: UInt64 = 0
+    var caches = CacheLog()
+
+    static func ms(_ value: UInt64) -> UInt64 { value * 1_000_000 }
+
+    /// A request that is answered after so long; never with nil.
+    @discardableResult
+    mutating func ask(
+        _ write: String? = nil,
+        key: String = "k",
+        in region: RegionRank = 0,
+        at start: UInt64,
+        after span: UInt64? = 2,
+        error: String? = nil,
+        isStamped: Bool = true,
+        isUpdate: Bool = false
+    ) -> HistoryStamp {
+        self.lastID += 1
+        let name = write.map { self.history.names.write($0) }
+        self.history.append(
+            .invoke(
+                Invocation(
+                    id: self.lastID,
+                    client: UInt32(self.lastID),
+                    region: region,
+                    operation: write == nil ? .get : isUpdate ? .update : .put,
+                    key: self.history.names.key(key, table: "t"),
+                    write: name,
+                    time: Self.ms(start)
+                )
+            )
+        )
+        let stamp = HistoryStamp(start, region)
+        guard let span else { return stamp }
+        let end = Self.ms(start + span)
+        if let error {
+            let text = self.history.names.text(error)
+            self.history.append(.fail(Refusal(id: self.lastID, error: text, time: end)))
+        } else {
+            self.history.append(
+                .ok(
+                    Completion(
+                        id: self.lastID,
+                        stamp: isStamped && write != nil ? stamp : nil,
+                        time: end
+                    )
+                )
+            )
+        }
+        return stamp
+    }
+
+    mutating func apply(
+        _ write: String,
+        _ stamp: HistoryStamp,
+        key: String = "k",
+        in region: RegionRank,
+        at time: UInt64,
+        _ decision: ApplyDecision = .applied
+    ) {
+        self.sequence += 1
+        self.history.append(
+            .apply(
+                Application(
+                    node: self.history.names.node("n\(region)"),
+                    region: region,
+                    partition: UInt64(region),
+                    sequence: self.sequence,
+                    key: self.history.names.key(key, table: "t"),
+                    write: .write(self.history.names.write(write)),
+                    stamp: stamp,
+                    decision: decision,
+                    time: Self.ms(time)
+                )
+            )
+        )
+    }
+
+    /// A write that reaches the other region after so long; never with nil.
+    mutating func write(
+        _ write: String,
+        in region: RegionRank,
+        at start: UInt64,
+        after span: UInt64?
+    ) {
+        let stamp = self.ask(write, key: write, in: region, at: start)
+        self.apply(write, stamp, key: write, in: region, at: start + 1)
+        guard let span else { return }
+        self.apply(write, stamp, key: write, in: 1 - region, at: start + 2 + span)
+    }
+
+    mutating func fault(_ text: String, from: UInt64, until: UInt64?) {
+        let name = self.history.names.text("f1: \(text)")
+        self.history.append(.fault(Remark(name, time: Self.ms(from))))
+        guard let until else { return }
+        self.history.append(.heal(Remark(name, time: Self.ms(until))))
+    }
+
+    /// A strongly consistent read that takes 2 ms, and shows a write or no item.
+    mutating func read(_ write: String?, in region: RegionRank, at start: UInt64) {
+        self.lastID += 1
+        var read = Invocation(
+            id: self.lastID,
+            client: UInt32(self.lastID),
+            region: region,
+            operation: .get,
+            key: self.history.names.key("k", table: "t"),
+            time: Self.ms(start)
+        )
+        read.isConsistent = true
+        let seen = write.map { Observed.write(self.history.names.write($0)) } ?? .nothing
+        self.history.append(.invoke(read))
+        self.history.append(.ok(Completion(id: self.lastID, write: seen, time: Self.ms(start + 2))))
+    }
+
+    /// A function takes the version of the key that has the stamp.
+    mutating func deliver(_ stamp: HistoryStamp, in region: RegionRank, at time: UInt64) {
+        let delivery = Delivery(
+            of: stamp,
+            key: self.history.names.key("k", table: "t"),
+            node: self.history.names.node("n\(region)"),
+            region: region,
+            time: Self.ms(time)
+        )
+        self.history.append(.delivery(delivery))
+    }
+
+    /// A request for the key to a cache, which takes 2 ms.
+    mutating func visit(
+        _ kind: CacheLog.Visit.Kind,
+        _ write: String?,
+        in region: RegionRank,
+        at start: UInt64
+    ) {
+        let span = Span(Self.ms(start), Self.ms(start + 2))
+        self.caches.visits.append(CacheLog.Visit(kind, span, in: region, item: "k", write: write))
+    }
+
+    func measures(undelivered: String? = nil, since: UInt64 = 0) throws -> Measures {
+        var log = RunLog(host: .gateway)
+        for event in self.history.events { try log.add(event, self.history.names) }
+        return Measures(
+            log,
+            self.history.names,
+            undelivered: undelivered,
+            caches: self.caches,
+            since: Self.ms(since)
+        )
+    }
+}

@@ -1,0 +1,78 @@
+import Foundation
+import JSON
+import Primitives
+import Simulation
+import Testing
+
+/// What suites of whole clusters have in common.
+enum SeedRuns {
+    /// What a seed is drawn with; the rest is left to the swarm.
+    static func given(
+        _ seconds: UInt64,
+        tables: Swarm.Tables = .swarm,
+        requests: Swarm.Requests = .swarm
+    ) -> Swarm.Given {
+        var given = Swarm.Given()
+        given.duration = .seconds(seconds)
+        given.tables = tables
+        given.requests = requests
+        return given
+    }
+
+    /// Begins with the seed that the page names: the search for it would take most of the time.
+    static func find(_ bug: Primitives.Bug, seeds: ClosedRange<UInt64>, _ given: Swarm.Given)
+        -> ZooFinding
+    {
+        let row = self.page.split(separator: "\n").first { $0.hasPrefix("| `\(bug.name)` |") }
+        guard let seed = row.flatMap({ UInt64($0.split(separator: " ")[3]) }) else {
+            Issue.record("Sources/Verification/Simulation/README.md names no seed for \(bug.name)")
+            return Zoo.find(bug, seeds: seeds, given)
+        }
+        let known = Zoo.find(bug, seeds: seed...seed, given)
+        return known.seed == nil ? Zoo.find(bug, seeds: seeds, given) : known
+    }
+
+    private static let page =
+        (try? String(
+            contentsOf: URL(filePath: #filePath).appending(
+                path: "../../../../Sources/Verification/Simulation/README.md"
+            )
+            .standardized,
+            encoding: .utf8
+        )) ?? ""
+
+    /// Runs a seed with all checks, none of which may find anything.
+    @discardableResult
+    static func expectNothingWrong(
+        _ seed: UInt64,
+        _ given: Swarm.Given,
+        at place: SourceLocation = #_sourceLocation
+    ) -> Report {
+        var options = SimulationOptions()
+        options.checksInvariants = true
+        let report = Simulator.run(Swarm.scenario(seed: seed, given), options)
+        #expect(
+            report.failures.isEmpty,
+            """
+            atoll sim --seed \(seed) --for \(given.duration / 1_000_000_000)s \
+            --tables \(given.tables.rawValue) --requests \(given.requests.rawValue)\
+            \(given.isImmediate ? " --immediate" : "")\
+            \(given.isWild ? " --wild" : "")\(given.throttles == true ? " --throttles" : "")\
+            \(given.archives == true ? " --backups" : "")\(given.caches ? " --caches" : "")\
+            \(given.isStrong ? " --strong" : "")\(given.denies ? " --denials" : "")\
+            \(given.situation.map { " --situation \($0.rawValue)" } ?? ""): \
+            \(report.failures)
+            """,
+            sourceLocation: place
+        )
+        return report
+    }
+
+    /// A scenario that was written to a file and read again is the same.
+    static func expectSurvivesFile(_ seed: UInt64, _ given: Swarm.Given) throws {
+        let scenario = Swarm.scenario(seed: seed, given)
+        let bytes = Array(scenario.json.pretty().utf8)
+        let read = try Scenario(json: try JSONValue(parsing: bytes))
+        #expect(read == scenario, "seed \(seed)")
+    }
+}
