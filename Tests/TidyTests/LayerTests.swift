@@ -85,6 +85,20 @@ import Testing
         }
     }
 
+    @Test("only HTTPClient and the gateway's hot path parse HTTP responses")
+    func oneHTTPClient() throws {
+        let allowed = [
+            "Base/HTTP/", "Platform/HTTPClient/", "Processes/Gateway/ClientConnection.swift",
+            "Processes/Gateway/NodePool.swift",
+        ]
+        for file in try SourceTree.files(below: "Sources", ending: ".swift")
+        where !allowed.contains(where: { file.path.hasPrefix("Sources/" + $0) }) {
+            for (number, line) in file.lines.enumerated() where line.contains("ResponseParser") {
+                Issue.record("\(file.path):\(number + 1) names ResponseParser; use HTTPClient")
+            }
+        }
+    }
+
     @Test("only EventLoop sees libuv, only RocksStore RocksDB, only YAML libyaml")
     func librariesStayAtTheEdge() throws {
         let owners = ["CUV": "EventLoop", "CRocksDB": "RocksStore", "CYAML": "YAML"]

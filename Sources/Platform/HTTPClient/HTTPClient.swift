@@ -2,16 +2,17 @@ public import EventLoop
 import HTTP
 public import JSON
 
-/// What a server answered.
+/// A response with its own copy of the body, and its timing.
 public struct HTTPAnswer: Equatable, Sendable {
     public var status: Int
     public var body: [UInt8]
-    /// From the begin of the connection to the whole answer, in nanoseconds.
+    /// The nanoseconds from the start of connecting to the end of the response.
     public var elapsed: UInt64
-    /// When it was whole, on the loop's clock, and how long after the question had left.
+    /// The time at which the response was complete, on the loop's clock.
     public var arrivedAt: UInt64 = 0
+    /// The nanoseconds from sending the request to the end of the response.
     public var roundTrip: UInt64 = 0
-    /// `x-atoll-stamp`, where it was asked for: `time.rank`.
+    /// The item's timestamp from `x-atoll-stamp`, as `time.rank`; empty unless requested.
     public var stamp = ""
 
     public init(status: Int, body: [UInt8], elapsed: UInt64) {
@@ -20,20 +21,29 @@ public struct HTTPAnswer: Equatable, Sendable {
         self.elapsed = elapsed
     }
 
+    init(_ response: ReceivedResponse, startedAt: UInt64, sentAt: UInt64) {
+        let end = response.arrivedAt
+        self.init(status: response.status, body: Array(response.body), elapsed: end - startedAt)
+        (self.arrivedAt, self.roundTrip) = (end, end - sentAt)
+        self.stamp = String(decoding: response.bytes[response.message.stamp], as: UTF8.self)
+    }
+
     public var json: JSONValue? { try? JSONValue(parsing: self.body) }
     public var text: String { String(decoding: self.body, as: UTF8.self) }
 }
 
-/// Why there is no answer.
+/// The reason why a request has no response.
 public enum HTTPFailure: Error, Equatable, Sendable {
-    /// Nobody listens.
+    /// No process listens on the port.
     case refused
     case timedOut
-    /// The connection ended before the answer did.
+    /// The connection ended before the response was complete.
     case closed
+    /// The response is not HTTP, or exceeds the limits.
     case malformed
-    /// Of another host.
+    /// The server is on another host, which uses a different key.
     case otherKey
+    /// Connecting failed for another reason.
     case failed(String)
 
     public init(_ failure: QuestionFailure) {
@@ -43,6 +53,14 @@ public enum HTTPFailure: Error, Equatable, Sendable {
         case .unreachable(let error):
             self = error.isRefused ? .refused : .failed(error.description)
             if error.isOfOtherKey { self = .otherKey }
+        }
+    }
+
+    /// Whether connecting failed, so that the request was certainly not sent.
+    public var isUnreachable: Bool {
+        switch self {
+        case .refused, .otherKey, .failed: true
+        case .timedOut, .closed, .malformed: false
         }
     }
 
@@ -61,17 +79,18 @@ public enum HTTPFailure: Error, Equatable, Sendable {
 public typealias HTTPResult = Result<HTTPAnswer, HTTPFailure>
 
 extension HTTPResult {
-    /// The body of an answer that says 200.
+    /// The JSON body of a response with status 200.
     public var okJSON: JSONValue? {
         guard case .success(let answer) = self, answer.status == 200 else { return nil }
         return answer.json
     }
 }
 
-/// Asks processes of a cluster, one connection a question, so that a process that hangs with an
-/// earlier question cannot hold up a later one.
+/// Sends requests to a cluster's processes with `async`.
+///
+/// Each request has its own connection, so one that hangs cannot delay another.
 public final class HTTPClient {
-    /// One question.
+    /// A control request.
     public struct Request: Sendable {
         public var port: UInt16
         public var method: String
@@ -93,17 +112,17 @@ public final class HTTPClient {
             self.timeoutMilliseconds = timeoutMilliseconds
         }
 
-        /// Asks a node or the gateway what it says of itself.
+        /// Requests the status of a node or the gateway.
         public static func status(of port: UInt16, timeoutMilliseconds: UInt64 = 1_000) -> Request {
             Request("GET", "/_atoll/status", port: port, timeoutMilliseconds: timeoutMilliseconds)
         }
     }
 
     private let loop: EventLoop
-    /// Round trips to ports of other hosts, in nanoseconds: patience is for what comes on top.
+    /// The round-trip time to each port on another host, in nanoseconds, which extends timeouts.
     public var detours: [UInt16: UInt64] = [:]
-    /// Connection, handshake and question take one each; and one is to spare.
-    private static let tripsPerQuestion: UInt64 = 4
+    /// Connecting, the handshake and the request take one round trip each, and one is spare.
+    private static let roundTripsPerRequest: UInt64 = 4
 
     public init(_ loop: EventLoop) { self.loop = loop }
 
@@ -136,13 +155,13 @@ public final class HTTPClient {
             var results = [HTTPResult?](repeating: nil, count: requests.count)
             var missing = requests.count
             var open: [OpenQuestion] = []
-            for (index, (request, question)) in requests.enumerated() {
-                let asked = self.ask(request, question) { result in
+            for (index, (request, builder)) in requests.enumerated() {
+                let handle = self.start(request, builder) { result in
                     results[index] = result
                     missing -= 1
                     if missing == 0 { continuation.resume(returning: results.compactMap { $0 }) }
                 }
-                open.append(asked)
+                open.append(handle)
             }
             if let isAbandoned { self.abandon(open, when: isAbandoned) }
         }
@@ -158,14 +177,14 @@ public final class HTTPClient {
         }
     }
 
-    /// What is asked of a region's endpoint.
+    /// A DynamoDB request to a region's endpoint or to a node.
     public struct Question: Sendable {
         public var operation: String
         public var body: JSONValue
         public var port: UInt16
-        /// The answer is to tell the stamp of the item that is read.
+        /// Whether the response should include the item's timestamp.
         public var tellsStamp: Bool
-        /// A node is asked by its supervisor, who has operations that clients have not.
+        /// Whether the request may use the operations that nodes reserve for the supervisor.
         public var isControl = false
 
         public init(
@@ -181,7 +200,7 @@ public final class HTTPClient {
         }
     }
 
-    /// Asks endpoints at once, as clients without a signature.
+    /// Sends unsigned DynamoDB requests at once, and returns the results in their order.
     public func dynamoDB(
         _ questions: [Question],
         timeoutMilliseconds: UInt64 = 10_000,
@@ -206,7 +225,7 @@ public final class HTTPClient {
         )
     }
 
-    /// Asks a region's endpoint, as a client without a signature.
+    /// Sends one unsigned DynamoDB request.
     public func dynamoDB(
         _ operation: String,
         _ body: JSONValue,
@@ -217,39 +236,21 @@ public final class HTTPClient {
         return await self.dynamoDB([question], timeoutMilliseconds: timeoutMilliseconds)[0]
     }
 
-    private func ask(
+    private func start(
         _ request: Request,
-        _ question: HTTPRequestBuilder,
+        _ builder: HTTPRequestBuilder,
         _ done: @escaping (HTTPResult) -> Void
     ) -> OpenQuestion {
-        let (loop, startedAt) = (self.loop, self.loop.now)
-        var parser = ResponseParser()
-        var answer = HTTPResult.failure(.malformed)
-        weak var asked: OpenQuestion?
-        let open = loop.ask(
-            port: request.port,
-            question.bytes(body: request.body?.serialized() ?? []),
-            patience: request.timeoutMilliseconds * 1_000_000
-                + Self.tripsPerQuestion * (self.detours[request.port] ?? 0),
-            read: { bytes in
-                parser.append(bytes)
-                do throws(HTTPError) {
-                    guard let response = try parser.next() else { return false }
-                    let body = Array(parser.bytes[response.body])
-                    let elapsed = loop.now - startedAt
-                    var found = HTTPAnswer(status: response.status, body: body, elapsed: elapsed)
-                    found.stamp = String(decoding: parser.bytes[response.stamp], as: UTF8.self)
-                    found.arrivedAt = startedAt + elapsed
-                    found.roundTrip = found.arrivedAt - (asked?.sentAt ?? startedAt)
-                    answer = .success(found)
-                } catch {
-                    answer = .failure(.malformed)
-                }
-                return true
-            },
-            done: { done($0.map { .failure(HTTPFailure($0)) } ?? answer) }
-        )
-        asked = open
+        let start = self.loop.now
+        weak var handle: OpenQuestion?
+        let timeout =
+            request.timeoutMilliseconds * 1_000_000
+            + Self.roundTripsPerRequest * (self.detours[request.port] ?? 0)
+        let bytes = builder.bytes(body: request.body?.serialized() ?? [])
+        let open = self.loop.exchange(bytes, port: request.port, timeout: timeout) { result in
+            done(result.map { HTTPAnswer($0, startedAt: start, sentAt: handle?.sentAt ?? start) })
+        }
+        handle = open
         return open
     }
 }

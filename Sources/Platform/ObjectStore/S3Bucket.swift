@@ -1,6 +1,7 @@
 import EventLoop
 import Glibc
 import HTTP
+import HTTPClient
 
 /// A bucket of an S3 on this machine, addressed by path.
 struct S3Bucket: Bucket {
@@ -116,8 +117,8 @@ struct S3Bucket: Bucket {
                 "The S3 endpoint at \(self.endpoint.text) is not responding"
             )
         }
-        if answer.status / 100 == 2 { return answer.body }
-        let error = XMLText(answer.body)
+        if answer.status / 100 == 2 { return Array(answer.body) }
+        let error = XMLText(Array(answer.body))
         let code = String(error.text("Code")?.prefix(100) ?? "Unavailable")
         if code == "NoSuchBucket" { throw .noBucket("\(self.endpoint.text) has no \(self.name)") }
         let message =
@@ -129,29 +130,12 @@ struct S3Bucket: Bucket {
         )
     }
 
-    private func exchange(_ request: [UInt8]) -> (status: Int, body: [UInt8])? {
-        let timeout = Self.timeoutMilliseconds
-        guard
-            let socket = try? BlockingSocket(
-                port: self.endpoint.port,
-                timeoutMilliseconds: timeout,
-                ofAnyUser: true
-            )
-        else { return nil }
-        // A server may refuse before it has read all, and its answer says why.
-        try? socket.send(request, timeoutMilliseconds: timeout)
-        var parser = ResponseParser()
-        do {
-            while true {
-                let bytes = try socket.receive(timeoutMilliseconds: timeout)
-                parser.append(bytes)
-                if let response = bytes.isEmpty ? parser.last() : try parser.next() {
-                    return (response.status, Array(parser.bytes[response.body]))
-                }
-                if bytes.isEmpty { return nil }
-            }
-        } catch {
-            return nil
-        }
+    private func exchange(_ request: [UInt8]) -> ReceivedResponse? {
+        let (port, timeout) = (self.endpoint.port, Self.timeoutMilliseconds)
+        let connection =
+            try? BlockingConnection(port: port, timeoutMilliseconds: timeout, ofAnyUser: true)
+        // A server may reject a request before reading all of it, and its response says why.
+        try? connection?.send(request, timeout)
+        return try? connection?.receive(timeout, readsUntilClose: true)
     }
 }

@@ -1,6 +1,7 @@
 public import EventLoop
 import Glibc
 import HTTP
+import HTTPClient
 public import JSON
 import Primitives
 
@@ -106,33 +107,46 @@ public final class Tracer {
         guard self.question?.isOpen != true, self.loop.now >= self.nextAttempt,
             let batch = self.queue.next()
         else { return }
-        var reply = CollectorReply()
-        self.question = self.loop.ask(
+        self.question = self.loop.exchange(
+            self.request(batch),
             port: self.settings.port,
             ofAnyUser: true,
-            self.request(batch),
-            patience: Self.patience,
-            read: { reply.take(Array($0)) },
-            done: { [weak self] failure in
-                if case .closed = failure { _ = reply.take([]) }
-                self?.ended(reply, failure)
-            }
-        )
+            timeout: Self.patience,
+            readsUntilClose: true
+        ) { [weak self] in self?.ended($0) }
     }
 
-    private func ended(_ reply: CollectorReply, _ failure: QuestionFailure?) {
-        // The process ends: `close` sends the batch again, which may not have left yet.
+    private func ended(_ result: Result<ReceivedResponse, HTTPFailure>) {
+        // The process is exiting, and `close` sends the batch again.
         guard self.timer != nil else { return }
-        self.failure = reply.fault(failure)
-        var isRepeated = Self.passingStatuses.contains(reply.status ?? 0)
-        if case .unreachable = failure { isRepeated = true }
-        // What may have been taken is not sent twice.
-        if !isRepeated { self.queue.settle(lost: reply.lost) }
+        switch result {
+        case .success(let response):
+            let lost = Self.lostSpans(response)
+            let text = lost == .max ? "it returned status \(response.status)" : "it rejects spans"
+            self.failure = lost > 0 ? text : nil
+            if !Self.passingStatuses.contains(response.status) { self.queue.settle(lost: lost) }
+        case .failure(let failure):
+            self.failure = Self.text(of: failure)
+            // A batch that the collector may have received is not sent twice.
+            if !failure.isUnreachable { self.queue.settle(lost: .max) }
+        }
         if self.failure != nil {
             self.nextAttempt = self.loop.now + Self.retryAfter
         } else if self.queue.isBehind {
             self.loop.timer(afterNanoseconds: 0) { [weak self] in self?.send() }
         }
+    }
+
+    /// Returns how many spans of a batch the collector rejected, or `.max` for all.
+    private static func lostSpans(_ response: ReceivedResponse) -> UInt64 {
+        (200..<300).contains(response.status) ? OTLP.rejected(in: Array(response.body)) : .max
+    }
+
+    private static func text(of failure: HTTPFailure) -> String {
+        if failure.isUnreachable { return "the connection failed" }
+        if failure == .timedOut { return "it is not responding" }
+        return (failure == .malformed ? "its response is not HTTP/1.1" : "it closed the connection")
+            + "; OTLP over HTTP is usually at port 4318, and 4317 is gRPC"
     }
 
     /// Sends what is left, once the loop has ended; what is lost is told on standard error.
@@ -141,8 +155,8 @@ public final class Tracer {
         self.question?.abandon()
         let deadline = self.loop.now + Self.lastPatience
         while let batch = self.queue.next() {
-            let reply = try? self.post(batch, until: deadline)
-            self.queue.settle(lost: reply?.lost ?? .max)
+            let response = try? self.post(batch, until: deadline)
+            self.queue.settle(lost: response.map(Self.lostSpans) ?? .max)
         }
         guard self.queue.dropped > 0 else { return }
         let line = "\(self.queue.dropped) spans may not have reached \(self.settings.address)\n"
@@ -150,18 +164,14 @@ public final class Tracer {
     }
 
     private func post(_ batch: SpanQueue.Batch, until deadline: UInt64) throws(LoopError)
-        -> CollectorReply
+        -> ReceivedResponse?
     {
         func left() -> Int { Int((deadline - min(deadline, self.loop.now)) / 1_000_000) }
-        var reply = CollectorReply()
-        guard left() > 0 else { return reply }
-        let socket = try BlockingSocket(
-            port: self.settings.port,
-            timeoutMilliseconds: left(),
-            ofAnyUser: true
-        )
-        try socket.send(self.request(batch), timeoutMilliseconds: left())
-        while left() > 0, !reply.take(try socket.receive(timeoutMilliseconds: left())) {}
-        return reply
+        guard left() > 0 else { return nil }
+        let port = self.settings.port
+        let connection =
+            try BlockingConnection(port: port, timeoutMilliseconds: left(), ofAnyUser: true)
+        try connection.send(self.request(batch), left())
+        return try connection.receive(left() > 0 ? left() : nil, readsUntilClose: true)
     }
 }

@@ -4,6 +4,7 @@ import DynamoAPI
 import EventLoop
 import Glibc
 import HTTP
+import HTTPClient
 import Primitives
 
 /// A node of a cache as a process of its own: serves until it is told to stop.
@@ -129,10 +130,9 @@ final class CacheServer {
             guard let upstream else { return self.step(.unreached(id)) }
             upstream.ask(CacheHeaders.request(operation, isForwarded: place != nil)) { outcome in
                 switch outcome {
-                case .answered(let response, let parser):
-                    self.step(
-                        .answered(id, CacheHeaders.reply(response, parser.bytes, to: operation))
-                    )
+                case .answered(let response):
+                    let reply = CacheHeaders.reply(response.message, response.bytes, to: operation)
+                    self.step(.answered(id, reply))
                 case .unreached: self.step(.unreached(id))
                 case .lost where operation.isRead: self.step(.unreached(id))
                 case .lost: self.step(.answered(id, CacheReply(.failure(.internalServer))))

@@ -3,6 +3,7 @@ import DaxCore
 import DynamoAPI
 import EventLoop
 import HTTP
+import HTTPClient
 import JSON
 
 /// A client that speaks DynamoDB over HTTP: operations on items go through the cache, all else
@@ -134,10 +135,11 @@ final class PlainConnection: Conversation {
             switch outcome {
             case .unreached: self.answer(CacheReply(.failure(.cacheUnreachable)))
             case .lost: self.answer(CacheReply(.failure(.internalServer)))
-            case .answered(let response, let parser):
+            case .answered(let response):
                 if isDeletion, response.status == 200 { self.forgetTable(of: request) }
                 self.tcp.append {
-                    parser.appendRelayed(response, keepsAlive: request.keepsAlive, to: &$0)
+                    response.parser
+                        .appendRelayed(response.message, keepsAlive: request.keepsAlive, to: &$0)
                 }
                 self.finish()
             }

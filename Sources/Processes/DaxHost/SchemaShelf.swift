@@ -3,6 +3,7 @@ import DaxCore
 import DynamoAPI
 import EventLoop
 import HTTP
+import HTTPClient
 import JSON
 import Primitives
 
@@ -88,8 +89,8 @@ final class SchemaShelf {
         let request = CacheHeaders.request(named: "DescribeTable").bytes(body: body.serialized())
         self.server.database.ask(request) { outcome in
             var result = Result<KeySchema, ServiceError>.failure(.cacheUnreachable)
-            if case .answered(let response, let parser) = outcome {
-                result = Self.read(Array(parser.bytes[response.body]), status: response.status)
+            if case .answered(let response) = outcome {
+                result = Self.read(Array(response.body), status: response.status)
             }
             self.learn(result, of: table)
             for done in self.waiting.removeValue(forKey: table) ?? [] { done(result) }

@@ -1,12 +1,13 @@
 import EventLoop
 import HTTP
+import HTTPClient
 
 /// A server that is asked over HTTP, by a pool of connections with one request on each.
 ///
 /// Nothing is ever sent twice.
 final class Upstream {
     enum Outcome {
-        case answered(HTTPResponse, ResponseParser)
+        case answered(ReceivedResponse)
         /// Nothing was sent.
         case unreached
         /// It was sent, and no answer has come.
@@ -21,7 +22,6 @@ final class Upstream {
 
     private final class Connection {
         let tcp: TCPConnection
-        var parser = ResponseParser(limits: Upstream.answerLimits)
         var ask: Ask?
 
         init(_ tcp: TCPConnection) { self.tcp = tcp }
@@ -104,7 +104,7 @@ final class Upstream {
         let connection = Connection(tcp)
         self.connections[ObjectIdentifier(connection)] = connection
         self.idle.append(connection)
-        tcp.onRead = { self.received($0, on: connection) }
+        tcp.readResponses(limits: Self.answerLimits) { self.received($0, on: connection) }
         tcp.onClose = { _ in
             self.connections[ObjectIdentifier(connection)] = nil
             self.idle.removeAll { $0 === connection }
@@ -113,19 +113,12 @@ final class Upstream {
         }
     }
 
-    private func received(_ bytes: UnsafeRawBufferPointer, on connection: Connection) {
-        connection.parser.append(bytes)
-        do throws(HTTPError) {
-            guard let response = try connection.parser.next() else { return }
-            guard let ask = connection.ask.take() else { return connection.tcp.abort() }
-            ask.done(.answered(response, connection.parser))
-            connection.parser.forget()
-            let isWanted = self.idle.count < HostLimits.idleConnectionsMax
-            guard response.keepsAlive, isWanted else { return connection.tcp.abort() }
-            self.idle.append(connection)
-            self.proceed()
-        } catch {
-            connection.tcp.abort()
-        }
+    private func received(_ response: ReceivedResponse, on connection: Connection) {
+        guard let ask = connection.ask.take() else { return connection.tcp.abort() }
+        ask.done(.answered(response))
+        let isWanted = self.idle.count < HostLimits.idleConnectionsMax
+        guard response.message.keepsAlive, isWanted else { return connection.tcp.abort() }
+        self.idle.append(connection)
+        self.proceed()
     }
 }

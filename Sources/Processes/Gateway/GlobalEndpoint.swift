@@ -1,6 +1,7 @@
 import DNSFailover
 import EventLoop
 import HTTP
+import HTTPClient
 import JSON
 import Primitives
 
@@ -94,20 +95,11 @@ final class GlobalEndpoint {
 
     private func check(_ region: String) {
         guard let address = self.address(of: region) else { return }
-        var parser = ResponseParser()
-        var status: Int?
-        self.loop.ask(
-            port: self.port,
-            at: address,
-            self.question(to: RouteName.regional(region).text),
-            patience: self.router.settings.timeout,
-            read: { bytes in
-                parser.append(bytes)
-                status = (try? parser.next())?.status
-                return status != nil
-            },
-            done: { _ in self.router.checked(region, passed: status == 200, now: self.now) }
-        )
+        let request = self.question(to: RouteName.regional(region).text)
+        let timeout = self.router.settings.timeout
+        self.loop.exchange(request, port: self.port, at: address, timeout: timeout) {
+            self.router.checked(region, passed: (try? $0.get())?.status == 200, now: self.now)
+        }
     }
 
     private func question(to host: String) -> [UInt8] {

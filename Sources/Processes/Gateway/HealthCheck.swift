@@ -1,5 +1,6 @@
 import EventLoop
 import HTTP
+import HTTPClient
 
 /// Asks a node `GET /` over and over on one connection and tells what the answers mean.
 final class HealthCheck {
@@ -11,7 +12,6 @@ final class HealthCheck {
     private let limits: GatewayLimits
     private let report: (NodePool.Health) -> Void
     private var tcp: TCPConnection?
-    private var parser = ResponseParser()
     private var isConnecting = false
     private var isStopped = false
     /// When the question under way was asked, later by what the gateway itself stood still for;
@@ -91,8 +91,7 @@ final class HealthCheck {
             switch result {
             case .success(let tcp):
                 self.tcp = tcp
-                self.parser = ResponseParser()
-                tcp.onRead = { self.received($0) }
+                tcp.readResponses { self.received($0) }
                 tcp.onClose = { _ in self.closed() }
                 if self.isStopped { tcp.abort() } else { self.ask() }
             case .failure: self.retry(reporting: .down)
@@ -100,23 +99,16 @@ final class HealthCheck {
         }
     }
 
-    private func received(_ bytes: UnsafeRawBufferPointer) {
-        self.parser.append(bytes)
-        do throws(HTTPError) {
-            guard let response = try self.parser.next() else { return }
-            self.askedAt = nil
-            let isReady = response.status == 200
-            // A node that is cut off from its region says 503: others are better, it is better
-            // than none, since it still answers eventually consistent reads.
-            let isIsolated = response.status == 503
-            guard isReady else { return self.retry(reporting: isIsolated ? .suspect : .down) }
-            self.graceEndsAt = 0
-            let isPartial = self.parser.bytes[response.body].starts(with: Self.partial)
-            self.report(isPartial ? .partial : .healthy)
-            self.again(after: self.limits.healthInterval)
-        } catch {
-            self.tcp?.abort()
+    private func received(_ response: ReceivedResponse) {
+        self.askedAt = nil
+        // A node that is cut off from its region returns 503. It is only suspect, because it
+        // still serves eventually consistent reads.
+        guard response.status == 200 else {
+            return self.retry(reporting: response.status == 503 ? .suspect : .down)
         }
+        self.graceEndsAt = 0
+        self.report(response.body.starts(with: Self.partial) ? .partial : .healthy)
+        self.again(after: self.limits.healthInterval)
     }
 
     /// During the grace period the node's health stays unknown, which keeps requests queued.

@@ -1,5 +1,6 @@
 import EventLoop
 import HTTP
+import HTTPClient
 
 /// Passes the requests of services other than DynamoDB on to the supervisor, which answers them.
 ///
@@ -104,33 +105,14 @@ final class ServiceRelay {
         ]
         let query = parts.map { $0 + "=" + PercentCoding.encoded($1) }.joined(separator: "&")
         let question = HTTPRequestBuilder.control("POST", "/v1/service?" + query, host: "127.0.0.1")
-        self.ask(question.bytes(body: call.body), for: client)
-    }
-
-    private func ask(_ question: [UInt8], for client: ClientConnection) {
-        var parser = ResponseParser(limits: .ofAnswers)
-        var response: HTTPResponse?
+        let (bytes, timeout) = (question.bytes(body: call.body), self.limits.serviceCallPatience)
         self.underWay += 1
-        self.loop.ask(
-            port: self.port,
-            question,
-            patience: self.limits.serviceCallPatience,
-            read: { bytes in
-                parser.append(bytes)
-                do throws(HTTPError) {
-                    response = try parser.next()
-                    return response != nil
-                } catch {
-                    return true
-                }
-            },
-            done: { _ in
-                self.underWay -= 1
-                guard let response else {
-                    return client.answer(.unavailable("The cluster's supervisor does not respond."))
-                }
-                client.answer(response, from: parser)
+        self.loop.exchange(bytes, port: self.port, timeout: timeout, limits: .ofAnswers) {
+            self.underWay -= 1
+            guard case .success(let response) = $0 else {
+                return client.answer(.unavailable("The cluster's supervisor does not respond."))
             }
-        )
+            client.answer(response.message, from: response.parser)
+        }
     }
 }

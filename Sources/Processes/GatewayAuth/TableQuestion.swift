@@ -1,6 +1,7 @@
 import Authorization
 import EventLoop
 import HTTP
+import HTTPClient
 import JSON
 
 /// Asks all nodes of a region at once what their catalogs say of a table.
@@ -45,24 +46,9 @@ final class TableQuestion {
         )
         let question = TableQuestion(open: ports.count, done)
         for port in ports {
-            var parser = ResponseParser()
-            var answer: Answer?
-            loop.ask(
-                port: port,
-                request.bytes(),
-                patience: self.patience,
-                read: { bytes in
-                    parser.append(bytes)
-                    do throws(HTTPError) {
-                        guard let response = try parser.next() else { return false }
-                        answer = Self.answer(
-                            try? JSONValue(parsing: parser.bytes, in: response.body)
-                        )
-                    } catch {}
-                    return true
-                },
-                done: { _ in question.take(answer) }
-            )
+            loop.exchange(request.bytes(), port: port, timeout: self.patience) {
+                question.take(Self.answer((try? $0.get())?.json))
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 import DynamoAPI
 import EventLoop
 import HTTP
+import HTTPClient
 import JSON
 import NodeCore
 import Topology
@@ -100,7 +101,7 @@ final class FunctionCaller {
         )
         request.setHeader("Content-Type", "application/json")
         request.setHeader("Connection", "close")
-        self.ask(address.port, request.bytes(body: event), id) { FunctionAnswer($0, $1) }
+        self.ask(address.port, request.bytes(body: event), id) { FunctionAnswer($0) }
     }
 
     private func export(
@@ -118,8 +119,8 @@ final class FunctionCaller {
             to: call.function,
             host: "localhost:\(port)"
         )
-        self.ask(port, request, call.id) { response, bytes in
-            KinesisRecords.answer(response.status, Array(bytes[response.body]), to: changes)
+        self.ask(port, request, call.id) {
+            KinesisRecords.answer($0.status, Array($0.body), to: changes)
         }
     }
 
@@ -127,50 +128,37 @@ final class FunctionCaller {
         _ port: UInt16,
         _ request: [UInt8],
         _ id: UInt64,
-        _ read: @escaping (HTTPResponse, [UInt8]) -> FunctionAnswer
+        _ read: @escaping (ReceivedResponse) -> FunctionAnswer
     ) {
-        var parser = ResponseParser()
-        var answer: FunctionAnswer?
-        let question = self.loop.ask(
-            port: port,
+        self.questions[id] = self.loop.exchange(
             request,
-            patience: Self.patience,
-            read: { bytes in
-                parser.append(bytes)
-                do throws(HTTPError) {
-                    guard let response = try parser.next() else { return false }
-                    answer = read(response, parser.bytes)
-                } catch {
-                    answer = .failed("the response is not HTTP")
-                }
-                return true
-            },
-            done: { [unowned self] failure in
-                // One that was ended here has nobody to tell, and may be cut short.
-                if case .closed = failure, self.questions[id] == nil { return }
-                self.questions[id] = nil
-                if case .closed = failure, let response = parser.last() {
-                    answer = read(response, parser.bytes)
-                }
-                self.answered(id, answer ?? .failed(Self.text(of: failure, port)))
+            port: port,
+            timeout: Self.patience,
+            readsUntilClose: true
+        ) { [unowned self] result in
+            // A call that `end` canceled reports nothing: its response may be truncated.
+            guard self.questions.removeValue(forKey: id) != nil else { return }
+            switch result {
+            case .success(let response): self.answered(id, read(response))
+            case .failure(let failure): self.answered(id, .failed(Self.text(of: failure, port)))
             }
-        )
-        if question.isOpen { self.questions[id] = question }
+        }
     }
 
-    private static func text(of failure: QuestionFailure?, _ port: UInt16) -> String {
+    private static func text(of failure: HTTPFailure, _ port: UInt16) -> String {
         switch failure {
-        case .unreachable: "connection refused on port \(port)"
+        case .refused, .otherKey, .failed: "connection refused on port \(port)"
         case .timedOut: "no response within 15 minutes"
-        case .closed, .broken, nil: "the connection closed before the response"
+        case .closed: "the connection closed before the response"
+        case .malformed: "the response is not HTTP"
         }
     }
 }
 
 extension FunctionAnswer {
-    fileprivate init(_ response: HTTPResponse, _ bytes: [UInt8]) {
-        let headers = String(decoding: bytes[response.headers], as: UTF8.self).lowercased()
-        let body = Array(bytes[response.body])
+    fileprivate init(_ response: ReceivedResponse) {
+        let headers = String(decoding: response.headers, as: UTF8.self).lowercased()
+        let body = Array(response.body)
         guard (200..<300).contains(response.status), !headers.contains("x-amz-function-error:")
         else {
             let text = String(decoding: body.prefix(500), as: UTF8.self)

@@ -1,6 +1,7 @@
 import DynamoAPI
 import EventLoop
 import HTTP
+import HTTPClient
 import JSON
 
 /// The keys of the tables whose items requests name: a put does not say which of its attributes are
@@ -68,32 +69,16 @@ final class TableSchemas {
             ServiceOperation.describeTable.target,
             host: "127.0.0.1"
         )
-        var parser = ResponseParser()
-        var finding: Finding?
-        self.loop.ask(
-            port: port,
-            question.bytes(body: body.serialized()),
-            patience: Self.patience,
-            read: { bytes in
-                parser.append(bytes)
-                do throws(HTTPError) {
-                    guard let response = try parser.next() else { return false }
-                    finding = Self.finding(response, parser.bytes)
-                } catch {
-                    finding = nil
-                }
-                return true
-            },
-            done: { _ in
-                if let finding { return done(finding) }
-                self.ask(ports.dropFirst(), of: table, done)
-            }
-        )
+        let request = question.bytes(body: body.serialized())
+        self.loop.exchange(request, port: port, timeout: Self.patience) {
+            if let finding = (try? $0.get()).flatMap(Self.finding) { return done(finding) }
+            self.ask(ports.dropFirst(), of: table, done)
+        }
     }
 
-    /// Nil when the node cannot tell.
-    private static func finding(_ response: HTTPResponse, _ bytes: [UInt8]) -> Finding? {
-        guard let json = try? JSONValue(parsing: bytes, in: response.body) else { return nil }
+    /// Returns nil if the response does not say whether the table exists.
+    private static func finding(_ response: ReceivedResponse) -> Finding? {
+        guard let json = response.json else { return nil }
         if response.status == 200, let keys = TableKeys(json["Table"]) { return .known(keys) }
         return json.errorName == "ResourceNotFoundException" ? .absent : nil
     }

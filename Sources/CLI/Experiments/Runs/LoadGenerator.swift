@@ -118,7 +118,7 @@ private final class LoadClient {
     private var writeCount: UInt64 = 0
     var tables: [String]
     private var random: SplitMix64
-    private var idle: [LoadConnection] = []
+    private var idle: [KeepAliveConnection] = []
     private var busyCount = 0
     private(set) var attempts: [Attempt] = []
 
@@ -219,13 +219,13 @@ private final class LoadClient {
         _ operation: String,
         _ body: JSONValue,
         until deadline: UInt64,
-        _ done: @escaping (LoadReply?) -> Void
+        _ done: @escaping (ReceivedResponse?) -> Void
     ) {
         self.busyCount += 1
         let port = self.endpoint.port
         let isOwn = self.plan.reconnects > 0 && self.random.next() % 100 < self.plan.reconnects
         let connection =
-            (isOwn ? nil : self.idle.popLast()) ?? LoadConnection(port: port, on: self.loop)
+            (isOwn ? nil : self.idle.popLast()) ?? KeepAliveConnection(port: port, on: self.loop)
         var question = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(port)")
         // A global endpoint learns from it where the client is.
         let scope = "local/20260101/\(self.endpoint.region)/dynamodb/aws4_request"
@@ -233,7 +233,7 @@ private final class LoadClient {
             "Authorization",
             "AWS4-HMAC-SHA256 Credential=\(scope), SignedHeaders=host, Signature=0"
         )
-        connection.ask(question.bytes(body: body.serialized()), until: deadline) { reply in
+        connection.send(question.bytes(body: body.serialized()), until: deadline) { reply in
             self.busyCount -= 1
             done(reply)
             guard reply != nil, !isOwn, port == self.endpoint.port else {

@@ -13,7 +13,7 @@ struct RequestWaves {
 
     private let ports: [UInt16]
     private var node = 0
-    private var sockets: [BlockingSocket] = []
+    private var connections: [BlockingConnection] = []
 
     init(ports: [UInt16]) { self.ports = ports }
 
@@ -24,36 +24,24 @@ struct RequestWaves {
         let (port, timeout) = (self.ports[self.node], Self.timeoutMilliseconds)
         var answers: [Answer] = []
         do {
-            while self.sockets.count < requests.count {
-                self.sockets.append(try BlockingSocket(port: port, timeoutMilliseconds: timeout))
+            while self.connections.count < requests.count {
+                self.connections.append(try .init(port: port, timeoutMilliseconds: timeout))
             }
-            for (socket, request) in zip(self.sockets, requests) {
+            for (connection, request) in zip(self.connections, requests) {
                 let head = HTTPRequestBuilder.dynamoDB(request.operation, host: "127.0.0.1")
-                try socket.send(head.bytes(body: request.body), timeoutMilliseconds: timeout)
+                try connection.send(head.bytes(body: request.body), timeout)
             }
-            for socket in self.sockets.prefix(requests.count) {
-                guard let answer = try Self.answer(from: socket) else { break }
-                answers.append(answer)
+            for connection in self.connections.prefix(requests.count) {
+                guard let response = try connection.receive(timeout) else { break }
+                answers.append((response.status, response.json ?? .null))
             }
         } catch {
-            self.sockets = []
+            self.connections = []
         }
         if answers.count < requests.count || answers.contains(where: { $0.status >= 500 }) {
-            self.sockets = []
+            self.connections = []
             self.node = (self.node + 1) % self.ports.count
         }
         return answers
-    }
-
-    private static func answer(from socket: BlockingSocket) throws -> Answer? {
-        var parser = ResponseParser()
-        while true {
-            let bytes = try socket.receive(timeoutMilliseconds: self.timeoutMilliseconds)
-            guard !bytes.isEmpty else { return nil }
-            parser.append(bytes)
-            guard let response = try parser.next() else { continue }
-            let json = try? JSONValue(parsing: parser.bytes, in: response.body)
-            return (response.status, json ?? .null)
-        }
     }
 }
