@@ -1,0 +1,103 @@
+import HTTP
+public import JSON
+
+extension DaxNodeAPI {
+    public static let status = Route<NoParameters, Status>(
+        .get,
+        "/_atoll/status",
+        "Reports the node's role and cache metrics."
+    )
+    public static let entries = Route<EntriesRequest, Entries>(
+        .get,
+        "/_atoll/entries",
+        "Lists the most recently used items."
+    )
+    public static let flush = Route<FlushRequest, NoParameters>(
+        .post,
+        "/_atoll/flush",
+        "Empties the cache."
+    )
+    public static let reload = Route<NoParameters, NoParameters>(
+        .post,
+        "/_atoll/reload",
+        "Rereads the members and the settings."
+    )
+
+    public struct Status: Message {
+        public var name = ""
+        public var place = 0
+        /// `primary`, `replica` or `starting`.
+        public var role = ""
+        public var cluster = ""
+        public var region = ""
+        public var term: UInt64 = 0
+        public var primary: Int?
+        public var uptimeNs: UInt64 = 0
+        public var keysMissing = 0
+        public var connections = 0
+        public var items = 0
+        public var negative = 0
+        public var pages = 0
+        public var bytes = 0
+        public var bytesMax = 0
+        public var itemLifetimeNs: UInt64 = 0
+        public var pageLifetimeNs: UInt64 = 0
+        public var evicted: UInt64 = 0
+        public var expired: UInt64 = 0
+        public var emptied: UInt64 = 0
+        public var forwarded: UInt64 = 0
+        public var ages = Ages()
+        public var tables: [Table] = []
+        public init() {}
+
+        /// Histograms with one more bucket than there are bounds.
+        public struct Ages: Message {
+            public var boundsNs: [UInt64] = []
+            public var hits: [UInt64] = []
+            public var entries: [UInt64] = []
+            public init() {}
+        }
+
+        public struct Table: Message {
+            public var name = ""
+            public var itemHits: UInt64 = 0
+            public var itemMisses: UInt64 = 0
+            public var pageHits: UInt64 = 0
+            public var pageMisses: UInt64 = 0
+            public var passed: UInt64 = 0
+            public var writes: UInt64 = 0
+            public var savedHalfUnits: UInt64 = 0
+            public init() {}
+        }
+    }
+
+    public struct EntriesRequest: Message {
+        @Omitted public var limit: Int?
+        public init() {}
+    }
+
+    public struct Entries: Message {
+        public var entries: [Entry] = []
+        public init() {}
+    }
+
+    public struct Entry: Message {
+        public var table = ""
+        public var key = JSONValue.null
+        public var isNegative = false
+        public var isWritten = false
+        public var stamp: String?
+        public var ageNs: UInt64 = 0
+        public var leftNs: UInt64?
+        public var hits: UInt64 = 0
+        /// Null for a negative entry; nil if the item is too large to report.
+        @IfPresent public var item: JSONValue?
+        public init() {}
+    }
+
+    public struct FlushRequest: Message {
+        /// Nil means all tables.
+        @Omitted public var table: String?
+        public init() {}
+    }
+}

@@ -1,0 +1,48 @@
+import HTTP
+public import JSON
+
+extension GatewayAPI {
+    public static let setEndpoint = Route<Endpoint, Region>(
+        .post,
+        "/_atoll/endpoint",
+        "Replaces the faults of a region's endpoint."
+    )
+
+    /// The faults of a region's endpoint; `atoll gateway --endpoints` takes an array of these.
+    public struct Endpoint: Message {
+        public var region = ""
+        @Omitted public var refuse: Bool?
+        @Omitted public var silent: Bool?
+        /// Another name for ``silent``.
+        @Omitted public var blackhole: Bool?
+        @Omitted public var deliversInFlight: Bool?
+        public var error: ErrorName?
+        @Omitted public var rules: [ErrorRule]?
+        @Omitted public var latencyUs: UInt64?
+        @Omitted public var emptyRecord: Bool?
+        public init() {}
+    }
+
+    /// An error for some requests; a nil member selects all.
+    public struct ErrorRule: Message {
+        public var error = ErrorName("")
+        @Omitted public var operations: [String]?
+        public var table: String?
+        @Omitted public var sharePpm: UInt64?
+        public init() {}
+    }
+
+    /// An exception's name or an HTTP status, which may also be written as a number.
+    public struct ErrorName: Codable, Sendable {
+        public var text: String
+
+        public init(_ text: String) { self.text = text }
+
+        public init(from decoder: any Decoder) throws {
+            let json = try JSONValue(from: decoder)
+            self.text = json.string ?? json.numberText ?? ""
+        }
+
+        public func encode(to encoder: any Encoder) throws { try self.text.encode(to: encoder) }
+    }
+}

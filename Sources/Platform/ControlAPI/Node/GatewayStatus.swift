@@ -1,0 +1,113 @@
+import HTTP
+public import JSON
+
+extension GatewayAPI {
+    public static let status = Route<NoParameters, Status>(
+        .get,
+        "/_atoll/status",
+        "Reports each region's traffic, faults and nodes."
+    )
+    public static let usage = Route<NoParameters, Usage>(
+        .get,
+        "/_atoll/usage",
+        "Counts the errors that the gateway itself returned."
+    )
+    public static let drain = Route<NodeAPI.DrainRequest, Drain>(
+        .post,
+        "/_atoll/drain",
+        "Sends a node no new requests for a time."
+    )
+    public static let reload = Route<NoParameters, Acknowledgment>(
+        .post,
+        "/_atoll/reload",
+        "Rereads the regions and their nodes."
+    )
+    public static let remark = Route<Remark, Acknowledgment>(
+        .post,
+        "/_atoll/remark",
+        "Adds a line of text to the recorded history."
+    )
+
+    public struct Status: Message {
+        public var port: UInt16 = 0
+        public var history: History?
+        public var traces: NodeAPI.TraceStatus?
+        public var regions: [Region] = []
+        public init() {}
+    }
+
+    public struct History: Message {
+        public var file = ""
+        public var operations: UInt64 = 0
+        public var error: String?
+        public init() {}
+    }
+
+    public struct Region: Message {
+        public var region = ""
+        public var port: UInt16 = 0
+        public var reads: UInt64 = 0
+        public var writes: UInt64 = 0
+        public var errors: UInt64 = 0
+        public var waiting = 0
+        public var requests: UInt64 = 0
+        public var failures: UInt64 = 0
+        public var retries: UInt64 = 0
+        public var refuse = false
+        public var silent = false
+        /// The same as ``silent``.
+        @Omitted public var blackhole: Bool?
+        @Omitted public var deliversInFlight: Bool?
+        @Omitted public var lateRequests: Int?
+        @Omitted public var lateRequestsDropped: UInt64?
+        public var error: String?
+        @Omitted public var errorRules: Int?
+        public var latencyUs: UInt64 = 0
+        public var nodes: [Node] = []
+        public init() {}
+    }
+
+    public struct Node: Message {
+        public var node = ""
+        /// `unknown`, `healthy`, `partial`, `suspect` or `down`.
+        public var health = ""
+        public var connections = 0
+        /// The number of requests in flight.
+        public var asked = 0
+        public var draining = false
+        public init() {}
+    }
+
+    public struct Usage: Message {
+        /// Changes when the counts restart from zero.
+        public var epoch: UInt64 = 0
+        public var errors: [Errors] = []
+        public init() {}
+
+        public struct Errors: Message {
+            public var region = ""
+            public var table = ""
+            public var operation = ""
+            /// `throttled` or `systemErrors`.
+            public var ending = ""
+            public var count: UInt64 = 0
+            public init() {}
+        }
+    }
+
+    public struct Drain: Message {
+        public var asked = 0
+        public var used = false
+        public var health = ""
+        public init() {}
+    }
+
+    public struct Remark: Message {
+        /// `fault`, `heal` or `note`, which is the default.
+        @Omitted public var type: String?
+        public var text = ""
+        /// Monotonic nanoseconds; nil means now.
+        @Omitted public var at: UInt64?
+        public init() {}
+    }
+}
