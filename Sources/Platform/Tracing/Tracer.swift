@@ -1,8 +1,8 @@
+public import ControlAPI
 public import EventLoop
 import Glibc
 import HTTP
 import HTTPClient
-public import JSON
 import Primitives
 
 /// The spans of one process on their way to a collector.
@@ -81,13 +81,12 @@ public final class Tracer {
         return best.zero
     }
 
-    /// For `GET /_atoll/status`.
-    public var status: JSONValue {
-        [
-            "address": .string(self.settings.address), "sent": .integer(self.queue.sent),
-            "waiting": .integer(self.queue.waiting), "dropped": .integer(self.queue.dropped),
-            "error": self.failure.map { .string($0) } ?? .null,
-        ]
+    public var status: NodeAPI.TraceStatus {
+        .init {
+            ($0.address, $0.error) = (self.settings.address, self.failure)
+            ($0.sent, $0.waiting) = (self.queue.sent, self.queue.waiting)
+            $0.dropped = self.queue.dropped
+        }
     }
 
     // MARK: Sending

@@ -1,3 +1,4 @@
+import ControlAPI
 import DataModel
 import DaxCore
 import DynamoAPI
@@ -6,7 +7,7 @@ import HTTP
 import JSON
 import Primitives
 
-/// What a node of a cache answers below `/_atoll/`.
+/// Serves ``DaxNodeAPI``.
 struct ControlPages {
     private static let entriesMax = 200
     private static let itemBytesMax = 4 << 10
@@ -17,99 +18,92 @@ struct ControlPages {
 
     init(_ server: CacheServer) { self.server = server }
 
-    func answer(_ request: HTTPRequest, _ bytes: [UInt8]) -> (status: Int, JSONValue) {
+    func serve(_ request: HTTPRequest, _ bytes: [UInt8], respond: @escaping (Int, [UInt8]) -> Void)
+    {
+        var routes = RouteDispatcher(
+            request.method,
+            String(decoding: bytes[request.path], as: UTF8.self),
+            query: bytes[request.query],
+            body: Array(bytes[request.body]),
+            respond: respond
+        )
         guard request.origin.isEmpty, request.method != .post || request.isControl else {
-            return (
-                403,
-                [
-                    "error":
-                        "browser requests are rejected; a POST needs the header x-atoll-control: 1"
-                ]
-            )
+            let text = "browser requests are rejected; a POST needs the header x-atoll-control: 1"
+            return routes.reject(APIError(403, text))
         }
-        switch (request.method, String(decoding: bytes[request.path], as: UTF8.self)) {
-        case (.get, "/_atoll/status"): return (200, self.status)
-        case (.get, "/_atoll/entries"):
-            let query = String(decoding: bytes[request.query], as: UTF8.self).split(separator: "=")
-            let limit = query.first == "limit" ? query.last.flatMap { Int($0) } : nil
-            return (200, self.entries(min(limit ?? Self.entriesMax, Self.entriesMax)))
-        case (.post, "/_atoll/flush"):
-            let json = try? JSONValue(parsing: bytes, in: request.body)
-            self.server.step(.flush(json?["table"]?.string))
-            return (200, .object([]))
-        case (.post, "/_atoll/reload"):
-            do throws(CacheHostError) { try self.server.reload() } catch {
-                return (400, ["error": .string(error.message)])
-            }
-            return (200, .object([]))
-        default:
-            return (
-                404, ["error": "unknown route; use GET status and entries, POST flush and reload"]
-            )
+        routes.serve(DaxNodeAPI.status, self.status)
+        routes.serve(DaxNodeAPI.entries, self.entries)
+        routes.serve(DaxNodeAPI.flush) {
+            self.server.step(.flush($0.table))
+            return NoParameters()
         }
+        routes.serve(DaxNodeAPI.reload, self.reload)
+        routes.finish()
     }
 
-    private var status: JSONValue {
+    private func reload(_: NoParameters) throws(APIError) -> NoParameters {
+        do throws(CacheHostError) { try self.server.reload() } catch {
+            throw APIError(400, error.message)
+        }
+        return NoParameters()
+    }
+
+    private func status(_: NoParameters) -> DaxNodeAPI.Status {
         let (node, now) = (self.server.node, self.server.now)
         let (store, figures, own) = (node.store, node.figures, self.server.configuration.own)
-        var ages = [Int](repeating: 0, count: figures.hitAges.count)
+        var ages = [UInt64](repeating: 0, count: figures.hitAges.count)
         for held in store.recent(Self.sampleMax, now: now) {
             ages[CacheFigures.place(ofAge: now.since(held.entry.born))] += 1
         }
-        let role = node.isPrimary ? "primary" : node.primary == nil ? "starting" : "replica"
-        return [
-            "name": .string(own.name), "place": .integer(own.place), "role": .string(role),
-            "cluster": .string(self.server.configuration.cluster),
-            "region": .string(self.server.configuration.region),
-            "term": .integer(node.term), "primary": node.primary.map { .integer($0) } ?? .null,
-            "uptimeNs": .integer(now.since(self.server.startedAt)),
-            "keysMissing": .integer(store.tables.keys.count(where: self.server.schemas.lacks)),
-            "connections": .integer(self.server.clients.count),
-            "items": .integer(store.items), "negative": .integer(store.negative),
-            "pages": .integer(store.pages), "bytes": .integer(store.bytes),
-            "bytesMax": .integer(store.settings.bytesMax),
-            "itemLifetimeNs": .integer(store.settings.itemLifetime),
-            "pageLifetimeNs": .integer(store.settings.pageLifetime),
-            "evicted": .integer(store.evicted), "expired": .integer(store.expired),
-            "emptied": .integer(figures.emptied), "forwarded": .integer(figures.forwarded),
-            "ages": [
-                "boundsNs": .array(CacheFigures.ageBounds.map { .integer($0) }),
-                "hits": .array(figures.hitAges.map { .integer($0) }),
-                "entries": .array(ages.map { .integer($0) }),
-            ],
-            "tables": .array(figures.tables.map(Self.json)),
-        ]
+        return .init {
+            ($0.name, $0.place) = (own.name, own.place)
+            $0.role = node.isPrimary ? "primary" : node.primary == nil ? "starting" : "replica"
+            $0.cluster = self.server.configuration.cluster
+            $0.region = self.server.configuration.region
+            ($0.term, $0.primary) = (node.term, node.primary)
+            $0.uptimeNs = now.since(self.server.startedAt)
+            $0.keysMissing = store.tables.keys.count(where: self.server.schemas.lacks)
+            $0.connections = self.server.clients.count
+            ($0.items, $0.negative, $0.pages) = (store.items, store.negative, store.pages)
+            ($0.bytes, $0.bytesMax) = (store.bytes, store.settings.bytesMax)
+            $0.itemLifetimeNs = store.settings.itemLifetime
+            $0.pageLifetimeNs = store.settings.pageLifetime
+            ($0.evicted, $0.expired) = (UInt64(store.evicted), UInt64(store.expired))
+            ($0.emptied, $0.forwarded) = (UInt64(figures.emptied), UInt64(figures.forwarded))
+            ($0.ages.boundsNs, $0.ages.entries) = (CacheFigures.ageBounds, ages)
+            $0.ages.hits = figures.hitAges.map { UInt64($0) }
+            $0.tables = figures.tables.map(Self.message)
+        }
     }
 
-    private static func json(_ table: CacheFigures.Table) -> JSONValue {
-        [
-            "name": .string(table.name), "itemHits": .integer(table.itemHits),
-            "itemMisses": .integer(table.itemMisses), "pageHits": .integer(table.pageHits),
-            "pageMisses": .integer(table.pageMisses), "passed": .integer(table.passed),
-            "writes": .integer(table.writes), "savedHalfUnits": .integer(table.savedHalfUnits),
-        ]
+    private static func message(_ table: CacheFigures.Table) -> DaxNodeAPI.Status.Table {
+        .init {
+            ($0.name, $0.savedHalfUnits) = (table.name, UInt64(table.savedHalfUnits))
+            ($0.itemHits, $0.itemMisses) = (UInt64(table.itemHits), UInt64(table.itemMisses))
+            ($0.pageHits, $0.pageMisses) = (UInt64(table.pageHits), UInt64(table.pageMisses))
+            ($0.passed, $0.writes) = (UInt64(table.passed), UInt64(table.writes))
+        }
     }
 
-    private func entries(_ limit: Int) -> JSONValue {
+    private func entries(_ request: DaxNodeAPI.EntriesRequest) -> DaxNodeAPI.Entries {
         let (store, now) = (self.server.node.store, self.server.now)
-        let text = { (item: Item) in
+        let limit = min(max(request.limit ?? Self.entriesMax, 0), Self.entriesMax)
+        let json = { (item: Item) in
             (try? JSONValue(parsing: ResponseEncoder.encode(item))) ?? .null
         }
-        let entries = store.recent(limit, withPages: false, now: now).map { held -> JSONValue in
+        let entries = store.recent(limit, withPages: false, now: now).map { held in
             let (entry, end) = (held.entry, store.end(of: held.key, born: held.entry.born))
-            var json: JSONValue = [
-                "table": .string(held.key.table), "key": text(held.key.attributes),
-                "isNegative": .bool(entry.item == nil),
-                "isWritten": .bool(self.server.node.isWritten(held.key)),
-                "stamp": entry.note?.stamp.map { .string("\($0.time).\($0.region.rank)") } ?? .null,
-                "ageNs": .integer(now.since(entry.born)),
-                "leftNs": end.map { .integer($0.since(now)) } ?? .null, "hits": .integer(held.hits),
-            ]
-            if entry.item?.bytes.count ?? 0 <= Self.itemBytesMax {
-                json["item"] = entry.item.map(text) ?? .null
+            return DaxNodeAPI.Entry {
+                ($0.table, $0.key) = (held.key.table, json(held.key.attributes))
+                $0.isNegative = entry.item == nil
+                $0.isWritten = self.server.node.isWritten(held.key)
+                $0.stamp = entry.note?.stamp.map { "\($0.time).\($0.region.rank)" }
+                ($0.ageNs, $0.leftNs) = (now.since(entry.born), end?.since(now))
+                $0.hits = UInt64(held.hits)
+                guard entry.item?.bytes.count ?? 0 <= Self.itemBytesMax else { return }
+                $0.item = entry.item.map(json) ?? .null
             }
-            return json
         }
-        return ["entries": .array(entries)]
+        return .init { $0.entries = entries }
     }
 }

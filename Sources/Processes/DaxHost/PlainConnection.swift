@@ -77,8 +77,9 @@ final class PlainConnection: Conversation {
             return self.answer(403, .json, refusal.serialized())
         }
         if self.parser.bytes[request.path].starts(with: "/_atoll/".utf8) {
-            let (status, json) = ControlPages(self.server).answer(request, self.parser.bytes)
-            return self.answer(status, .json, json.serialized())
+            return ControlPages(self.server).serve(request, self.parser.bytes) {
+                self.answer($0, .json, $1)
+            }
         }
         let kind = Registry.operation(target: self.parser.bytes[request.operation])
         guard request.method == .post, let kind, Self.cached.contains(kind.name) else {

@@ -1,6 +1,6 @@
+public import ControlAPI
 import EventLoop
 public import HTTP
-public import JSON
 import TLS
 
 /// Decides who comes in: it sees each request behind the endpoint's faults, and before anybody
@@ -9,12 +9,15 @@ public protocol Door: AnyObject {
     /// Has the request go on, at once or later, or refuses it.
     func admit(_ visit: Visit)
 
-    /// Answers `POST /_atoll/door`, at once or later.
-    func control(
-        _ question: JSONValue,
+    /// Rereads the access keys, and reports what is failing.
+    func refresh() -> GatewayAPI.AuthStatus
+
+    /// Explains a policy decision, at once or later.
+    func explain(
+        _ request: GatewayAPI.AuthRequest,
         _ regions: RegionDirectory,
-        reply: @escaping (_ status: Int, JSONValue) -> Void
-    )
+        _ reply: RouteReply<GatewayAPI.Explanation>
+    ) throws(APIError)
 
     /// Called at the end of each turn, before anything of it leaves.
     func flush()

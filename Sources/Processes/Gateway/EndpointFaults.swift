@@ -1,4 +1,4 @@
-public import JSON
+public import ControlAPI
 
 /// How a region's endpoint misbehaves towards clients; the sum of all endpoint faults in force.
 public struct EndpointFaults: Equatable, Sendable {
@@ -27,22 +27,17 @@ public struct EndpointFaults: Equatable, Sendable {
     /// The longest delay, in nanoseconds.
     static let latencyMax: UInt64 = 600_000_000_000
 
-    /// Reads the body of `POST /_atoll/endpoint`.
-    ///
-    /// Its members are all optional: `refuse`, `silent`, `deliversInFlight`, `error`, `rules`,
-    /// `latencyUs` and `emptyRecord`.
-    public init(json: JSONValue) throws(GatewayError) {
+    public init(_ request: GatewayAPI.Endpoint) throws(GatewayError) {
         self.init(
-            refuses: json["refuse"]?.bool ?? false,
-            isSilent: (json["silent"] ?? json["blackhole"])?.bool ?? false
+            refuses: request.refuse ?? false,
+            isSilent: request.silent ?? request.blackhole ?? false
         )
-        self.deliversInFlight = json["deliversInFlight"]?.bool ?? false
-        self.hasEmptyRecord = json["emptyRecord"]?.bool ?? false
-        if let error = json["error"], error != .null { self.answer = try ErrorAnswer(json: error) }
-        for rule in json["rules"]?.array ?? [] { self.rules.append(try ErrorRule(json: rule)) }
-        guard let latency = json["latencyUs"], latency != .null else { return }
-        let max = Self.latencyMax / 1_000
-        guard let latency = latency.uint64, latency <= max else {
+        self.deliversInFlight = request.deliversInFlight ?? false
+        self.hasEmptyRecord = request.emptyRecord ?? false
+        if let error = request.error { self.answer = try ErrorAnswer(error) }
+        for rule in request.rules ?? [] { self.rules.append(try ErrorRule(rule)) }
+        let (latency, max) = (request.latencyUs ?? 0, Self.latencyMax / 1_000)
+        guard latency <= max else {
             throw .malformed("latencyUs must be an integer from 0 to \(max)")
         }
         self.latency = latency * 1_000
@@ -62,9 +57,8 @@ public struct ErrorAnswer: Equatable, Sendable {
         self.message = message
     }
 
-    /// Reads a name or a status.
-    init(json: JSONValue) throws(GatewayError) {
-        let text = json.string ?? json.numberText ?? ""
+    init(_ name: GatewayAPI.ErrorName) throws(GatewayError) {
+        let text = name.text
         guard let answer = Self.named(text) else {
             let known = Self.known.map(\.name).joined(separator: ", ")
             throw .malformed("unknown error \(text); valid errors: \(known), and 500 to 599")

@@ -1,4 +1,4 @@
-import JSON
+import ControlAPI
 
 /// An error for some of the requests to an endpoint: of operations, of a table, or by chance.
 struct ErrorRule: Equatable, Sendable {
@@ -10,12 +10,11 @@ struct ErrorRule: Equatable, Sendable {
     /// The share of those requests that get it.
     var perMillion: UInt32
 
-    /// Reads `{"error", "operations", "table", "sharePpm"}`, of which the first is needed.
-    init(json: JSONValue) throws(GatewayError) {
-        self.answer = try ErrorAnswer(json: json["error"] ?? .null)
-        self.operations = json["operations"]?.array?.compactMap(\.string) ?? []
-        self.table = json["table"]?.string
-        let share = json["sharePpm"]?.uint64 ?? 1_000_000
+    init(_ rule: GatewayAPI.ErrorRule) throws(GatewayError) {
+        self.answer = try ErrorAnswer(rule.error)
+        self.operations = rule.operations ?? []
+        self.table = rule.table
+        let share = rule.sharePpm ?? 1_000_000
         guard share <= 1_000_000 else { throw .malformed("sharePpm must be at most 1000000") }
         self.perMillion = UInt32(share)
     }

@@ -1,59 +1,53 @@
+import ControlAPI
 import EventLoop
 import HTTP
-import JSON
 import Tracing
 
-/// The gateway's own endpoints, on the shared port only: `GET /_atoll/status`,
-/// `GET /_atoll/usage`, `POST /_atoll/endpoint`, `POST /_atoll/drain`, `POST /_atoll/reload`,
-/// `POST /_atoll/remark`, `POST /_atoll/door` and `/_atoll/route`.
+/// Serves ``GatewayAPI``, on the shared port only.
 extension Gateway {
     func control(_ client: ClientConnection) {
-        switch (client.method, client.path) {
-        case (.get, "/_atoll/status"): self.reply(client, 200, self.status())
-        case (.get, "/_atoll/usage"):
-            self.reply(client, 200, self.ownErrors.tell(now: self.loop.now))
-        case (.post, "/_atoll/endpoint") where !client.isControl,
-            (.post, "/_atoll/drain") where !client.isControl,
-            (.post, "/_atoll/reload") where !client.isControl,
-            (.post, "/_atoll/route") where !client.isControl,
-            (.post, "/_atoll/door") where !client.isControl,
-            (.post, "/_atoll/remark") where !client.isControl:
-            // Only a program sends this header; a page in a browser cannot.
-            self.reply(client, 403, ["error": "POST needs the header x-atoll-control: 1"])
-        case (.post, "/_atoll/endpoint"):
-            do throws(GatewayError) {
-                let region = try self.setFaults(from: client.body)
-                self.reply(client, 200, self.status(of: region))
-            } catch {
-                self.reply(client, 400, ["error": .string(error.message)])
+        var routes = RouteDispatcher(client.method, client.path, query: [], body: client.body) {
+            client.answer(status: $0, .json, $1)
+        }
+        // Only a program can send this header; a page in a browser cannot.
+        guard client.isControl || client.method != .post else {
+            return routes.reject(APIError(403, "POST needs the header x-atoll-control: 1"))
+        }
+        routes.serve(GatewayAPI.status, self.status(_:))
+        routes.serve(GatewayAPI.usage) { _ in self.ownErrors.report(now: self.loop.now) }
+        routes.serve(GatewayAPI.setEndpoint, self.setEndpoint)
+        routes.serve(GatewayAPI.drain, self.drain)
+        routes.serve(GatewayAPI.reload, self.reload)
+        routes.serve(GatewayAPI.remark, self.remark)
+        routes.serveLater(GatewayAPI.routing) { _, reply throws(APIError) in
+            reply.send(converting: try self.globalEndpoint().status)
+        }
+        routes.serveLater(GatewayAPI.setRouting) { request, reply throws(APIError) in
+            let global = try self.globalEndpoint()
+            global.obey(request)
+            reply.send(converting: global.status)
+        }
+        routes.serveLater(GatewayAPI.explain) { request, reply throws(APIError) in
+            guard let door = self.door else {
+                throw APIError(409, "the topology has no security settings")
             }
-        case (.post, "/_atoll/drain"): self.drain(client)
-        case (.post, "/_atoll/reload"): self.reload(client)
-        case (.post, "/_atoll/remark"): self.remark(client)
-        case (.post, "/_atoll/door"): self.askDoor(client)
-        case (.get, "/_atoll/route"), (.post, "/_atoll/route"): self.route(client)
-        default:
-            let known =
-                "unknown path; valid paths: /_atoll/status, /_atoll/endpoint, /_atoll/drain, "
-                + "/_atoll/reload, /_atoll/usage, /_atoll/route, /_atoll/door and "
-                + "/_atoll/remark"
-            self.reply(client, 404, ["error": .string(known)])
+            let status = door.refresh()
+            guard request.ask == "explain" else {
+                return reply.send(status, as: GatewayAPI.authStatus)
+            }
+            try door.explain(request, RegionDirectory(gateway: self), reply)
         }
+        routes.finish()
     }
 
-    private func askDoor(_ client: ClientConnection) {
-        guard let door = self.door else {
-            return self.reply(client, 409, ["error": "the topology has no security settings"])
-        }
-        guard let question = try? JSONValue(parsing: client.body) else {
-            return self.reply(client, 400, ["error": "the body is not JSON"])
-        }
-        door.control(question, RegionDirectory(gateway: self)) { self.reply(client, $0, $1) }
+    private func globalEndpoint() throws(APIError) -> GlobalEndpoint {
+        guard let global = self.global else { throw APIError(409, "there is no global endpoint") }
+        return global
     }
 
-    private func reload(_ client: ClientConnection) {
+    private func reload(_: NoParameters) throws(APIError) -> Acknowledgment {
         guard let read = self.configuration.reload else {
-            return self.reply(client, 409, ["error": "this gateway has no configuration to reload"])
+            throw APIError(409, "this gateway has no configuration to reload")
         }
         do throws(GatewayError) {
             let wanted = try read()
@@ -61,105 +55,77 @@ extension Gateway {
                 self.global?.follow(routes, home: wanted.regions[0].name)
             }
             try self.follow(wanted.regions)
-            self.reply(client, 200, ["ok": true])
         } catch {
-            self.reply(client, 409, ["error": .string(error.message)])
+            throw APIError(409, error.message)
         }
+        return Acknowledgment()
     }
 
-    /// How the global endpoint stands, after the ``RouteOrders`` of a `POST`.
-    private func route(_ client: ClientConnection) {
-        guard let global = self.global else {
-            return self.reply(client, 409, ["error": "there is no global endpoint"])
-        }
-        do throws(GatewayError) {
-            if client.method == .post { global.obey(try RouteOrders(client.body)) }
-            self.reply(client, 200, global.status)
-        } catch {
-            self.reply(client, 400, ["error": .string(error.message)])
-        }
-    }
-
-    /// `{"node", "ms"}`: for so long a node gets no new requests, as long as another one serves.
-    ///
-    /// The answer tells how many it has yet to answer.
-    private func drain(_ client: ClientConnection) {
-        let json = try? JSONValue(parsing: client.body)
-        guard let name = json?["node"]?.string, let span = json?["ms"]?.uint64,
-            span <= self.limits.drainMax / 1_000_000
-        else {
-            let form = "the body must be {\"node\", \"ms\"}, with ms at most one hour"
-            return self.reply(client, 400, ["error": .string(form)])
+    private func drain(_ request: NodeAPI.DrainRequest) throws(APIError) -> GatewayAPI.Drain {
+        guard request.ms <= self.limits.drainMax / 1_000_000 else {
+            throw APIError(400, "\"ms\" must be at most one hour")
         }
         for region in self.regions {
-            guard let node = region.nodes.first(where: { $0.name == name }) else { continue }
-            node.drain(for: span * 1_000_000)
-            let answer: JSONValue = [
-                "asked": .integer(node.askedCount), "used": .bool(region.uses(node)),
-                "health": .string(node.health.rawValue),
-            ]
-            return self.reply(client, 200, answer)
+            guard let node = region.nodes.first(where: { $0.name == request.node }) else {
+                continue
+            }
+            node.drain(for: request.ms * 1_000_000)
+            return .init {
+                ($0.asked, $0.health) = (node.askedCount, node.health.rawValue)
+                $0.used = region.uses(node)
+            }
         }
-        self.reply(client, 404, ["error": .string("unknown node \(name)")])
+        throw APIError(404, "unknown node \(request.node)")
     }
 
-    /// `{"type": "fault" | "heal" | "note", "text", "at"}`: a line for people in the history.
-    private func remark(_ client: ClientConnection) {
+    private func remark(_ remark: GatewayAPI.Remark) throws(APIError) -> Acknowledgment {
         guard let recorder = self.recorder else {
-            return self.reply(client, 409, ["error": "no history is being recorded"])
+            throw APIError(409, "no history is being recorded")
         }
-        let json = try? JSONValue(parsing: client.body)
-        let type = json?["type"]?.string ?? "note"
-        guard let text = json?["text"]?.string, recorder.remark(type, text, at: json?["at"]?.uint64)
-        else {
-            return self.reply(client, 400, ["error": "the body must be {\"type\", \"text\"}"])
+        guard recorder.remark(remark.type ?? "note", remark.text, at: remark.at) else {
+            throw APIError(400, "\"type\" must be one of fault, heal, note")
         }
-        self.reply(client, 200, ["ok": true])
+        return Acknowledgment()
     }
 
-    private func reply(_ client: ClientConnection, _ status: Int, _ body: JSONValue) {
-        client.answer(status: status, .json, body.serialized())
-    }
-
-    /// A region, and what ``EndpointFaults/init(json:)`` reads; replaces what was set before.
-    private func setFaults(from body: [UInt8]) throws(GatewayError) -> Region {
-        guard let json = try? JSONValue(parsing: body), let name = json["region"]?.string else {
-            throw .malformed("the body must be a JSON object with a region")
+    private func setEndpoint(_ request: GatewayAPI.Endpoint) throws(APIError) -> GatewayAPI.Region {
+        do throws(GatewayError) {
+            try self.setFaults(EndpointFaults(request), of: request.region)
+            return self.status(of: try self.region(named: request.region))
+        } catch {
+            throw APIError(400, error.message)
         }
-        try self.setFaults(EndpointFaults(json: json), of: name)
-        return try self.region(named: name)
     }
 
-    private func status() -> JSONValue {
-        [
-            "port": .integer(self.port), "history": self.recorder?.status ?? .null,
-            "traces": self.tracer?.status ?? .null,
-            "regions": .array(self.regions.map { self.status(of: $0) }),
-        ]
-    }
-
-    private func status(of region: Region) -> JSONValue {
-        let nodes = region.nodes.map { node -> JSONValue in
-            [
-                "node": .string(node.name), "health": .string(node.health.rawValue),
-                "connections": .integer(node.connectionCount), "asked": .integer(node.askedCount),
-                "draining": .bool(node.isDraining),
-            ]
+    private func status(_: NoParameters) -> GatewayAPI.Status {
+        .init {
+            ($0.port, $0.history, $0.traces) = (
+                self.port, self.recorder?.status, self.tracer?.status
+            )
+            $0.regions = self.regions.map(self.status(of:))
         }
-        return [
-            "region": .string(region.name), "port": .integer(region.port),
-            "reads": .integer(region.traffic.reads), "writes": .integer(region.traffic.writes),
-            "errors": .integer(region.traffic.errors), "waiting": .integer(self.waiting(region)),
-            "requests": .integer(region.requests), "failures": .integer(region.failures),
-            "retries": .integer(region.retries), "refuse": .bool(region.faults.refuses),
-            "silent": .bool(region.faults.isSilent),
-            "blackhole": .bool(region.faults.isSilent),
-            "deliversInFlight": .bool(region.faults.deliversInFlight),
-            "lateRequests": .integer(self.lateRequests.clients(of: region).count),
-            "lateRequestsDropped": .integer(region.lateRequestsDropped),
-            "error": region.faults.answer.map { .string($0.type) } ?? .null,
-            "errorRules": .integer(region.faults.rules.count),
-            "latencyUs": .integer(region.faults.latency / 1_000), "nodes": .array(nodes),
-        ]
+    }
+
+    private func status(of region: Region) -> GatewayAPI.Region {
+        let (traffic, faults) = (region.traffic, region.faults)
+        return .init {
+            ($0.region, $0.port, $0.waiting) = (region.name, region.port, self.waiting(region))
+            ($0.reads, $0.writes, $0.errors) = (traffic.reads, traffic.writes, traffic.errors)
+            ($0.requests, $0.failures) = (region.requests, region.failures)
+            ($0.retries, $0.refuse) = (region.retries, faults.refuses)
+            ($0.silent, $0.blackhole) = (faults.isSilent, faults.isSilent)
+            $0.deliversInFlight = faults.deliversInFlight
+            $0.lateRequests = self.lateRequests.clients(of: region).count
+            $0.lateRequestsDropped = region.lateRequestsDropped
+            ($0.error, $0.errorRules) = (faults.answer?.type, faults.rules.count)
+            $0.latencyUs = faults.latency / 1_000
+            $0.nodes = region.nodes.map { node in
+                .init {
+                    ($0.node, $0.health) = (node.name, node.health.rawValue)
+                    ($0.connections, $0.asked) = (node.connectionCount, node.askedCount)
+                    $0.draining = node.isDraining
+                }
+            }
+        }
     }
 }

@@ -1,3 +1,4 @@
+import ControlAPI
 public import DNSFailover
 public import EventLoop
 public import HTTP
@@ -42,7 +43,7 @@ public struct GatewayConfiguration: Sendable {
         var port: UInt16
         var dnsPort: UInt16
         /// In force from the start.
-        var orders = RouteOrders()
+        var orders = GatewayAPI.RoutingRequest()
 
         public init(
             _ settings: RoutingSettings,
@@ -56,9 +57,9 @@ public struct GatewayConfiguration: Sendable {
             self.dnsPort = dnsPort
         }
 
-        /// Takes the body of `POST /_atoll/route`.
+        /// Takes a `GatewayAPI.RoutingRequest` as JSON.
         public mutating func setOrders(_ text: String) throws(GatewayError) {
-            self.orders = try RouteOrders(Array(text.utf8))
+            self.orders = try decoded(text, option: "--routes")
         }
     }
 
@@ -96,36 +97,25 @@ public struct GatewayConfiguration: Sendable {
         self.limits = limits
     }
 
-    /// Sets the faults that are in force from the start: a JSON array of what
-    /// `POST /_atoll/endpoint` takes.
+    /// Sets the initial faults from a JSON array of `GatewayAPI.Endpoint`.
     public mutating func setFaults(_ text: String) throws(GatewayError) {
-        guard let entries = (try? JSONValue(parsing: Array(text.utf8)))?.array else {
-            throw .malformed("endpoint faults must be a JSON array")
-        }
+        let entries: [GatewayAPI.Endpoint] = try decoded(text, option: "--endpoints")
         for entry in entries {
-            let name = entry["region"]?.string ?? ""
-            guard let index = self.regions.firstIndex(where: { $0.name == name }) else {
-                throw .unknownRegion(name, known: self.regions.map(\.name))
+            guard let index = self.regions.firstIndex(where: { $0.name == entry.region }) else {
+                throw .unknownRegion(entry.region, known: self.regions.map(\.name))
             }
-            self.regions[index].faults = try EndpointFaults(json: entry)
+            self.regions[index].faults = try EndpointFaults(entry)
         }
     }
 }
 
-/// What the supervisor tells a global endpoint.
-struct RouteOrders: Sendable {
-    /// The regions that are switched off.
-    var off: [String] = []
-    /// False while the cluster starts: that is no outage.
-    var checks = true
-}
-
-extension RouteOrders {
-    init(_ body: [UInt8]) throws(GatewayError) {
-        guard let json = try? JSONValue(parsing: body), let off = json["off"]?.array else {
-            throw .malformed("the body must be {\"off\": [regions], \"checks\"}")
-        }
-        self.init(off: off.compactMap(\.string), checks: json["checks"]?.bool ?? true)
+private func decoded<Value: Decodable>(_ text: String, option: String) throws(GatewayError) -> Value
+{
+    guard let json = try? JSONValue(parsing: Array(text.utf8)) else {
+        throw .malformed("\(option) is not valid JSON")
+    }
+    do throws(JSONMismatch) { return try json.decoded() } catch {
+        throw .malformed("\(option): \(error)")
     }
 }
 

@@ -1,3 +1,4 @@
+import ControlAPI
 import DNSFailover
 import EventLoop
 import HTTP
@@ -20,7 +21,7 @@ final class GlobalEndpoint {
     private let dnsPort: UInt16
     /// Where a client is that does not say.
     private var home: String
-    private var orders: RouteOrders
+    private var orders: GatewayAPI.RoutingRequest
     private var nameServer: NameServer?
     private var timer: LoopTimer?
 
@@ -58,7 +59,7 @@ final class GlobalEndpoint {
         self.obey(self.orders)
     }
 
-    func obey(_ orders: RouteOrders) {
+    func obey(_ orders: GatewayAPI.RoutingRequest) {
         self.orders = orders
         let names = self.router.regions.map(\.name)
         // On before off: else for a moment none might be on, which the events would tell.
@@ -66,7 +67,7 @@ final class GlobalEndpoint {
             self.router.set(name, isOn: true, now: self.now)
         }
         for name in orders.off { self.router.set(name, isOn: false, now: self.now) }
-        guard orders.checks, self.timer == nil else { return }
+        guard orders.checks != false, self.timer == nil else { return }
         let interval = self.router.settings.interval
         self.timer = self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
             for name in self.router.regions.map(\.name) { self.check(name) }

@@ -1,4 +1,4 @@
-import JSON
+import ControlAPI
 
 /// The errors that the gateway has answered with instead of a node, by table and operation.
 ///
@@ -52,16 +52,17 @@ struct OwnErrors {
         }
     }
 
-    /// Old counts are told a last time, or one outage would cost every later second.
-    mutating func tell(now: UInt64) -> JSONValue {
-        defer { if now > self.countedAt + Self.keptFor { self.counts = [:] } }
-        let rows = self.counts.map { row, count -> JSONValue in
-            [
-                "region": .string(row.region), "table": .string(row.table),
-                "operation": .string(row.operation), "ending": .string(row.ending),
-                "count": .integer(count),
-            ]
+    /// Old counts are reported one last time and dropped, so that an outage has no lasting cost.
+    mutating func report(now: UInt64) -> GatewayAPI.Usage {
+        var usage = GatewayAPI.Usage()
+        usage.epoch = self.epoch
+        usage.errors = self.counts.map { row, count in
+            .init {
+                ($0.region, $0.table, $0.operation) = (row.region, row.table, row.operation)
+                ($0.ending, $0.count) = (row.ending, count)
+            }
         }
-        return ["epoch": .integer(self.epoch), "errors": .array(rows)]
+        if now > self.countedAt + Self.keptFor { self.counts = [:] }
+        return usage
     }
 }

@@ -1,5 +1,5 @@
+public import ControlAPI
 public import HTTP
-public import JSON
 
 /// Keeps a history of what clients ask and are told; it sees every request before a node does.
 public protocol TrafficRecorder: AnyObject {
@@ -11,8 +11,7 @@ public protocol TrafficRecorder: AnyObject {
     /// - Returns: false for a kind that there is not.
     func remark(_ kind: String, _ text: String, at time: UInt64?) -> Bool
 
-    /// For `GET /_atoll/status`.
-    var status: JSONValue { get }
+    var status: GatewayAPI.History { get }
 
     /// Called at the end of each turn, before anything of it leaves.
     func flush()

@@ -1,11 +1,12 @@
 import Audit
 import Authorization
+public import ControlAPI
 import DynamoAPI
 public import EventLoop
 public import Gateway
 import Glibc
 import HTTP
-public import JSON
+import JSON
 import Primitives
 import SigV4
 public import Topology
@@ -213,23 +214,17 @@ public final class Doorkeeper: Door {
 
     // MARK: The gateway's calls
 
-    public func control(
-        _ question: JSONValue,
-        _ regions: RegionDirectory,
-        reply: @escaping (Int, JSONValue) -> Void
-    ) {
-        // Whoever asks may have just written it.
+    public func refresh() -> GatewayAPI.AuthStatus {
         self.keys.refresh()
-        guard question["ask"]?.string != "explain" else {
-            return self.explainer.answer(question, regions, reply: reply)
-        }
-        reply(
-            200,
-            [
-                "keysFault": self.keys.fault.map { .string($0) } ?? .null,
-                "trail": self.trail?.status ?? .null,
-            ]
-        )
+        return .init { ($0.keysFault, $0.trail) = (self.keys.fault, self.trail?.status) }
+    }
+
+    public func explain(
+        _ request: GatewayAPI.AuthRequest,
+        _ regions: RegionDirectory,
+        _ reply: RouteReply<GatewayAPI.Explanation>
+    ) throws(APIError) {
+        try self.explainer.explain(request, regions, reply)
     }
 
     public func flush() { self.trail?.flush() }

@@ -1,4 +1,5 @@
 import Authorization
+import ControlAPI
 import DynamoAPI
 import EventLoop
 import Gateway
@@ -24,43 +25,46 @@ final class Explainer {
 
     func note(_ refused: Hearing, of identity: Identity) { self.latest = (refused, identity) }
 
-    /// The question is empty, or has `as`, `operation`, `request` and perhaps `region`.
-    func answer(
-        _ question: JSONValue,
+    func explain(
+        _ request: GatewayAPI.AuthRequest,
         _ regions: RegionDirectory,
-        reply: @escaping (Int, JSONValue) -> Void
-    ) {
-        func refuse(_ text: String) { reply(400, ["error": .string(text)]) }
-        guard let name = question["as"]?.string else {
+        _ reply: RouteReply<GatewayAPI.Explanation>
+    ) throws(APIError) {
+        guard let name = request.as else {
             guard let (hearing, identity) = self.latest else {
-                return refuse("no policy has denied a request since the gateway started")
+                throw APIError(400, "no policy has denied a request since the gateway started")
             }
-            return reply(200, hearing.explanation(for: identity))
+            return reply.send(converting: hearing.explanation(for: identity))
         }
         guard let identity = self.keys.keyring.identity(named: name) else {
-            return refuse("there is no user, role or key \(name)")
+            throw APIError(400, "there is no user, role or key \(name)")
         }
-        let wanted = question["operation"]?.string ?? ""
+        let wanted = request.operation ?? ""
         guard let operation = Registry.all.first(where: { $0.name == wanted }) else {
             let hint = Suggestion.clause(
                 for: wanted,
                 among: Registry.all.map(\.name),
                 otherwise: ""
             )
-            return refuse("there is no operation \(wanted)\(hint)")
+            throw APIError(400, "there is no operation \(wanted)\(hint)")
         }
-        let region = question["region"]?.string ?? regions.names[0]
-        guard regions.names.contains(region) else { return refuse("there is no region \(region)") }
-        let body = (question["request"] ?? [:]).serialized()
+        let region = request.region ?? regions.names[0]
+        guard regions.names.contains(region) else {
+            throw APIError(400, "there is no region \(region)")
+        }
+        let body = (request.request ?? [:]).serialized()
         let call: Call
         do throws(ServiceError) {
             call = try Call(operation, body: body.indices, in: body, region: region)
         } catch {
-            return refuse("the request is rejected before policy evaluation: \(error.message)")
+            throw APIError(
+                400,
+                "the request is rejected before policy evaluation: \(error.message)"
+            )
         }
         self.tables.facts(of: call.places, regions) { tables, isKnown in
             guard isKnown else {
-                return reply(503, ["error": "no node of the table's region is responding"])
+                return reply.fail(APIError(503, "no node of the table's region is responding"))
             }
             let now = WallTime(nanoseconds: readClock(CLOCK_REALTIME))
             let circumstances = Circumstances(
@@ -69,7 +73,9 @@ final class Explainer {
                 userAgent: nil,
                 isSecure: self.isSecure
             )
-            reply(200, Hearing(call, tables: tables, circumstances).explanation(for: identity))
+            reply.send(
+                converting: Hearing(call, tables: tables, circumstances).explanation(for: identity)
+            )
         }
     }
 }

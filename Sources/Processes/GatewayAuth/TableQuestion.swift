@@ -1,4 +1,5 @@
 import Authorization
+import ControlAPI
 import EventLoop
 import HTTP
 import HTTPClient
@@ -9,11 +10,7 @@ import JSON
 /// The leader's word ends it. Without a leader the latest copy counts: reads go on in such a
 /// region, and so must their policies.
 final class TableQuestion {
-    struct Answer {
-        var table: JSONValue
-        var catalogVersion: UInt64
-        var leads: Bool
-    }
+    typealias Answer = NodeAPI.Access
 
     private var open: Int
     private var latest: Answer?
@@ -34,37 +31,28 @@ final class TableQuestion {
         _ done: @escaping (Answer?) -> Void
     ) {
         guard !ports.isEmpty else { return done(nil) }
-        let query =
+        let wanted = NodeAPI.AccessRequest {
             switch place.mark {
-            case .name(let name): "table=" + PercentCoding.encoded(String(name.prefix(256)))
-            case .partition(let id): "partition=\(id)"
+            case .name(let name): $0.table = String(name.prefix(256))
+            case .partition(let id): $0.partition = id
             }
-        let request = HTTPRequestBuilder.control(
-            "GET",
-            "/_atoll/access?" + query,
-            host: "127.0.0.1"
-        )
+        }
+        let target = NodeAPI.access.encode(wanted).target
+        let request = HTTPRequestBuilder.control("GET", target, host: "127.0.0.1")
         let question = TableQuestion(open: ports.count, done)
         for port in ports {
             loop.exchange(request.bytes(), port: port, timeout: self.patience) {
-                question.take(Self.answer((try? $0.get())?.json))
+                question.take(try? $0.get().json?.decoded())
             }
         }
-    }
-
-    /// Nil also of a node that has no catalog yet: it knows of no table, and of no policy.
-    private static func answer(_ json: JSONValue?) -> Answer? {
-        guard let table = json?["table"], let version = json?["catalogVersion"]?.uint64 else {
-            return nil
-        }
-        let leads = json?["leads"]?.bool == true
-        return version > 0 || leads
-            ? Answer(table: table, catalogVersion: version, leads: leads) : nil
     }
 
     private func take(_ answer: Answer?) {
         self.open -= 1
-        if let answer, answer.catalogVersion >= self.latest?.catalogVersion ?? 0 {
+        // A node without a catalog knows no table and no policy, so its response does not count.
+        if let answer, answer.catalogVersion > 0 || answer.leads,
+            answer.catalogVersion >= self.latest?.catalogVersion ?? 0
+        {
             self.latest = answer
         }
         guard self.open == 0 || answer?.leads == true else { return }

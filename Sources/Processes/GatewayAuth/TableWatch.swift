@@ -1,7 +1,9 @@
 import Authorization
+import ControlAPI
 import EventLoop
 import Gateway
 import HTTP
+import JSON
 
 /// What is known of the tables that requests name: their keys, tags and policies.
 ///
@@ -111,7 +113,7 @@ final class TableWatch {
         guard askedAt >= known.askedAt else { return known }
         // A node that lags, or has lost its disk, must not take a policy away.
         if let told, told.leads || told.catalogVersion >= known.catalogVersion {
-            known.facts = TableFacts(told.table, region: lookup.place.region)
+            known.facts = TableFacts(JSONValue(encoding: told.table), region: lookup.place.region)
             known.catalogVersion = told.catalogVersion
         }
         // Names that somebody makes up must not push out what is known.

@@ -1,4 +1,5 @@
 import Audit
+import ControlAPI
 import EventLoop
 import Gateway
 import Glibc
@@ -77,11 +78,11 @@ final class Trail {
         self.pending = 0
     }
 
-    var status: JSONValue {
-        [
-            "lost": .integer(self.lost), "strangersLeftOut": .integer(self.strangersLeftOut),
-            "failure": self.failure.map { .string($0) } ?? .null,
-        ]
+    var status: GatewayAPI.AuthStatus.Trail {
+        .init {
+            ($0.lost, $0.strangersLeftOut) = (self.lost, self.strangersLeftOut)
+            $0.failure = self.failure
+        }
     }
 
     /// Goes on in a new file when this one is full, has failed, or was deleted.

@@ -1,5 +1,5 @@
+import ControlAPI
 import EventLoop
-import JSON
 import NodeCore
 import Primitives
 import Topology
@@ -44,11 +44,11 @@ extension NodeHost {
     private static let probeBytes = 20
 
     /// Sends a burst and answers when all of it has left this process.
-    func load(_ request: ClientFront.ControlRequest, _ body: JSONValue) throws(ControlFault) {
-        let other = try self.otherNode(named: body["to"])
-        let frames = min(max(body["frames"]?.int ?? 1, 1), Self.framesMax)
-        let padding = min(max(body["bytes"]?.int ?? 0, 0), Self.paddingMax)
-        let span = UInt64(min(max(body["spanMs"]?.int ?? 0, 0), 5_000))
+    func load(_ request: NodeAPI.LoadRequest, _ reply: RouteReply<NodeAPI.Load>) throws(APIError) {
+        let other = try self.otherNode(named: request.to)
+        let frames = min(max(request.frames ?? 1, 1), Self.framesMax)
+        let padding = min(max(request.bytes ?? 0, 0), Self.paddingMax)
+        let span = UInt64(min(max(request.spanMs ?? 0, 0), 5_000))
         let ticks = max(1, span / Self.tickMilliseconds)
         let run = self.probes.reserve()
         for tick in 0..<ticks {
@@ -58,7 +58,7 @@ extension NodeHost {
             self.loop.timer(afterNanoseconds: wait) { [unowned self] in
                 self.sendLoad(run, next - first, padding, to: other.id)
                 guard next == frames else { return }
-                self.reply(request, ["run": .integer(run), "frames": .integer(frames)])
+                reply.send(.init { ($0.run, $0.frames) = (run, frames) })
             }
         }
     }
@@ -68,13 +68,13 @@ extension NodeHost {
         let id = run * UInt64(ProbeTable.probesMax)
         let bytes = [UInt8](repeating: 0, count: padding)
         for _ in 0..<frames {
-            let message = Message.probeLoad(id: id, sentAt: now, padding: bytes)
+            let message = NodeCore.Message.probeLoad(id: id, sentAt: now, padding: bytes)
             self.network.send(message, to: node, sentAt: now)
         }
     }
 
     /// Counts what is a probe, or a reading of a clock.
-    func count(_ message: Message, from sender: NodeID, now: Instant) {
+    func count(_ message: NodeCore.Message, from sender: NodeID, now: Instant) {
         let id: UInt64
         let sentAt: Instant
         var size = Self.probeBytes
@@ -92,19 +92,15 @@ extension NodeHost {
         self.arrivals.add(arrival, from: sender, run: id / UInt64(ProbeTable.probesMax))
     }
 
-    /// What arrived of a run of another node, and what of it was lost on a link of such a latency.
-    func tellArrivals(_ request: ClientFront.ControlRequest) throws(ControlFault) -> JSONValue {
-        let name = request.parameter("from") ?? ""
-        guard let other = self.topology.node(named: name),
-            let run = request.number("run")
-        else { throw ControlFault(400, "'from' must name a node, 'run' one of its runs") }
-        let meter = self.arrivals.meter(of: run, from: other.id)
-        let latency = request.number("latencyUs") ?? 0
-        let losses = meter.losses(latency: .microseconds(min(latency, 1 << 32)))
-        return [
-            "arrived": .integer(meter.count), "lost": .integer(losses.lost),
-            "among": .integer(losses.among),
-            "bytesPerSecond": meter.throughput.map { .integer($0) } ?? .null,
-        ]
+    func arrivals(of request: NodeAPI.ArrivalsRequest) throws(APIError) -> NodeAPI.Arrivals {
+        guard let other = self.topology.node(named: request.from) else {
+            throw APIError(400, "'from' must name a node")
+        }
+        let meter = self.arrivals.meter(of: request.run, from: other.id)
+        let losses = meter.losses(latency: .microseconds(min(request.latencyUs ?? 0, 1 << 32)))
+        return .init {
+            ($0.arrived, $0.lost, $0.among) = (meter.count, losses.lost, losses.among)
+            $0.bytesPerSecond = meter.throughput
+        }
     }
 }

@@ -1,18 +1,6 @@
-public import JSON
+public import ControlAPI
 public import Primitives
 public import Topology
-
-/// Why a node does not do what a control request asks.
-public struct ControlFault: Error, Equatable, Sendable {
-    public var text: String
-    /// Of HTTP.
-    var status: Int
-
-    init(_ status: Int, _ text: String) {
-        self.status = status
-        self.text = text
-    }
-}
 
 /// What a control request may ask of a node: more than a topology or one fault may, because several
 /// faults add up, and less than what arithmetic could not bear.
@@ -26,45 +14,40 @@ public enum ControlLimits {
 }
 
 extension LinkSettings {
-    /// `{"latencyUs", "jitterUs", "lossPpm", "bandwidth", "cut"}`, all optional.
-    public init(control json: JSONValue) throws(ControlFault) {
-        let delays = 0...Int64(ControlLimits.delayMax / 1_000)
-        let bandwidth = try json.whole("bandwidth", in: 0...Int64.max)
+    public init(_ link: NodeAPI.Link) throws(APIError) {
+        let delays = 0...ControlLimits.delayMax / 1_000
+        let losses = 0...UInt64(ControlLimits.lossPerMillionMax)
+        let bandwidth = try checked(link.bandwidth, "bandwidth", in: 0...UInt64(Int64.max))
         self.init(
-            latency: .microseconds(UInt64(try json.whole("latencyUs", in: delays))),
-            jitter: .microseconds(UInt64(try json.whole("jitterUs", in: delays))),
-            lossPerMillion: UInt32(
-                try json.whole("lossPpm", in: 0...ControlLimits.lossPerMillionMax)
-            ),
-            bandwidth: bandwidth == 0 ? nil : UInt64(bandwidth),
-            isCut: json["cut"]?.bool ?? false
+            latency: .microseconds(try checked(link.latencyUs, "latencyUs", in: delays)),
+            jitter: .microseconds(try checked(link.jitterUs, "jitterUs", in: delays)),
+            lossPerMillion: UInt32(try checked(link.lossPpm, "lossPpm", in: losses)),
+            bandwidth: bandwidth == 0 ? nil : bandwidth,
+            isCut: link.cut ?? false
         )
     }
 }
 
 extension ClockSettings {
-    /// `{"offsetNs", "driftPpm"}`, both optional.
-    public init(control json: JSONValue) throws(ControlFault) {
+    public init(_ clock: NodeAPI.ClockRequest) throws(APIError) {
         let offsetMax = Int64(ControlLimits.clockOffsetMax)
         let driftMax = ControlLimits.driftPPMMax
         self.init(
-            offsetNanoseconds: try json.whole("offsetNs", in: -offsetMax...offsetMax),
-            driftPPM: Int32(try json.whole("driftPpm", in: -driftMax...driftMax))
+            offsetNanoseconds: try checked(clock.offsetNs, "offsetNs", in: -offsetMax...offsetMax),
+            driftPPM: Int32(try checked(clock.driftPpm, "driftPpm", in: -driftMax...driftMax))
         )
     }
 }
 
-extension JSONValue {
-    /// A whole number of an object; zero when it is not there.
-    fileprivate func whole(
-        _ name: String,
-        in range: ClosedRange<Int64>
-    ) throws(ControlFault) -> Int64 {
-        guard let value = self[name], value != .null else { return 0 }
-        guard let text = value.numberText, let number = Int64(text), range.contains(number) else {
-            let bounds = "from \(range.lowerBound) to \(range.upperBound)"
-            throw ControlFault(400, "'\(name)' must be a whole number \(bounds)")
-        }
-        return number
+/// Returns a request's member, or zero if it is absent.
+private func checked<Number: BinaryInteger>(
+    _ number: Number?,
+    _ name: String,
+    in range: ClosedRange<Number>
+) throws(APIError) -> Number {
+    guard range.contains(number ?? 0) else {
+        let bounds = "from \(range.lowerBound) to \(range.upperBound)"
+        throw APIError(400, "\"\(name)\" must be a whole number \(bounds)")
     }
+    return number ?? 0
 }

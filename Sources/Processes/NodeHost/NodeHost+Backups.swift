@@ -1,6 +1,6 @@
+import ControlAPI
 import DynamoAPI
 import EventLoop
-import JSON
 import NodeCore
 import PartitionStore
 import Primitives
@@ -27,53 +27,53 @@ extension NodeHost {
         self.take(.archive(.written(partition, sequence: block.sequence, failure: failure)))
     }
 
-    /// Has leaders here bring an archive up to a moment, and tells what a copy would have.
-    func tellArchive(_ body: JSONValue) throws(ControlFault) -> JSONValue {
-        guard let archive = body["archive"]?.uint64, let moment = body["moment"]?.uint64,
-            let report = self.turns.report(onArchive: archive)
-        else { throw ControlFault(404, "no table here has that archive") }
-        self.take(.archive(.wanted(archive: archive, WallTime(nanoseconds: moment))))
-        let held = report.partitions.filter { report.held[$0]?.nanoseconds ?? 0 >= moment }
-        return [
-            "node": .string(self.member.name),
-            "version": .integer(self.turns.node.catalogVersion),
-            "partitions": .array(report.partitions.map { .integer($0.number) }),
-            "held": .array(held.map { .integer($0.number) }),
-            "failure": report.failure.map { .string($0) } ?? .null,
-            "lacksQuorum": .bool(report.lacksQuorum),
-        ]
+    func advanceArchive(_ request: NodeAPI.ArchiveRequest) throws(APIError) -> NodeAPI.Archive {
+        guard let report = self.turns.report(onArchive: request.archive) else {
+            throw APIError(404, "no table here has that archive")
+        }
+        let time = WallTime(nanoseconds: request.moment)
+        self.take(.archive(.wanted(archive: request.archive, time)))
+        let held = report.partitions.filter { report.held[$0]?.nanoseconds ?? 0 >= request.moment }
+        return .init {
+            $0.node = self.member.name
+            $0.version = self.turns.node.catalogVersion
+            $0.partitions = report.partitions.map(\.number)
+            $0.held = held.map(\.number)
+            $0.failure = report.failure
+            $0.lacksQuorum = report.lacksQuorum
+        }
     }
 
-    /// Copies the store into the vault, and answers once that is done.
-    func copyStore(_ request: ClientFront.ControlRequest, _ body: JSONValue) throws(ControlFault) {
-        guard let archive = body["archive"]?.uint64, let copy = body["copy"]?.uint64 else {
-            throw ControlFault(400, "'archive' and 'copy' are needed")
-        }
+    /// Copies the store into the vault, and replies once that is done.
+    func copyStore(_ request: NodeAPI.CopyRequest, _ reply: RouteReply<Acknowledgment>)
+        throws(APIError)
+    {
+        let (copy, archive) = (request.copy, request.archive)
         guard let path = self.vault.path(ofCopy: copy, of: archive, by: self.member.name) else {
-            throw ControlFault(500, VaultWriter.absent)
+            throw APIError(500, VaultWriter.absent)
         }
-        let busy = ControlFault(409, "the node has no store, or is copying it")
+        let busy = APIError(409, "the node has no store, or is copying it")
         guard !self.isCopying, let store = self.disk.items else { throw busy }
         do throws(StoreError) {
             self.isCopying = try store.beginCopy(to: path)
         } catch {
-            throw ControlFault(500, error.message)
+            throw APIError(500, error.message)
         }
         guard self.isCopying else { throw busy }
-        self.awaitCopy(request, store)
+        self.awaitCopy(reply, store)
     }
 
-    private func awaitCopy(_ request: ClientFront.ControlRequest, _ store: RocksStore) {
+    private func awaitCopy(_ reply: RouteReply<Acknowledgment>, _ store: RocksStore) {
         guard let outcome = store.copyOutcome else {
             self.loop.timer(afterNanoseconds: Self.copyPoll) { [unowned self] in
-                self.awaitCopy(request, store)
+                self.awaitCopy(reply, store)
             }
             return
         }
         self.isCopying = false
         switch outcome {
-        case .success: self.reply(request, ["ok": true])
-        case .failure(let error): self.refuse(request, 500, error.message)
+        case .success: reply.send(Acknowledgment())
+        case .failure(let error): reply.fail(APIError(500, error.message))
         }
     }
 

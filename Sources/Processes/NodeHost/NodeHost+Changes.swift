@@ -1,98 +1,93 @@
 import Catalog
+import ControlAPI
 import DynamoAPI
 import EventLoop
 import GlobalReplication
-import JSON
 import NodeCore
 import Placement
 import Primitives
 import Topology
 
-/// What the supervisor counts backlogs from, as JSON.
+/// Reports the counters from which the supervisor computes replication backlogs.
 extension NodeHost {
-    func changes() -> JSONValue {
+    func changes(_: NoParameters) -> NodeAPI.Changes {
         let report = self.turns.node.changeReport(now: self.now)
-        let arrivals = report.arrivals.map { entry -> JSONValue in
-            [
-                "source": self.name(ofRegion: entry.source),
-                "count": .integer(entry.count),
-                "longestUs": entry.longest.map { .integer($0 / 1_000) } ?? .null,
-            ]
-        }
-        var json: JSONValue = [
-            "ready": .bool(report.isReady), "disk": .string(self.diskWord),
-            "leading": .integer(report.leading), "arrivals": .array(arrivals),
-            "catalogVersion": .integer(report.catalogVersion),
-            "tables": .array(report.tables.map(self.json)),
-            "strongTables": .array(report.strongTables.map(self.json)),
-            "replicas": .array(report.replicas.map(self.json)),
-            "successions": .array(
-                report.successions.map { ended in
-                    var json = Self.json(ended.succession, ended.notation)
-                    json["table"] = .string(ended.table)
-                    json["index"] = ended.index.map { .string($0) } ?? .null
-                    return json
+        return .init {
+            $0.ready = report.isReady
+            $0.disk = self.diskWord
+            $0.leading = report.leading
+            $0.arrivals = report.arrivals.map { entry in
+                .init {
+                    $0.source = self.name(ofRegion: entry.source)
+                    $0.count = entry.count
+                    $0.longestUs = entry.longest.map { $0 / 1_000 }
                 }
-            ),
-        ]
-        if !self.turns.node.triggersKnown.isEmpty { json["triggers"] = self.triggerStanding }
-        return json
+            }
+            $0.catalogVersion = report.catalogVersion
+            $0.tables = report.tables.map(self.message)
+            $0.strongTables = report.strongTables.map(self.message)
+            $0.replicas = report.replicas.map(self.message)
+            $0.successions = report.successions.map { ended in
+                var succession = Self.message(ended.succession, ended.notation)
+                (succession.table, succession.index) = (ended.table, .some(ended.index))
+                return succession
+            }
+            if !self.turns.node.triggersKnown.isEmpty { $0.triggers = self.triggerProgress }
+        }
     }
 
-    private func json(_ table: ChangeReport.Table) -> JSONValue {
+    private func message(_ table: ChangeReport.Table) -> NodeAPI.Changes.Table {
         let holders = table.replicas.filter {
             $0.status != .deleting && $0.region != table.strong?.witness
         }
-        let regions = holders.map { replica -> JSONValue in
-            [
-                "region": self.name(ofRegion: replica.region),
-                "joining": .bool(replica.status == .creating),
-            ]
+        return .init {
+            $0.name = table.name
+            $0.partitions = table.partitions.map(\.id.number)
+            $0.cuts = table.partitions.dropFirst().map { Self.place($0.range.start) }
+            $0.retired = table.retired.map { retired in
+                .init {
+                    ($0.from, $0.to) = Self.span(retired.range)
+                    ($0.id, $0.owes) = (retired.id.number, retired.owesRegions)
+                }
+            }
+            $0.regions = holders.map { replica in
+                .init {
+                    $0.region = self.name(ofRegion: replica.region)
+                    $0.joining = replica.status == .creating
+                }
+            }
+            $0.lost = table.isLost
+            $0.voters = self.names(table.strong == nil ? [] : table.replicas.map(\.region))
         }
-        let retired = table.retired.map { retired -> JSONValue in
-            var json = Self.span(retired.range)
-            json["id"] = .integer(retired.id.number)
-            json["owes"] = .bool(retired.owesRegions)
-            return json
-        }
-        return [
-            "name": .string(table.name),
-            "partitions": .array(table.partitions.map { .integer($0.id.number) }),
-            "cuts": .array(table.partitions.dropFirst().map { Self.place($0.range.start) }),
-            "retired": .array(retired),
-            "regions": .array(regions), "lost": .bool(table.isLost),
-            "voters": self.names(table.strong == nil ? [] : table.replicas.map(\.region)),
-        ]
     }
 
-    private func json(_ replica: ChangeReport.Replica) -> JSONValue {
-        let inbound = replica.inbound.map { entry -> JSONValue in
-            [
-                "source": self.name(ofRegion: entry.source),
-                "partition": .integer(entry.epoch), "upTo": .integer(entry.ordinal),
-                "partlyUpTo": .integer(max(entry.ordinal, entry.ahead.highest)),
-            ]
+    private func message(_ replica: ChangeReport.Replica) -> NodeAPI.Changes.Replica {
+        .init {
+            $0.partition = replica.partition.number
+            ($0.changes, $0.closed) = (replica.changes, replica.isClosed)
+            $0.inbound = replica.inbound.map { entry in
+                .init {
+                    $0.source = self.name(ofRegion: entry.source)
+                    ($0.partition, $0.upTo) = (entry.epoch, entry.ordinal)
+                    $0.partlyUpTo = max(entry.ordinal, entry.ahead.highest)
+                }
+            }
+            $0.lead = replica.lead.map(self.message)
         }
-        return [
-            "partition": .integer(replica.partition.number), "changes": .integer(replica.changes),
-            "closed": .bool(replica.isClosed), "inbound": .array(inbound),
-            "lead": replica.lead.map(self.json) ?? .null,
-        ]
     }
 
-    private func json(_ lead: ChangeReport.Lead) -> JSONValue {
-        let ways = lead.ways.map { way -> JSONValue in
-            [
-                "destination": self.name(ofRegion: way.destination),
-                "acknowledged": .integer(way.acknowledged),
-                "backlogChanges": .integer(way.backlogChanges),
-                "backlogBytes": .integer(way.backlogBytes),
-                "oldestNs": way.oldest.map { .integer($0.nanoseconds) } ?? .null,
-            ]
+    private func message(_ lead: ChangeReport.Lead) -> NodeAPI.Changes.Lead {
+        .init {
+            $0.term = lead.term
+            $0.ways = lead.ways.map { way in
+                .init {
+                    $0.destination = self.name(ofRegion: way.destination)
+                    $0.acknowledged = way.acknowledged
+                    ($0.backlogChanges, $0.backlogBytes) = (way.backlogChanges, way.backlogBytes)
+                    $0.oldestNs = way.oldest?.nanoseconds
+                }
+            }
+            ($0.conflicts, $0.conflictsKept) = (lead.conflicts, lead.conflictsKept)
         }
-        return [
-            "term": .integer(lead.term), "ways": .array(ways),
-            "conflicts": .integer(lead.conflicts), "conflictsKept": .integer(lead.conflictsKept),
-        ]
     }
 }

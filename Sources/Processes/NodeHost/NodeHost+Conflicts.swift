@@ -1,3 +1,4 @@
+import ControlAPI
 import DataModel
 import GlobalReplication
 import JSON
@@ -6,71 +7,54 @@ import PartitionStore
 import Primitives
 import Topology
 
-/// The ledger of one partition as JSON.
+/// Reports the conflict ledger of one partition.
 extension NodeHost {
-    func conflicts(_ request: ClientFront.ControlRequest) throws(ControlFault) -> JSONValue {
-        guard let partition = request.number("partition") else {
-            throw ControlFault(400, "the query must name a partition: ?partition=N&after=N")
-        }
+    func conflicts(_ request: NodeAPI.ConflictsRequest) throws(APIError) -> NodeAPI.Conflicts {
+        let partition = request.partition
         let entries: [LedgerEntry]?
         do throws(StoreError) {
             entries = try self.turns.node.conflicts(
                 of: PartitionID(partition),
-                after: request.number("after") ?? 0,
+                after: request.after ?? 0,
                 max: NodeLimits.conflictsMax
             )
         } catch {
-            throw ControlFault(500, error.message)
+            throw APIError(500, error.message)
         }
-        guard let entries else { throw ControlFault(404, "partition \(partition) is not led here") }
-        return ["conflicts": .array(entries.map(self.json))]
+        guard let entries else { throw APIError(404, "partition \(partition) is not led here") }
+        return .init { $0.conflicts = entries.map(self.message) }
     }
 
-    private func json(_ entry: LedgerEntry) -> JSONValue {
+    private func message(_ entry: LedgerEntry) -> NodeAPI.Conflict {
         let record = entry.record
-        return [
-            "number": .integer(entry.number), "table": .string(record.table),
-            "key": Self.json(entry.key),
-            "relation": record.relation == .concurrent ? "concurrent" : "skew-inversion",
-            "decidedAtNs": .integer(record.decidedAtWall.nanoseconds),
-            "winner": self.json(
-                record.winner,
-                record.winnerLead,
-                record.winnerImage,
-                record.winnerTransaction
-            ),
-            "loser": self.json(
-                record.loser,
-                record.loserLead,
-                record.loserImage,
-                record.loserTransaction
-            ),
-        ]
+        return .init {
+            ($0.number, $0.table, $0.key) = (entry.number, record.table, Self.json(entry.key))
+            $0.relation = record.relation == .concurrent ? "concurrent" : "skew-inversion"
+            $0.decidedAtNs = record.decidedAtWall.nanoseconds
+            $0.winner = self.message(record.winner, record.winnerImage, record.winnerTransaction)
+            $0.loser = self.message(record.loser, record.loserImage, record.loserTransaction)
+            ($0.winner.leadNs, $0.loser.leadNs) = (record.winnerLead, record.loserLead)
+        }
     }
 
-    private func json(
+    private func message(
         _ stamp: Stamp,
-        _ lead: Int64?,
         _ image: ConflictRecord.Image,
         _ transaction: TransactionTag?
-    ) -> JSONValue {
-        let (kind, item): (String, JSONValue) =
+    ) -> NodeAPI.Conflict.Write {
+        .init {
+            $0.time = "\(stamp.time)"
+            ($0.region, $0.rank) = (self.name(ofRegion: stamp.region), stamp.region.rank)
             switch image {
-            case .item(let bytes): ("put", Self.json(Item(trusted: bytes)))
-            case .deletion: ("delete", .null)
+            case .item(let bytes): ($0.kind, $0.item) = ("put", Self.json(Item(trusted: bytes)))
+            case .deletion: $0.kind = "delete"
             // Format 1 did not record what the winner wrote.
-            case .omitted(size: 0): ("unknown", .null)
-            case .omitted: ("large put", .null)
+            case .omitted(size: 0): $0.kind = "unknown"
+            case .omitted: $0.kind = "large put"
             }
-        return [
-            // As text: a reader of numbers may round the last digits.
-            "time": .string("\(stamp.time)"),
-            "region": self.name(ofRegion: stamp.region),
-            "rank": .integer(stamp.region.rank), "leadNs": lead.map { .integer($0) } ?? .null,
-            "kind": .string(kind), "item": item,
-            "transaction": transaction.map {
-                ["id": .string($0.id.text), "writes": .integer($0.writes)]
-            } ?? .null,
-        ]
+            $0.transaction = transaction.map { tag in
+                .init { ($0.id, $0.writes) = (tag.id.text, Int(tag.writes)) }
+            }
+        }
     }
 }

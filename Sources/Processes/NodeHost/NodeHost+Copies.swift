@@ -1,5 +1,5 @@
+import ControlAPI
 import EventLoop
-import JSON
 import NodeCore
 import Primitives
 import Topology
@@ -9,43 +9,28 @@ extension NodeHost {
     /// Of groups that would be lost so many are named.
     private static let namedMax = 20
 
-    /// Answers `GET /_atoll/copies`.
-    ///
-    /// It tells more when asked for it:
-    /// - `losing=NODE,…&alive=NODE:INCARNATION,…` adds the groups led here that would be lost with
-    ///   these disks, when no other nodes answer than those that are alive;
-    /// - `groups=ID,…` adds what is known here of these groups.
-    func copies(_ request: ClientFront.ControlRequest) -> JSONValue {
+    func copies(_ request: NodeAPI.CopiesRequest) -> NodeAPI.Copies {
         let now = self.now
         let led = self.turns.node.groupCopies(now: now)
-        var answer: JSONValue = [
-            "incarnation": .integer(self.turns.node.incarnation),
-            "catalogVersion": .integer(self.turns.node.catalogVersion),
-            "groups": .array(self.turns.node.groupIDs.map { .integer($0.number) }),
-            "led": .array(led.map { .integer($0.id.number) }),
-            "refills": .array(self.turns.node.refills(led).map(self.json)),
-        ]
-        if let losing = request.parameter("losing") {
-            let nodes = losing.split(separator: ",").compactMap(self.id)
-            let alive = request.parameter("alive") ?? ""
-            let lives = alive.split(separator: ",").compactMap(self.replica)
-            let endangered = led.map { $0.corrected(by: lives) }.filter {
-                !$0.survives(losing: nodes)
+        return .init {
+            $0.incarnation = self.turns.node.incarnation
+            $0.catalogVersion = self.turns.node.catalogVersion
+            ($0.groups, $0.led) = (self.turns.node.groupIDs.map(\.number), led.map(\.id.number))
+            $0.refills = self.turns.node.refills(led).map(self.message)
+            if let nodes = request.losing?.split(separator: ",").compactMap(self.id) {
+                let alive = (request.alive ?? "").split(separator: ",").compactMap(self.replica)
+                let lost = led.map { $0.corrected(by: alive) }.filter {
+                    !$0.survives(losing: nodes)
+                }
+                $0.endangered = .init {
+                    $0.count = lost.count
+                    $0.groups = lost.prefix(Self.namedMax).map { self.message($0, without: nodes) }
+                }
             }
-            answer["endangered"] = [
-                "count": .integer(endangered.count),
-                "groups": .array(
-                    endangered.prefix(Self.namedMax).map { self.json($0, without: nodes) }
-                ),
-            ]
+            $0.accounts = request.groups?.split(separator: ",").compactMap { UInt64($0) }
+                .compactMap { self.turns.node.account(of: PartitionID($0), now: now) }
+                .map(self.message)
         }
-        if let groups = request.parameter("groups") {
-            let ids = groups.split(separator: ",").compactMap { UInt64($0).map(PartitionID.init) }
-            answer["accounts"] = .array(
-                ids.compactMap { self.turns.node.account(of: $0, now: now) }.map(self.json)
-            )
-        }
-        return answer
     }
 
     private func id(_ name: Substring) -> NodeID? { self.topology.node(named: String(name))?.id }
@@ -58,50 +43,42 @@ extension NodeHost {
         return ReplicaID(node: node, incarnation: incarnation)
     }
 
-    private func json(_ refill: Refill) -> JSONValue {
-        [
-            "node": self.name(refill.replica.node),
-            "incarnation": .integer(refill.replica.incarnation),
-            "placed": .integer(refill.placed), "sealed": .integer(refill.sealed),
-            "whole": .integer(refill.whole),
-            "refilling": .integer(refill.refilling),
-            "bytes": .integer(refill.bytes), "bytesWhole": .integer(refill.bytesWhole),
-        ]
+    private func message(_ refill: Refill) -> NodeAPI.Copies.Refill {
+        .init {
+            $0.node = self.name(of: refill.replica.node)
+            $0.incarnation = refill.replica.incarnation
+            ($0.placed, $0.sealed) = (refill.placed, refill.sealed)
+            ($0.whole, $0.refilling) = (refill.whole, refill.refilling)
+            ($0.bytes, $0.bytesWhole) = (refill.bytes, refill.bytesWhole)
+        }
     }
 
-    private func json(_ group: GroupCopies, without nodes: [NodeID]) -> JSONValue {
-        // Learners too: they are to vote once they are refilled.
+    private func message(_ group: GroupCopies, without nodes: [NodeID]) -> NodeAPI.Copies.Group {
+        // Learners count too, because they vote once they are rebuilt.
         let lacking = group.copies.filter {
             $0.condition != .whole && !nodes.contains($0.replica.node)
         }
-        return [
-            "id": .integer(group.id.number),
-            "name": .string(self.turns.node.name(of: group.id)),
-            "items": .integer(group.items), "changing": .bool(group.isChanging || group.isMoving),
-            "left": .integer(group.whole(without: nodes)), "needed": .integer(group.majority),
-            "lacking": .array(
-                lacking.map {
-                    [
-                        "node": self.name($0.replica.node),
-                        "condition": .string($0.condition.rawValue),
-                    ]
+        return .init {
+            ($0.id, $0.name) = (group.id.number, self.turns.node.name(of: group.id))
+            ($0.items, $0.changing) = (group.items, group.isChanging || group.isMoving)
+            ($0.left, $0.needed) = (group.whole(without: nodes), group.majority)
+            $0.lacking = lacking.map { copy in
+                .init {
+                    $0.node = self.name(of: copy.replica.node)
+                    $0.condition = copy.condition.rawValue
                 }
-            ),
-        ]
+            }
+        }
     }
 
-    private func json(_ account: GroupAccount) -> JSONValue {
-        [
-            "id": .integer(account.id.number),
-            "name": .string(self.turns.node.name(of: account.id)),
-            "leader": self.name(account.leader),
-            "silentMs": account.silence.map { .integer($0 / 1_000_000) } ?? .null,
-            "held": .bool(account.isHeld),
-            "voters": .array(
-                account.voters.map {
-                    ["node": self.name($0.node), "incarnation": .integer($0.incarnation)]
-                }
-            ),
-        ]
+    private func message(_ account: GroupAccount) -> NodeAPI.Copies.Account {
+        .init {
+            ($0.id, $0.name) = (account.id.number, self.turns.node.name(of: account.id))
+            ($0.leader, $0.held) = (account.leader.map(self.name(of:)), account.isHeld)
+            $0.silentMs = account.silence.map { $0 / 1_000_000 }
+            $0.voters = account.voters.map { voter in
+                .init { ($0.node, $0.incarnation) = (self.name(of: voter.node), voter.incarnation) }
+            }
+        }
     }
 }

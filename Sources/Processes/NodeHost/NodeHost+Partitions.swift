@@ -1,168 +1,162 @@
 import Catalog
+import ControlAPI
 import DataModel
 import EventLoop
-import JSON
 import NodeCore
 import Placement
 import Primitives
 import Topology
 
-/// How tables are cut and how hot their partitions are, as JSON; and an operator's splits and
-/// merges.
+/// Reports key ranges and their load, and executes an operator's splits and merges.
 extension NodeHost {
-    /// `?table=T` for one table; with `&key=K` each of its indexes too tells where that key lies.
-    func partitions(_ request: ClientFront.ControlRequest) -> JSONValue {
-        let reports = self.turns.node.cutReports(of: request.parameter("table"), now: self.now)
-        let key = request.parameter("key")
+    func partitions(_ request: NodeAPI.PartitionsRequest) -> NodeAPI.Partitions {
+        let reports = self.turns.node.cutReports(of: request.table, now: self.now)
         let limits = self.turns.node.settings.splits ?? SplitLimits()
-        return [
-            "catalogVersion": .integer(self.turns.node.catalogVersion),
-            "catalogLeader": self.name(self.turns.node.catalogLeader),
-            "periodNs": Self.period(of: self.turns.node),
-            "limits": [
-                "bytes": .integer(limits.bytes), "readUnits": .integer(limits.readUnits),
-                "writeUnits": .integer(limits.writeUnits),
-                "splitAfterNs": .integer(limits.splitAfter),
-                "mergeAfterNs": .integer(limits.mergeAfter),
-            ],
-            "tables": .array(reports.map { self.json($0, key: key) }),
-        ]
-    }
-
-    /// Inlined, it crashes the optimiser of Swift 6.3.
-    @inline(never) private static func period(of node: borrowing Node) -> JSONValue {
-        node.heatPeriod.map { .integer($0) } ?? .null
-    }
-
-    /// `{"partition": N}`: its leader looks for the middle of its bytes.
-    func survey(_ body: JSONValue) throws(ControlFault) {
-        guard let partition = body["partition"]?.uint64 else {
-            throw ControlFault(400, "'partition' is missing")
+        return .init {
+            $0.catalogVersion = self.turns.node.catalogVersion
+            $0.catalogLeader = self.turns.node.catalogLeader.map(self.name(of:))
+            $0.periodNs = Self.period(of: self.turns.node)
+            $0.limits = .init {
+                $0.bytes = limits.bytes
+                ($0.readUnits, $0.writeUnits) = (limits.readUnits, limits.writeUnits)
+                ($0.splitAfterNs, $0.mergeAfterNs) = (limits.splitAfter, limits.mergeAfter)
+            }
+            $0.tables = reports.map { self.message($0, key: request.key) }
         }
-        self.take(.survey(PartitionID(partition)))
     }
 
-    /// `{"parents": [N], "at": HEX}` proposes a split, `{"parents": [N, M]}` a merge.
-    func reshape(_ body: JSONValue) throws(ControlFault) {
-        let parents = (body["parents"]?.array ?? []).compactMap(\.uint64).map(PartitionID.init)
-        let at = body["at"]?.string.flatMap(Self.boundary)
+    /// Inlined, it crashes the optimizer of Swift 6.3.
+    @inline(never) private static func period(of node: borrowing Node) -> Nanoseconds? {
+        node.heatPeriod
+    }
+
+    func survey(_ request: NodeAPI.SurveyRequest) -> Acknowledgment {
+        self.take(.survey(PartitionID(request.partition)))
+        return Acknowledgment()
+    }
+
+    func reshape(_ request: NodeAPI.ReshapeRequest) throws(APIError) -> Acknowledgment {
+        let parents = request.parents.map(PartitionID.init)
+        let at = request.at.flatMap(Self.boundary)
         let reshaping: Reshaping
         if parents.count == 1, let at {
             reshaping = .split(parents[0], at: at)
         } else if parents.count == 2 {
             reshaping = .merge(parents[0], parents[1])
         } else {
-            throw ControlFault(400, "expected two 'parents', or one with a split point 'at'")
+            throw APIError(400, "expected two 'parents', or one with a split point 'at'")
         }
         guard self.turns.node.catalogLeader == self.member.id else {
-            throw ControlFault(503, "this node does not lead the catalog")
+            throw APIError(503, "this node does not lead the catalog")
         }
         if let refusal = self.turns.node.refusal(of: reshaping) {
-            throw ControlFault(409, refusal.rawValue)
+            throw APIError(409, refusal.rawValue)
         }
         self.take(.reshape(reshaping))
+        return Acknowledgment()
     }
 
-    /// `from` and `to` in hexadecimal; `to` is null at the end of the table.
-    static func span(_ range: KeyRange) -> JSONValue {
-        ["from": Self.place(range.start), "to": range.end.map(Self.place) ?? .null]
+    /// The ends of a range in hexadecimal.
+    static func span(_ range: KeyRange) -> (String, String?) {
+        (Self.place(range.start), range.end.map(Self.place))
     }
 
-    private func json(_ report: CutReport, key: String?) -> JSONValue {
+    /// The keys at the ends of a range, where these are inside item collections.
+    private static func keys(_ range: KeyRange, _ notation: KeyNotation) -> (String?, String?) {
+        (Self.key(range.start, notation), Self.key(range.end, notation))
+    }
+
+    private static func key(_ boundary: KeyBoundary?, _ notation: KeyNotation) -> String? {
+        guard let boundary, !boundary.rest.isEmpty else { return nil }
+        return notation.text(of: boundary.bytes)
+    }
+
+    private func message(_ report: CutReport, key: String?) -> NodeAPI.Partitions.Table {
         let notation = report.notation
-        return [
-            "table": .string(report.table), "index": report.index.map { .string($0) } ?? .null,
-            "bornWith": .integer(report.bornWith), "keyForm": .string(notation.form),
-            "place": key.flatMap(notation.bytes).map { Self.place(KeyBoundary(key: $0)) } ?? .null,
-            "partitions": .array(report.serving.map { self.json($0, notation) }),
-            "underWay": .array(report.underWay.map { Self.json($0, notation) }),
-            "history": .array(report.history.map { Self.json($0, notation) }),
-            "retired": .array(report.retired.map { Self.json($0, report) }),
-            "replicas": .array(report.replicas.map { self.json($0, notation) }),
-        ]
+        return .init {
+            ($0.table, $0.index) = (report.table, report.index)
+            ($0.bornWith, $0.keyForm) = (report.bornWith, notation.form)
+            $0.place = key.flatMap(notation.bytes).map { Self.place(KeyBoundary(key: $0)) }
+            $0.partitions = report.serving.map { self.message($0, notation) }
+            $0.underWay = report.underWay.map { Self.message($0, notation) }
+            $0.history = report.history.map { Self.message($0, notation) }
+            $0.retired = report.retired.map { Self.message($0, report) }
+            $0.replicas = report.replicas.map { self.message($0, notation) }
+        }
     }
 
-    /// With the keys at its ends, where these lie inside item collections.
-    private static func span(_ range: KeyRange, _ notation: KeyNotation) -> JSONValue {
-        var json = Self.span(range)
-        json["fromKey"] = Self.key(range.start, notation)
-        json["toKey"] = Self.key(range.end, notation)
-        return json
+    private func message(_ partition: PlacedPartition, _ notation: KeyNotation)
+        -> NodeAPI.Partitions.Partition
+    {
+        .init {
+            ($0.from, $0.to) = Self.span(partition.range)
+            ($0.fromKey, $0.toKey) = Self.keys(partition.range, notation)
+            $0.id = partition.id.number
+            $0.nodes = partition.replicas.map { self.name(of: $0.node) }
+            guard let hot = self.turns.node.hot(partition.id) else { return }
+            ($0.hotForNs, $0.obstacle) = (self.now.since(hot.since), .some(hot.obstacle?.rawValue))
+        }
     }
 
-    private static func key(_ boundary: KeyBoundary?, _ notation: KeyNotation) -> JSONValue {
-        guard let boundary, !boundary.rest.isEmpty else { return .null }
-        return .string(notation.text(of: boundary.bytes))
+    static func message(_ succession: Succession, _ notation: KeyNotation) -> NodeAPI.Succession {
+        .init {
+            ($0.from, $0.to) = Self.span(succession.range)
+            ($0.fromKey, $0.toKey) = Self.keys(succession.range, notation)
+            $0.kind = succession.isMerge ? "merge" : "split"
+            $0.parents = succession.parents.map(\.number)
+            $0.heirs = succession.heirs.map(\.number)
+            $0.at = Self.place(succession.boundary)
+            $0.atKey = Self.key(succession.boundary, notation)
+            ($0.cause, $0.phase) = ("\(succession.cause)", "\(succession.phase)")
+            $0.beganAtNs = succession.beganAt.nanoseconds
+            $0.endedAtNs = succession.endedAt?.nanoseconds
+        }
     }
 
-    private func json(_ partition: PlacedPartition, _ notation: KeyNotation) -> JSONValue {
-        var json = Self.span(partition.range, notation)
-        json["id"] = .integer(partition.id.number)
-        json["nodes"] = .array(partition.replicas.map { self.name($0.node) })
-        guard let hot = self.turns.node.hot(partition.id) else { return json }
-        json["hotForNs"] = .integer(self.now.since(hot.since))
-        json["obstacle"] = hot.obstacle.map { .string($0.rawValue) } ?? .null
-        return json
-    }
-
-    static func json(_ succession: Succession, _ notation: KeyNotation) -> JSONValue {
-        var json = Self.span(succession.range, notation)
-        json["kind"] = succession.isMerge ? "merge" : "split"
-        json["parents"] = .array(succession.parents.map { .integer($0.number) })
-        json["heirs"] = .array(succession.heirs.map { .integer($0.number) })
-        json["at"] = Self.place(succession.boundary)
-        json["atKey"] = Self.key(succession.boundary, notation)
-        json["cause"] = .string("\(succession.cause)")
-        json["phase"] = .string("\(succession.phase)")
-        json["beganAtNs"] = .integer(succession.beganAt.nanoseconds)
-        json["endedAtNs"] = succession.endedAt.map { .integer($0.nanoseconds) } ?? .null
-        return json
-    }
-
-    private static func json(_ retired: RetiredPartition, _ report: CutReport) -> JSONValue {
-        var json = Self.span(retired.range, report.notation)
-        json["id"] = .integer(retired.id.number)
-        json["retiredAtNs"] = .integer(retired.retiredAt.nanoseconds)
+    private static func message(_ retired: RetiredPartition, _ report: CutReport)
+        -> NodeAPI.Partitions.Retired
+    {
         let waits = [
             ("other regions", retired.owesRegions), ("indexes", retired.owesIndexes),
             ("triggers", !report.triggers.allSatisfy(retired.triggersDone.contains)),
         ]
-        json["waitsFor"] = .array(waits.filter(\.1).map { .string($0.0) })
-        return json
-    }
-
-    /// Rates are thousandths of capacity units a second.
-    private func json(_ replica: CutReport.Replica, _ notation: KeyNotation) -> JSONValue {
-        var json: JSONValue = [
-            "id": .integer(replica.partition.number), "lead": replica.lead.map(Self.json) ?? .null,
-        ]
-        guard let meter = replica.meter, let span = self.turns.node.heatPeriod else { return json }
-        let rate = { JSONValue.integer(Heat.rate(halfUnits: $0, in: span)) }
-        json["reads"] = .integer(meter.heat(in: span).reads)
-        json["writes"] = .integer(meter.heat(in: span).writes)
-        json["othersMax"] = rate(meter.sketch.othersMax)
-        json["keys"] = .array(
-            meter.sketch.hottest.map { key, counter in
-                [
-                    "key": .string(notation.partitionText(of: key)), "most": rate(counter.count),
-                    "least": rate(counter.count - counter.error),
-                ]
-            }
-        )
-        return json
-    }
-
-    private static func json(_ lead: CutReport.Lead) -> JSONValue {
-        var json: JSONValue = [
-            "term": .integer(lead.term), "items": .integer(lead.items),
-            "bytes": .integer(lead.bytes), "hasShards": .bool(lead.hasShards),
-            "hasConflicts": .bool(lead.hasConflicts),
-        ]
-        switch lead.middle {
-        case .at(let boundary): json["middle"] = Self.place(boundary)
-        case .nowhere(let obstacle): json["obstacle"] = .string(obstacle.rawValue)
-        case nil: break
+        return .init {
+            ($0.from, $0.to) = Self.span(retired.range)
+            ($0.fromKey, $0.toKey) = Self.keys(retired.range, report.notation)
+            ($0.id, $0.retiredAtNs) = (retired.id.number, retired.retiredAt.nanoseconds)
+            $0.waitsFor = waits.filter(\.1).map(\.0)
         }
-        return json
+    }
+
+    private func message(_ replica: CutReport.Replica, _ notation: KeyNotation)
+        -> NodeAPI.Partitions.Replica
+    {
+        .init {
+            ($0.id, $0.lead) = (replica.partition.number, replica.lead.map(Self.message))
+            guard let meter = replica.meter, let span = Self.period(of: self.turns.node) else {
+                return
+            }
+            let rate = { Heat.rate(halfUnits: $0, in: span) }
+            ($0.reads, $0.writes) = (meter.heat(in: span).reads, meter.heat(in: span).writes)
+            $0.othersMax = rate(meter.sketch.othersMax)
+            $0.keys = meter.sketch.hottest.map { key, counter in
+                .init {
+                    $0.key = notation.partitionText(of: key)
+                    ($0.most, $0.least) = (rate(counter.count), rate(counter.count - counter.error))
+                }
+            }
+        }
+    }
+
+    private static func message(_ lead: CutReport.Lead) -> NodeAPI.Partitions.Lead {
+        .init {
+            ($0.term, $0.items, $0.bytes) = (lead.term, lead.items, lead.bytes)
+            ($0.hasShards, $0.hasConflicts) = (lead.hasShards, lead.hasConflicts)
+            switch lead.middle {
+            case .at(let boundary): $0.middle = Self.place(boundary)
+            case .nowhere(let obstacle): $0.obstacle = obstacle.rawValue
+            case nil: break
+            }
+        }
     }
 }

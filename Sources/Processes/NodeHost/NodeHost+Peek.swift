@@ -1,3 +1,4 @@
+import ControlAPI
 import DataModel
 import DynamoAPI
 import EventLoop
@@ -14,28 +15,24 @@ extension NodeHost {
     /// Beyond what a cache tells of its own.
     private static let peekedBytesMax = 16 << 10
 
-    /// Answers `{"items": [{"table", "key", "stamp"}]}` with null for each that is not led here.
-    func peek(_ body: JSONValue) throws(ControlFault) -> JSONValue {
-        guard let asked = body["items"]?.array, asked.count <= Self.peekedMax else {
-            throw ControlFault(400, "'items' must be a list of up to \(Self.peekedMax)")
+    func peek(_ request: NodeAPI.PeekRequest) throws(APIError) -> NodeAPI.Peek {
+        guard request.items.count <= Self.peekedMax else {
+            throw APIError(400, "'items' must be a list of up to \(Self.peekedMax)")
         }
-        return ["items": .array(asked.map { self.peek(at: $0) })]
+        return .init { $0.items = request.items.map(self.storedItem) }
     }
 
-    private func peek(at asked: JSONValue) -> JSONValue {
+    private func storedItem(_ wanted: NodeAPI.PeekRequest.Item) -> NodeAPI.Peek.Item? {
         let now = self.now
-        guard let table = asked["table"]?.string,
-            let key = try? ItemJSON.read(asked["key"]?.serialized() ?? []),
-            let led = self.turns.node.peek(at: key, of: table, now: now)
-        else { return .null }
-        guard let record = led else { return ["item": .null] }
-        let stamp = JSONValue.string("\(record.stamp.time).\(record.stamp.region.rank)")
-        var told: JSONValue = [
-            "stamp": stamp, "region": self.name(ofRegion: record.stamp.region),
-        ]
-        if stamp != asked["stamp"], record.size <= Self.peekedBytesMax {
-            told["item"] = record.item.map(Self.json) ?? .null
+        guard let key = try? ItemJSON.read(wanted.key.serialized()),
+            let led = self.turns.node.peek(at: key, of: wanted.table, now: now)
+        else { return nil }
+        guard let record = led else { return .init { $0.item = .null } }
+        return .init {
+            $0.stamp = "\(record.stamp.time).\(record.stamp.region.rank)"
+            $0.region = self.name(ofRegion: record.stamp.region)
+            guard $0.stamp != wanted.stamp, record.size <= Self.peekedBytesMax else { return }
+            $0.item = record.item.map(Self.json) ?? .null
         }
-        return told
     }
 }

@@ -1,3 +1,4 @@
+import ControlAPI
 import DataModel
 import DynamoAPI
 import EventLoop
@@ -8,127 +9,109 @@ import PartitionStore
 import Primitives
 import Topology
 
-/// Lag and digests as JSON.
+/// Reports replication lag and digests.
 extension NodeHost {
     /// Windows of lag that are reported, in seconds.
     static let lagWindows = [10, 60]
 
-    func lag() -> JSONValue {
-        let now = self.now
-        let own = self.region.name
-        var inbound: [JSONValue] = []
+    func lag(_: NoParameters) -> NodeAPI.Lag {
+        let (now, own) = (self.now, self.region.name)
+        var report = NodeAPI.Lag()
         for seconds in Self.lagWindows {
             for lag in self.turns.node.inboundLag(lastSeconds: seconds, now: now) {
-                let source = self.topology.region(lag.source).name
-                var entry = Self.json(lag.histogram, of: lag.table, from: source, to: own, seconds)
-                entry["untilSent"] = Self.json(lag.untilSent)
-                inbound.append(entry)
+                var entry = self.inbound(lag.histogram, of: lag.table, from: lag.source, seconds)
+                entry.untilSent = Self.buckets(lag.untilSent)
+                report.inbound.append(entry)
             }
-        }
-        let outbound = self.turns.node.outboundLag(now: now).map { lag -> JSONValue in
-            [
-                "table": .string(lag.table), "source": .string(own),
-                "destination": self.name(ofRegion: lag.destination),
-                "backlogChanges": .integer(lag.backlogChanges),
-                "backlogBytes": .integer(lag.backlogBytes),
-                "watermarkAgeUs": .integer(lag.watermarkAge / 1_000),
-            ]
-        }
-        return [
-            "inbound": .array(inbound), "outbound": .array(outbound), "indexes": self.indexLag(now),
-        ]
-    }
-
-    /// What arrived within so many seconds.
-    private static func json(
-        _ histogram: Histogram,
-        of table: String,
-        from source: String,
-        to destination: String,
-        _ seconds: Int
-    ) -> JSONValue {
-        let summary = LagSummary(histogram)
-        return [
-            "table": .string(table), "source": .string(source),
-            "destination": .string(destination),
-            "window": .integer(seconds), "count": .integer(summary.count),
-            "p50Us": .integer(summary.p50 / 1_000), "p90Us": .integer(summary.p90 / 1_000),
-            "p99Us": .integer(summary.p99 / 1_000), "maxUs": .integer(summary.max / 1_000),
-            "histogram": self.json(histogram),
-        ]
-    }
-
-    /// Counts by bucket: `[[bucket, count], …]`.
-    private static func json(_ histogram: Histogram) -> JSONValue {
-        .array(histogram.filled.map { .array([.integer($0.bucket), .integer($0.count)]) })
-    }
-
-    /// The way from tables to their global indexes, in the form of the way between regions.
-    private func indexLag(_ now: Instant) -> JSONValue {
-        let own = self.region.name
-        var inbound: [JSONValue] = []
-        var outbound: [JSONValue] = []
-        for seconds in Self.lagWindows {
             for lag in self.turns.node.indexLag(lastSeconds: seconds, now: now) {
                 let name = "\(lag.table)/\(lag.index)"
-                inbound.append(Self.json(lag.histogram, of: name, from: own, to: own, seconds))
+                let entry = self.inbound(lag.histogram, of: name, from: self.member.region, seconds)
+                report.indexes.inbound.append(entry)
                 guard seconds == Self.lagWindows[0] else { continue }
-                outbound.append([
-                    "table": .string(name), "source": .string(own), "destination": .string(own),
-                    "backlogChanges": .integer(lag.backlogEntries),
-                    "led": .integer(lag.partitionsLed), "partitions": .integer(lag.partitions),
-                    "watermarkAgeUs": .integer(lag.oldest / 1_000),
-                ])
+                let backlog = NodeAPI.Lag.Outbound {
+                    ($0.table, $0.source, $0.destination) = (name, own, own)
+                    $0.backlogChanges = lag.backlogEntries
+                    ($0.led, $0.partitions) = (lag.partitionsLed, lag.partitions)
+                    $0.watermarkAgeUs = lag.oldest / 1_000
+                }
+                report.indexes.outbound.append(backlog)
             }
         }
-        return ["inbound": .array(inbound), "outbound": .array(outbound)]
+        report.outbound = self.turns.node.outboundLag(now: now).map { lag in
+            .init {
+                ($0.table, $0.source) = (lag.table, own)
+                $0.destination = self.name(ofRegion: lag.destination)
+                ($0.backlogChanges, $0.backlogBytes) = (lag.backlogChanges, lag.backlogBytes)
+                $0.watermarkAgeUs = lag.watermarkAge / 1_000
+            }
+        }
+        return report
     }
 
-    func digest(_ request: ClientFront.ControlRequest) throws(ControlFault) -> JSONValue {
-        guard let table = request.parameter("table") else {
-            throw ControlFault(400, "the query must name a table: ?table=T")
+    private func inbound(
+        _ histogram: Histogram,
+        of table: String,
+        from source: RegionID,
+        _ seconds: Int
+    ) -> NodeAPI.Lag.Inbound {
+        let summary = LagSummary(histogram)
+        return .init {
+            ($0.table, $0.window, $0.count) = (table, seconds, summary.count)
+            ($0.source, $0.destination) = (self.name(ofRegion: source), self.region.name)
+            ($0.p50Us, $0.p90Us) = (summary.p50 / 1_000, summary.p90 / 1_000)
+            ($0.p99Us, $0.maxUs) = (summary.p99 / 1_000, summary.max / 1_000)
+            $0.histogram = Self.buckets(histogram)
         }
-        guard let partition = request.number("partition") else {
-            let now = self.now
-            guard let digests = self.turns.node.digests(of: table, now: now) else {
-                throw ControlFault(404, "no table '\(table)' in this region")
-            }
-            return ["partitions": .array(digests.map(self.json))]
+    }
+
+    private static func buckets(_ histogram: Histogram) -> [[UInt64]] {
+        histogram.filled.map { [UInt64($0.bucket), UInt64($0.count)] }
+    }
+
+    func digests(_ request: NodeAPI.DigestsRequest) throws(APIError) -> NodeAPI.Digests {
+        let now = self.now
+        guard let digests = self.turns.node.digests(of: request.table, now: now) else {
+            throw APIError(404, "no table '\(request.table)' in this region")
         }
-        let ends = ["from", "to"].map { request.parameter($0).flatMap(Self.boundary) }
-        guard let keys = ends[0].flatMap({ KeyRange(start: $0, end: ends[1]) }) else {
-            throw ControlFault(400, "the query must name keys: &from=HEX&to=HEX")
+        return .init { $0.partitions = digests.map(self.message) }
+    }
+
+    func digestKeys(_ request: NodeAPI.DigestKeysRequest) throws(APIError) -> NodeAPI.DigestKeys {
+        let end = request.to.flatMap(Self.boundary)
+        guard let keys = Self.boundary(request.from).flatMap({ KeyRange(start: $0, end: end) })
+        else {
+            throw APIError(400, "the query must name keys: &from=HEX&to=HEX")
         }
         let slice: (keys: [DigestKey], next: KeyBoundary?)?
         do throws(StoreError) {
-            slice = try self.turns.node.digestKeys(keys, of: PartitionID(partition))
+            slice = try self.turns.node.digestKeys(keys, of: PartitionID(request.partition))
         } catch {
-            throw ControlFault(500, error.message)
+            throw APIError(500, error.message)
         }
-        guard let slice else { throw ControlFault(404, "no partition with these keys is led here") }
-        return [
-            "keys": .array(slice.keys.map(self.json)), "next": slice.next.map(Self.place) ?? .null,
-        ]
+        guard let slice else { throw APIError(404, "no partition with these keys is led here") }
+        return .init {
+            $0.keys = slice.keys.map(self.message)
+            $0.next = slice.next.map(Self.place)
+        }
     }
 
-    private func json(_ digest: PartitionDigest) -> JSONValue {
-        [
-            "id": .integer(digest.id.number), "leader": .bool(digest.isLeader),
-            "from": Self.place(digest.range.start), "to": digest.range.end.map(Self.place) ?? .null,
-            "digest": .string(Self.hex(digest.total)),
-            "cuts": .array(digest.buckets.dropFirst().map { Self.place($0.start) }),
-            "buckets": .array(digest.buckets.map { .string(Self.hex($0.sum)) }),
-            "items": .integer(digest.items), "bytes": .integer(digest.bytes),
-        ]
+    private func message(_ digest: PartitionDigest) -> NodeAPI.Digests.Partition {
+        .init {
+            ($0.id, $0.leader) = (digest.id.number, digest.isLeader)
+            ($0.from, $0.to) = Self.span(digest.range)
+            $0.digest = Self.hex(digest.total)
+            $0.cuts = digest.buckets.dropFirst().map { Self.place($0.start) }
+            $0.buckets = digest.buckets.map { Self.hex($0.sum) }
+            ($0.items, $0.bytes) = (digest.items, digest.bytes)
+        }
     }
 
-    private func json(_ key: DigestKey) -> JSONValue {
-        [
-            "key": Self.json(key.key), "time": .integer(key.stamp.time),
-            "rank": .integer(key.stamp.region.rank),
-            "region": self.name(ofRegion: key.stamp.region),
-            "deleted": .bool(key.isDeleted), "hash": .string(Self.hex(key.hash)),
-        ]
+    private func message(_ key: DigestKey) -> NodeAPI.DigestKeys.Key {
+        .init {
+            ($0.key, $0.time) = (Self.json(key.key), key.stamp.time)
+            ($0.rank, $0.region) = (key.stamp.region.rank, self.name(ofRegion: key.stamp.region))
+            ($0.deleted, $0.hash) = (key.isDeleted, Self.hex(key.hash))
+        }
     }
 
     private static func hex(_ value: UInt64) -> String {
@@ -136,7 +119,7 @@ extension NodeHost {
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
 
-    static func place(_ boundary: KeyBoundary) -> JSONValue { .string(Self.hex(boundary.bytes)) }
+    static func place(_ boundary: KeyBoundary) -> String { Self.hex(boundary.bytes) }
 
     static func boundary(_ hex: String) -> KeyBoundary? {
         guard let bytes = Self.bytes(hex), (8...8 + KeyBoundary.restBytesMax).contains(bytes.count)

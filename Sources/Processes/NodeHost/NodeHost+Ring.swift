@@ -1,46 +1,36 @@
+import ControlAPI
 import EventLoop
 import Glibc
-import JSON
 import NodeCore
 import Placement
 import Primitives
 
 /// How far the replicas of the region are from where its ring wants them, as this node knows.
 extension NodeHost {
-    /// Answers `GET /_atoll/ring`; `groups=all` adds where each group lies.
-    func ring(_ request: ClientFront.ControlRequest) -> JSONValue {
+    func ring(_ request: NodeAPI.RingRequest) -> NodeAPI.Ring {
         let now = self.now
         let ring = self.turns.node.ringStatus(now: now)
-        var answer: JSONValue = [
-            "pid": .integer(getpid()), "adoptedVersion": .integer(ring.adoptedVersion),
-            "catalogVersion": .integer(ring.catalogVersion),
-            "leadsCatalog": .bool(ring.leadsCatalog), "atRest": .bool(ring.isAtRest),
-            "movesDone": .integer(ring.movesDone), "movesUndone": .integer(ring.movesUndone),
-            "movesLeft": .integer(ring.movesLeft), "bytesReceived": .integer(ring.bytesReceived),
-            "leadsForOthers": .integer(ring.leadsForOthers), "mayStop": .bool(ring.mayStop),
-            "leads": .integer(ring.leads),
-            "heardByAll": .bool(self.turns.node.hearing(now: now) == .byAll),
-            "waitsFor": .array(ring.waitsFor.map(self.name)),
-            "members": .array(ring.members.map(Self.json)),
-        ]
-        if request.parameter("groups") != nil {
-            answer["groups"] = .array(
-                self.turns.node.placedGroups.map { group in
-                    [
-                        "token": .integer(group.token),
-                        "nodes": .array(group.nodes.map { .integer($0.index) }),
-                    ]
+        return .init {
+            $0.pid = getpid()
+            ($0.adoptedVersion, $0.catalogVersion) = (ring.adoptedVersion, ring.catalogVersion)
+            ($0.leadsCatalog, $0.atRest) = (ring.leadsCatalog, ring.isAtRest)
+            ($0.movesDone, $0.movesUndone) = (ring.movesDone, ring.movesUndone)
+            ($0.movesLeft, $0.bytesReceived) = (ring.movesLeft, ring.bytesReceived)
+            ($0.leads, $0.leadsForOthers) = (ring.leads, ring.leadsForOthers)
+            $0.mayStop = ring.mayStop
+            $0.heardByAll = self.turns.node.hearing(now: now) == .byAll
+            $0.waitsFor = ring.waitsFor.map(self.name(of:))
+            $0.members = ring.members.map { member in
+                .init {
+                    ($0.id, $0.phase) = (member.node.index, member.phase.description)
+                    ($0.replicas, $0.preferred) = (member.replicas, member.preferred)
+                    $0.votes = member.votes
                 }
-            )
+            }
+            guard request.groups != nil else { return }
+            $0.groups = self.turns.node.placedGroups.map { group in
+                .init { ($0.token, $0.nodes) = (group.token, group.nodes.map(\.index)) }
+            }
         }
-        return answer
-    }
-
-    private static func json(_ member: RingStatus.Member) -> JSONValue {
-        [
-            "id": .integer(member.node.index), "phase": .string(member.phase.description),
-            "replicas": .integer(member.replicas), "votes": .bool(member.votes),
-            "preferred": .integer(member.preferred),
-        ]
     }
 }

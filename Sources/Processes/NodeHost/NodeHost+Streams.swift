@@ -1,6 +1,6 @@
+import ControlAPI
 import DynamoAPI
 import EventLoop
-import JSON
 import NodeCore
 import Primitives
 import RaftGroups
@@ -8,46 +8,37 @@ import Topology
 
 /// The streams of the region, as far as this node leads their partitions.
 extension NodeHost {
-    func streams() -> JSONValue {
-        let reports = self.turns.node.streamReports(now: self.now)
-        return [
-            "catalogVersion": .integer(self.turns.node.catalogVersion),
-            "streams": .array(reports.map(Self.json)),
-        ]
+    func streams(_: NoParameters) -> NodeAPI.Streams {
+        .init {
+            $0.catalogVersion = self.turns.node.catalogVersion
+            $0.streams = self.turns.node.streamReports(now: self.now).map(Self.message)
+        }
     }
 
-    /// `{"roll": [[partition, entry], …]}`: open shards, by the entries that opened them.
-    func rollShards(_ body: JSONValue) throws(ControlFault) {
-        let shards = (body["roll"]?.array ?? []).compactMap { shard -> OpenShard? in
-            let numbers = (shard.array ?? []).compactMap(\.uint64)
-            guard numbers.count == 2 else { return nil }
-            return OpenShard(PartitionID(numbers[0]), start: numbers[1])
-        }
+    func rollShards(_ request: NodeAPI.RollRequest) throws(APIError) -> Acknowledgment {
+        let shards = request.roll.filter { $0.count == 2 }
         guard !shards.isEmpty else {
-            throw ControlFault(400, "'roll' must list shards as [partition, entry]")
+            throw APIError(400, "'roll' must list shards as [partition, entry]")
         }
-        self.take(.rollShards(shards))
+        self.take(.rollShards(shards.map { OpenShard(PartitionID($0[0]), start: $0[1]) }))
+        return Acknowledgment()
     }
 
-    private static func json(_ report: StreamReport) -> JSONValue {
-        [
-            "table": .string(report.table), "deleted": .bool(report.isSealed),
-            "stream": .string(Timestamp.label(report.stream.enabledAt)),
-            "view": .string(report.stream.view.name), "on": .bool(report.isOn),
-            "partitions": .integer(report.partitionCount), "retired": .integer(report.retiredCount),
-            "led": .array(
-                report.parts.map { part in
-                    [
-                        "partition": .integer(part.partition.number),
-                        "open": part.open.map { .integer($0) } ?? .null,
-                        "keptSinceNs": part.keptSince.map { .integer($0.nanoseconds) } ?? .null,
-                        "bytes": .integer(part.bytes), "bytesMax": .integer(part.bytesMax),
-                        "shortened": .bool(part.isShortened),
-                        "range": Self.span(part.range), "closed": .bool(part.isClosed),
-                        "followsParent": .bool(part.followsParent),
-                    ]
+    private static func message(_ report: StreamReport) -> NodeAPI.Streams.Stream {
+        .init {
+            ($0.table, $0.deleted, $0.on) = (report.table, report.isSealed, report.isOn)
+            $0.stream = Timestamp.label(report.stream.enabledAt)
+            $0.view = report.stream.view.name
+            ($0.partitions, $0.retired) = (report.partitionCount, report.retiredCount)
+            $0.led = report.parts.map { part in
+                .init {
+                    ($0.partition, $0.open) = (part.partition.number, part.open)
+                    ($0.keptSinceNs, $0.shortened) = (part.keptSince?.nanoseconds, part.isShortened)
+                    ($0.bytes, $0.bytesMax) = (part.bytes, part.bytesMax)
+                    ($0.range.from, $0.range.to) = Self.span(part.range)
+                    ($0.closed, $0.followsParent) = (part.isClosed, part.followsParent)
                 }
-            ),
-        ]
+            }
+        }
     }
 }

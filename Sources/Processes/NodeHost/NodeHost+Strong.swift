@@ -1,27 +1,27 @@
+import ControlAPI
 import DynamoAPI
 import GlobalConsensus
-import JSON
 import NodeCore
 import Primitives
 import Topology
 
 /// Strong tables: how they stand, and when there can be none.
 extension NodeHost {
-    func json(_ report: StrongReport) -> JSONValue {
-        let logs = report.logs.map { log -> JSONValue in
-            guard let log else { return .null }
-            guard case .shared(let log) = log else { return ["over": true] }
-            return [
-                "leader": self.name(ofRegion: log.leader), "term": .integer(log.term),
-                "commit": .integer(log.commit), "applied": .integer(log.applied),
-                "heard": self.names(log.heard), "level": .bool(log.isLevel),
-            ]
+    func message(_ report: StrongReport) -> NodeAPI.StrongTable {
+        .init {
+            ($0.name, $0.voters) = (report.name, self.names(report.voters))
+            $0.witness = report.witness.map(self.name(ofRegion:))
+            ($0.gone, $0.leaving) = (self.names(report.gone), self.names(report.leaving))
+            $0.logs = report.logs.map { log -> NodeAPI.StrongTable.Log? in
+                guard let log else { return nil }
+                guard case .shared(let log) = log else { return .init { $0.over = true } }
+                return .init {
+                    $0.leader = .some(log.leader.map(self.name(ofRegion:)))
+                    ($0.term, $0.commit, $0.applied) = (log.term, log.commit, log.applied)
+                    ($0.heard, $0.level) = (self.names(log.heard), log.isLevel)
+                }
+            }
         }
-        return [
-            "name": .string(report.name), "voters": self.names(report.voters),
-            "witness": self.name(ofRegion: report.witness), "gone": self.names(report.gone),
-            "leaving": self.names(report.leaving), "logs": .array(logs),
-        ]
     }
 
     /// Why a table cannot be made strong, or dissolved, yet: a node could not read of it.

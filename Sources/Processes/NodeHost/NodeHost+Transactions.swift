@@ -1,56 +1,47 @@
+import ControlAPI
 import EventLoop
 import GlobalReplication
-import JSON
 import NodeCore
 import Primitives
 import RaftGroups
 import Topology
 
-/// What the node knows of transactions, as JSON.
+/// Reports the transactions that the node has coordinated or received.
 extension NodeHost {
-    func transactions() -> JSONValue {
+    func transactions(_: NoParameters) -> NodeAPI.Transactions {
         let report = self.turns.node.transactionReport(now: self.now)
         let startedAt = SkewedClock.exactZero(origin: self.loop.origin) &+ self.startedAt
-        return [
-            "region": .string(self.region.name),
-            "startedAtNs": .integer(startedAt),
-            "completeSinceNs": .integer(max(startedAt, report.completeSince)),
-            "tables": .array(
-                report.tables.map { table in
-                    [
-                        "table": .string(table.name), "committed": .integer(table.committed),
-                        "cancelled": .integer(table.cancelled),
-                        "conflicts": .integer(table.conflicts),
-                        "recovered": .integer(table.recovered),
-                    ]
+        return .init {
+            ($0.region, $0.startedAtNs) = (self.region.name, startedAt)
+            $0.completeSinceNs = max(startedAt, report.completeSince)
+            $0.tables = report.tables.map { table in
+                .init {
+                    $0.table = table.name
+                    ($0.committed, $0.cancelled) = (table.committed, table.cancelled)
+                    ($0.conflicts, $0.recovered) = (table.conflicts, table.recovered)
                 }
-            ),
-            "held": .array(
-                report.held.map {
-                    [
-                        "partition": .string($0.partition), "waitsFor": .string($0.waitsFor),
-                        "items": .integer($0.items), "ageNs": $0.age.map { .integer($0) } ?? .null,
-                    ]
+            }
+            $0.held = report.held.map { held in
+                .init {
+                    ($0.partition, $0.waitsFor) = (held.partition, held.waitsFor)
+                    ($0.items, $0.ageNs) = (held.items, held.age)
                 }
-            ),
-            "arrivals": .array(report.arrivals.entries.map(self.json)),
-            "forgotten": .bool(report.arrivals.hasForgotten),
-            "readsForgotten": .bool(report.arrivals.hasForgottenReads),
-        ]
+            }
+            $0.arrivals = report.arrivals.entries.map(self.message)
+            $0.forgotten = report.arrivals.hasForgotten
+            $0.readsForgotten = report.arrivals.hasForgottenReads
+        }
     }
 
-    private func json(_ entry: TransactionArrivals.Entry) -> JSONValue {
-        // Before its first item came in, whatever its region's clock said.
-        let zero = SkewedClock.exactZero(origin: self.loop.origin)
-        let began = entry.first.map { min(entry.transaction.id.time, zero &+ $0.nanoseconds) }
-        return [
-            "id": .string(entry.transaction.id.text),
-            "beganNs": .integer(began ?? entry.transaction.id.time),
-            "source": self.name(ofRegion: entry.source),
-            "writes": .integer(entry.transaction.writes), "count": .integer(entry.count),
-            "firstNs": entry.first.map { .integer($0.nanoseconds) } ?? .null,
-            "lastNs": entry.last.map { .integer($0.nanoseconds) } ?? .null,
-            "readsNs": .array(entry.reads.map { .integer($0.nanoseconds) }),
-        ]
+    private func message(_ entry: TransactionArrivals.Entry) -> NodeAPI.Transactions.Arrival {
+        // A transaction began before its first item arrived, even if its region's clock is ahead.
+        let (id, zero) = (entry.transaction.id, SkewedClock.exactZero(origin: self.loop.origin))
+        return .init {
+            ($0.id, $0.source) = (id.text, self.name(ofRegion: entry.source))
+            $0.beganNs = entry.first.map { min(id.time, zero &+ $0.nanoseconds) } ?? id.time
+            ($0.writes, $0.count) = (Int(entry.transaction.writes), Int(entry.count))
+            ($0.firstNs, $0.lastNs) = (entry.first?.nanoseconds, entry.last?.nanoseconds)
+            $0.readsNs = entry.reads.map(\.nanoseconds)
+        }
     }
 }

@@ -1,74 +1,62 @@
+import ControlAPI
 import DynamoAPI
 import EventLoop
-import JSON
 import NodeCore
 import Primitives
 import Topology
 
-/// How the triggers of partitions led here stand, as JSON.
+/// Reports the progress of triggers in the partitions that this node leads.
 extension NodeHost {
-    func triggers() -> JSONValue {
-        var json = self.triggerStanding
-        json["region"] = .string(self.region.name)
-        json["catalogVersion"] = .integer(self.turns.node.catalogVersion)
-        json["calls"] = .array(self.turns.node.triggerJournal.entries.map(self.json))
-        return json
+    func triggers(_: NoParameters) -> NodeAPI.Triggers {
+        let progress = self.triggerProgress
+        return .init {
+            ($0.triggers, $0.readers) = (progress.triggers, progress.readers)
+            ($0.region, $0.catalogVersion) = (self.region.name, self.turns.node.catalogVersion)
+            $0.calls = self.turns.node.triggerJournal.entries.map(self.message)
+        }
     }
 
-    /// Which triggers the region has, and how they stand in the partitions that are led here.
-    var triggerStanding: JSONValue {
-        [
-            "triggers": .array(
-                self.turns.node.triggersKnown.map { known in
-                    let settings = known.description.trigger.settings
-                    return [
-                        "id": .string(known.description.id.text),
-                        "table": .string(known.description.stream.table),
-                        "function": .string(settings.function),
-                        "enabled": .bool(settings.isEnabled), "ended": .bool(known.hasEnded),
-                        "deleted": .bool(known.isOrphaned),
-                        "partitions": .integer(known.partitions),
-                    ]
+    var triggerProgress: NodeAPI.TriggerProgress {
+        .init {
+            $0.triggers = self.turns.node.triggersKnown.map { known in
+                let settings = known.description.trigger.settings
+                return .init {
+                    ($0.id, $0.table) = (known.description.id.text, known.description.stream.table)
+                    ($0.function, $0.enabled) = (settings.function, settings.isEnabled)
+                    ($0.ended, $0.deleted) = (known.hasEnded, known.isOrphaned)
+                    $0.partitions = known.partitions
                 }
-            ),
-            "readers": .array(self.turns.node.triggerReports(now: self.now).map(self.json)),
-        ]
+            }
+            $0.readers = self.turns.node.triggerReports(now: self.now).map(self.message)
+        }
     }
 
-    /// The same for each look, so that a call has one time.
-    private var exactZero: UInt64 { self.turns.node.exactClockZero ?? 0 }
-
-    private func json(_ call: TriggerJournal.Entry) -> JSONValue {
-        [
-            "id": .string(call.trigger.text), "table": .string(call.table),
-            "function": .string(call.function), "changes": .integer(call.changes),
-            "atNs": .integer(self.exactZero &+ call.ended.nanoseconds),
-            "tookNs": .integer(call.ended.since(call.began)),
-            "error": call.error.map { .string($0) } ?? .null,
-        ]
+    private func message(_ call: TriggerJournal.Entry) -> NodeAPI.TriggerCall {
+        // The core's copy of the origin is stable, so every report gives a call the same time.
+        let zero = self.turns.node.exactClockZero ?? 0
+        return .init {
+            ($0.id, $0.table, $0.function) = (call.trigger.text, call.table, call.function)
+            ($0.changes, $0.error) = (call.changes, call.error)
+            ($0.atNs, $0.tookNs) = (zero &+ call.ended.nanoseconds, call.ended.since(call.began))
+        }
     }
 
-    private func json(_ report: TriggerReport) -> JSONValue {
+    private func message(_ report: TriggerReport) -> NodeAPI.TriggerReader {
         let now = self.loop.now
         let wall = self.wallClock.now(now).nanoseconds
         let account = report.account
-        // After a clock was put back, changes are of its future: they wait all the same.
+        // After the clock is set back, changes lie in its future, but they are still waiting.
         let waited = report.waitingSince.map { now - min(now, $0.nanoseconds) } ?? 0
-        return [
-            "id": .string(report.id.text), "partition": .integer(report.partition.number),
-            "taken": .integer(account.taken), "abandoned": .integer(account.abandoned),
-            "skipped": .integer(account.skipped), "failedCalls": .integer(account.failedCalls),
-            "hasMissed": .bool(account.hasMissed), "waiting": .integer(report.waiting),
-            "isBehind": .bool(report.isBehind), "failures": .integer(report.failures),
-            "isCurrent": .bool(report.isCurrent),
-            "lastError": account.lastError.map { .string($0) } ?? .null,
-            "reportError": account.reportError.map { .string($0) } ?? .null,
-            "oldestAgeNs": report.oldest.map {
-                .integer(max(waited, wall - min(wall, $0.nanoseconds)))
-            } ?? .null,
-            "callingNs": report.callingSince.map {
-                .integer(now - min(now, $0.nanoseconds))
-            } ?? .null,
-        ]
+        return .init {
+            ($0.id, $0.partition) = (report.id.text, report.partition.number)
+            ($0.taken, $0.abandoned) = (account.taken, account.abandoned)
+            ($0.skipped, $0.failedCalls) = (account.skipped, account.failedCalls)
+            ($0.lastError, $0.reportError) = (account.lastError, account.reportError)
+            $0.hasMissed = account.hasMissed
+            ($0.waiting, $0.failures) = (report.waiting, report.failures)
+            ($0.isBehind, $0.isCurrent) = (report.isBehind, report.isCurrent)
+            $0.oldestAgeNs = report.oldest.map { max(waited, wall - min(wall, $0.nanoseconds)) }
+            $0.callingNs = report.callingSince.map { now - min(now, $0.nanoseconds) }
+        }
     }
 }

@@ -1,5 +1,5 @@
+import ControlAPI
 import EventLoop
-import JSON
 import NodeCore
 import Primitives
 import Topology
@@ -8,37 +8,27 @@ import Topology
 extension NodeHost {
     private static let reliefMillisecondsMax: UInt64 = 600_000
 
-    /// Which binary this is, and how it gets on with the other nodes.
-    var program: JSONValue {
-        let formats = self.network.terms.own
-        let agreed = self.topology.nodes.compactMap { node -> JSONValue? in
-            guard let format = self.network.format(with: node.id) else { return nil }
-            return ["node": .string(node.name), "format": .integer(format)]
+    var program: NodeAPI.Program {
+        let own = self.network.terms.own
+        return .init {
+            $0.build = self.options.build
+            $0.formats = .init {
+                ($0.oldest, $0.written, $0.newest) = (own.oldest, own.written, own.newest)
+            }
+            $0.agreed = self.topology.nodes.compactMap { node in
+                guard let format = self.network.format(with: node.id) else { return nil }
+                return .init { ($0.node, $0.format) = (node.name, format) }
+            }
+            $0.refusals = self.network.refusals.count
+            $0.lastRefusal = self.network.refusals.last
         }
-        return [
-            "build": .string(self.options.build),
-            "formats": [
-                "oldest": .integer(formats.oldest), "written": .integer(formats.written),
-                "newest": .integer(formats.newest),
-            ],
-            "agreed": .array(agreed), "refusals": .integer(self.network.refusals.count),
-            "lastRefusal": self.network.refusals.last.map { .string($0) } ?? .null,
-        ]
     }
 
-    /// Answers `POST /_atoll/relief` with `{"node", "ms"}`: for so long that node is to lead
-    /// nothing.
-    ///
-    /// The answer tells how many groups this one leads still.
-    func relieve(_ body: JSONValue) throws(ControlFault) -> JSONValue {
-        guard let node = self.topology.node(named: body["node"]?.string ?? ""),
-            let span = body["ms"]?.uint64, span <= Self.reliefMillisecondsMax
-        else {
-            let form = "the body must be {\"node\", \"ms\"}, for ten minutes at most"
-            throw ControlFault(400, form)
-        }
-        let until = self.now + .milliseconds(span)
-        self.take(.relieve(node.id, until: until))
-        return ["leading": .integer(self.turns.node.transferableCount)]
+    func relieve(_ request: NodeAPI.DrainRequest) throws(APIError) -> NodeAPI.Relief {
+        guard let node = self.topology.node(named: request.node),
+            request.ms <= Self.reliefMillisecondsMax
+        else { throw APIError(400, "'node' must name a node, and 'ms' be at most ten minutes") }
+        self.take(.relieve(node.id, until: self.now + .milliseconds(request.ms)))
+        return .init { $0.leading = self.turns.node.transferableCount }
     }
 }

@@ -1,5 +1,5 @@
+import ControlAPI
 import EventLoop
-import JSON
 import NodeCore
 import Primitives
 import Topology
@@ -7,7 +7,7 @@ import Topology
 /// Measurements of the way to another node that are under way.
 struct ProbeTable {
     struct Run {
-        let request: ClientFront.ControlRequest
+        let reply: RouteReply<NodeAPI.Probe>
         let node: NodeID
         let count: Int
         /// What the other node's arrivals are asked for by.
@@ -54,17 +54,18 @@ struct ProbeTable {
 extension NodeHost {
     static let probePauseMilliseconds: UInt64 = 5
 
-    func otherNode(named name: JSONValue?) throws(ControlFault) -> Topology.Node {
-        guard let other = self.topology.node(named: name?.string ?? ""), other.id != self.member.id
-        else { throw ControlFault(400, "'to' must name another node") }
+    func otherNode(named name: String) throws(APIError) -> Topology.Node {
+        guard let other = self.topology.node(named: name), other.id != self.member.id
+        else { throw APIError(400, "'to' must name another node") }
         return other
     }
 
-    func probe(_ request: ClientFront.ControlRequest, _ body: JSONValue) throws(ControlFault) {
-        let other = try self.otherNode(named: body["to"])
-        let count = min(max(body["count"]?.int ?? 5, 1), ProbeTable.probesMax - 1)
-        let patience = UInt64(min(max(body["timeoutMs"]?.int ?? 1_000, 10), 30_000))
-        let run = self.probes.begin(.init(request: request, node: other.id, count: count))
+    func probe(_ request: NodeAPI.ProbeRequest, _ reply: RouteReply<NodeAPI.Probe>) throws(APIError)
+    {
+        let other = try self.otherNode(named: request.to)
+        let count = min(max(request.count ?? 5, 1), ProbeTable.probesMax - 1)
+        let patience = UInt64(min(max(request.timeoutMs ?? 1_000, 10), 30_000))
+        let run = self.probes.begin(.init(reply: reply, node: other.id, count: count))
         for number in 0..<count {
             let id = run * UInt64(ProbeTable.probesMax) + UInt64(number)
             let pause = UInt64(number) * Self.probePauseMilliseconds * 1_000_000
@@ -84,20 +85,13 @@ extension NodeHost {
     }
 
     private func answer(_ run: ProbeTable.Run) {
-        let microseconds = { (values: [UInt64]) in
-            JSONValue.array(values.map { .integer($0 / 1_000) })
+        let probe = NodeAPI.Probe {
+            ($0.to, $0.run) = (self.name(of: run.node), run.number)
+            ($0.sent, $0.lost) = (run.count, run.count - run.roundTrips.count)
+            $0.roundTripsUs = run.roundTrips.map { $0 / 1_000 }
+            $0.oneWayUs = run.oneWays.map { $0 / 1_000 }
+            $0.distanceUs = self.network.distance(to: run.node).map { $0 / 1_000 }
         }
-        self.reply(
-            run.request,
-            [
-                "to": self.name(run.node), "sent": .integer(run.count),
-                "roundTripsUs": microseconds(run.roundTrips),
-                "oneWayUs": microseconds(run.oneWays),
-                "lost": .integer(run.count - run.roundTrips.count),
-                "run": .integer(run.number),
-                "distanceUs": self.network.distance(to: run.node).map { .integer($0 / 1_000) }
-                    ?? .null,
-            ]
-        )
+        run.reply.send(probe)
     }
 }

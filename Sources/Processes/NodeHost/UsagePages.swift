@@ -16,7 +16,24 @@ struct UsagePages {
 
     var hasRoom: Bool { self.kept.count < Self.keptMax }
 
-    var texts: [[UInt8]] { self.kept.map(\.text) }
+    /// Serializes a `NodeAPI.Usage` directly, because its pages are large and are sent every second.
+    func response(boot: UInt64, catalogVersion: UInt64, backfills: [BackfillShare]) -> [UInt8] {
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.member("boot", boot)
+        writer.member("catalogVersion", catalogVersion)
+        writer.objects("backfills", backfills) { writer, share in
+            writer.member("table", share.table)
+            writer.member("index", share.index)
+            writer.member("millionths", share.millionths)
+        }
+        writer.array("pages", self.kept) { writer, page in
+            writer.separate()
+            writer.verbatim(page.text)
+        }
+        writer.endObject()
+        return writer.bytes
+    }
 
     mutating func drop(through number: UInt64) { self.kept.removeAll { $0.number <= number } }
 

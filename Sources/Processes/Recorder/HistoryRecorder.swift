@@ -1,3 +1,4 @@
+public import ControlAPI
 import DataModel
 import DynamoAPI
 public import EventLoop
@@ -5,7 +6,7 @@ public import Gateway
 import Glibc
 import HTTP
 import History
-public import JSON
+import JSON
 
 /// Where a gateway records, and what the history's first line says.
 public struct HistorySettings: Sendable {
@@ -95,12 +96,11 @@ public final class HistoryRecorder: TrafficRecorder {
 
     public func close() { self.file.close() }
 
-    /// For `GET /_atoll/status`.
-    public var status: JSONValue {
-        [
-            "file": .string(self.file.path), "operations": .integer(self.nextID - 1),
-            "error": self.file.failure.map { .string($0.description) } ?? .null,
-        ]
+    public var status: GatewayAPI.History {
+        .init {
+            ($0.file, $0.error) = (self.file.path, self.file.failure?.description)
+            $0.operations = UInt64(self.nextID - 1)
+        }
     }
 
     // MARK: Requests

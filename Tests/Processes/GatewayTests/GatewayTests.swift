@@ -1,3 +1,4 @@
+import ControlAPI
 import EventLoop
 import Gateway
 import HTTP
@@ -324,7 +325,7 @@ import Testing
             )
         }
         regions[0].faults = EndpointFaults(refuses: true)
-        regions[1].faults = try EndpointFaults(json: ["error": "503"])
+        regions[1].faults = try EndpointFaults(.init { $0.error = .init("503") })
         let gateway = Gateway(GatewayConfiguration(port: 0, regions: regions), on: loop)
         try gateway.start()
         let clients = regions.map { region in

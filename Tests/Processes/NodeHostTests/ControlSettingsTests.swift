@@ -1,18 +1,24 @@
-import JSON
+import ControlAPI
 import NodeHost
 import Primitives
 import Testing
 import Topology
 
 @Suite("What control requests may ask of links and clocks") struct ControlSettingsTests {
-    private static func json(_ text: String) throws -> JSONValue {
-        try JSONValue(parsing: Array(text.utf8))
+    private static func link(_ members: String) throws -> LinkSettings {
+        let body = Array("{\"links\":[{\"from\":\"a\",\(members)}]}".utf8)
+        let request = try NodeAPI.setLinks.decode(path: "", query: [], body: body)
+        return try LinkSettings(try #require(request.links?.first))
+    }
+
+    private static func clock(_ body: String) throws -> ClockSettings {
+        try ClockSettings(NodeAPI.setClock.decode(path: "", query: [], body: Array(body.utf8)))
     }
 
     @Test func links() throws {
         let text =
-            "{\"latencyUs\":1500,\"jitterUs\":2,\"lossPpm\":3,\"bandwidth\":4,\"cut\":true}"
-        let link = try LinkSettings(control: Self.json(text))
+            "\"latencyUs\":1500,\"jitterUs\":2,\"lossPpm\":3,\"bandwidth\":4,\"cut\":true"
+        let link = try Self.link(text)
         #expect(
             link
                 == LinkSettings(
@@ -23,14 +29,14 @@ import Topology
                     isCut: true
                 )
         )
-        let empty = try LinkSettings(control: Self.json("{\"bandwidth\":null}"))
+        let empty = try Self.link("\"bandwidth\":null")
         #expect(empty == .instant)
     }
 
     @Test func clocks() throws {
-        let clock = try ClockSettings(control: Self.json("{\"offsetNs\":-5,\"driftPpm\":40}"))
+        let clock = try Self.clock("{\"offsetNs\":-5,\"driftPpm\":40}")
         #expect(clock == ClockSettings(offsetNanoseconds: -5, driftPPM: 40))
-        #expect(try ClockSettings(control: Self.json("{}")) == .exact)
+        #expect(try Self.clock("{}") == .exact)
     }
 
     @Test(
@@ -43,9 +49,8 @@ import Topology
         ]
     )
     func immenseLinks(name: String, value: String) throws {
-        let json = try Self.json("{\"\(name)\":\(value)}")
-        let fault = #expect(throws: ControlFault.self) { try LinkSettings(control: json) }
-        #expect(fault?.text.hasPrefix("'\(name)' must be a whole number from 0 to ") == true)
+        let fault = #expect(throws: APIError.self) { try Self.link("\"\(name)\":\(value)") }
+        #expect(fault?.message.contains("\(name)\" must be a whole number from 0 to ") == true)
     }
 
     @Test(
@@ -56,9 +61,8 @@ import Topology
         ]
     )
     func immenseClocks(name: String, value: String) throws {
-        let json = try Self.json("{\"\(name)\":\(value)}")
-        let fault = #expect(throws: ControlFault.self) { try ClockSettings(control: json) }
-        #expect(fault?.text.hasPrefix("'\(name)' must be") == true)
+        let fault = #expect(throws: APIError.self) { try Self.clock("{\"\(name)\":\(value)}") }
+        #expect(fault?.message.contains("\(name)\" must be") == true)
     }
 
     @Test("a clock never overflows, whatever it is set to")

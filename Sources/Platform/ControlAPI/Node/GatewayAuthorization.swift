@@ -51,7 +51,8 @@ extension GatewayAPI {
             public var action = ""
             public var resource = ""
             public var allowed = false
-            public var keys: [String: [String]] = [:]
+            /// The values of each condition key, in the order in which they are shown.
+            public var keys: JSONValue = [:]
             @IfPresent public var decidedBy: Statement??
             /// The type of policy that lacks an Allow.
             @Omitted public var nothingAllowsIn: String?

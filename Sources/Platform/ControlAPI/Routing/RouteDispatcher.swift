@@ -1,16 +1,30 @@
 public import HTTP
-import JSON
+public import JSON
 
 /// Sends the response to one request, at once or later.
-public struct RouteReply<Response: Encodable> {
+public struct RouteReply<Response: Codable> {
     fileprivate let respond: (_ status: Int, _ body: [UInt8]) -> Void
 
     public func send(_ response: Response) {
         self.send(encoded: JSONValue(encoding: response).serialized())
     }
 
+    /// Sends the response of another route that shares this one's method, path and request.
+    public func send<Request, Other>(_ response: Other, as _: Route<Request, Other>) {
+        RouteReply<Other>(respond: self.respond).send(response)
+    }
+
     /// Sends a response that the handler has serialized itself, for speed.
     public func send(encoded body: [UInt8]) { self.respond(200, body) }
+
+    /// Sends a report that a target below this one has built as JSON, if it fits the route's type.
+    public func send(converting report: JSONValue) {
+        do throws(JSONMismatch) {
+            self.send(try report.decoded())
+        } catch {
+            self.fail(APIError(500, "the response does not fit its type: \(error)"))
+        }
+    }
 
     public func fail(_ error: APIError) { self.respond(error.status, error.json.serialized()) }
 }

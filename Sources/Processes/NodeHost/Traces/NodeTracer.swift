@@ -1,5 +1,5 @@
+import ControlAPI
 import EventLoop
-import JSON
 import NodeCore
 import Primitives
 import Raft
@@ -45,7 +45,7 @@ final class NodeTracer {
         }
     }
 
-    var status: JSONValue { self.tracer.status }
+    var status: NodeAPI.TraceStatus { self.tracer.status }
 
     /// Before the core takes it in.
     func take(_ event: Event, at now: UInt64) {

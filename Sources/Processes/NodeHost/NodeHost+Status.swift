@@ -1,0 +1,106 @@
+import Catalog
+import ControlAPI
+import EventLoop
+import Glibc
+import Journaling
+import NodeCore
+import PartitionStore
+import Primitives
+import RaftGroups
+import RocksStore
+import Topology
+
+/// Builds the node's status report.
+extension NodeHost {
+    func status(_: NoParameters) -> NodeAPI.Status {
+        let report = self.turns.node.status(now: self.now)
+        let usage = ProcessUsage.current()
+        // Skew is measured by the difference of these two, so they are read back to back.
+        let now = self.loop.now
+        let wall = self.wallClock.now(now)
+        return .init {
+            ($0.node, $0.region, $0.zone) = (self.member.name, self.region.name, self.member.zone)
+            ($0.pid, $0.incarnation, $0.ready) = (getpid(), report.incarnation, report.isReady)
+            $0.uptimeMs = (now - self.startedAt) / 1_000_000
+            ($0.wallTimeNs, $0.monotonicNs) = (wall.nanoseconds, now)
+            $0.exactZeroNs = SkewedClock.exactZero(origin: self.loop.origin)
+            $0.residentBytes = usage.residentBytes
+            $0.storeBytes = self.disk.memoryUsage.map { memory in
+                .init {
+                    ($0.memtables, $0.blockCache) = (memory.memtables, memory.blockCache)
+                    $0.tableReaders = memory.tableReaders
+                }
+            }
+            $0.logBytes = UInt64(self.disk.storage.journal.livingBytes)
+            $0.cpuMicroseconds = usage.cpuNanoseconds / 1_000
+            $0.program = self.program
+            $0.applyLogError = self.applyLog?.failure
+            $0.traces = self.tracer?.status
+            ($0.disk, $0.diskError) = (self.diskWord, self.stall?.message)
+            $0.clock.offsetNs = self.wallClock.settings.offsetNanoseconds
+            $0.clock.driftPpm = self.wallClock.settings.driftPPM
+            $0.greatestStampNs = report.greatestStamp
+            $0.pausedReplication =
+                self.names(report.paused)
+                + report.pausedTables.map { "\(self.name(ofRegion: $0.region)) of \($0.table)" }
+            $0.catalog.leader = report.catalogLeader.map(self.name(of:))
+            $0.catalog.term = report.catalogTerm
+            $0.catalog.version = self.turns.node.catalogVersion
+            $0.peers = report.peers.map(self.message)
+            $0.unreached = self.topology.presentNodes
+                .filter { $0.id != self.member.id && !self.network.isConnected(to: $0.id) }
+                .map(\.name)
+            ($0.groups.total, $0.groups.leading) = (report.groups, report.leading)
+            $0.tables = report.tables.map(self.message)
+            $0.strongTables = report.strongTables.map(self.message)
+            $0.ring = report.ring.map { node, share in
+                .init { ($0.node, $0.share) = (self.name(of: node), Double(share) / 1e6) }
+            }
+        }
+    }
+
+    var diskWord: String {
+        switch self.stall {
+        case nil: "ok"
+        case .noSpace: "full"
+        case .io, .corrupt: "fails"
+        }
+    }
+
+    private func message(_ peer: NodeStatus.Peer) -> NodeAPI.Status.Peer {
+        .init {
+            ($0.node, $0.connected) = (self.name(of: peer.node), peer.isConnected)
+            $0.clockOffsetNs = self.peerClocks.offset(of: peer.node, now: self.now)
+            $0.lastHeardMs = peer.silence / 1_000_000
+        }
+    }
+
+    private func message(_ table: NodeStatus.Table) -> NodeAPI.Status.Table {
+        .init {
+            ($0.name, $0.status) = (table.name, table.status)
+            ($0.replicas, $0.waitsFor) = (self.names(table.replicas), self.names(table.awaited))
+            $0.partitions = table.partitions.enumerated().map { offset, partition in
+                .init {
+                    ($0.id, $0.place) = (partition.id.number, offset + 1)
+                    $0.leader = partition.leader.map(self.name(of:))
+                    ($0.role, $0.term) = (partition.role, partition.term)
+                    ($0.commit, $0.applied) = (partition.commit, partition.applied)
+                    ($0.items, $0.bytes) = (partition.items, partition.bytes)
+                    $0.tombstones = partition.tombstones
+                    $0.members = partition.members.map { self.name(of: $0.node) }
+                }
+            }
+            guard table.timeLeft != nil || table.isInaccessible else { return }
+            $0.denial = .init {
+                $0.leftMs = table.timeLeft.map { $0 / 1_000_000 }
+                $0.isStrong = table.isInaccessible
+            }
+        }
+    }
+
+    func name(of node: NodeID) -> String { self.topology.node(node).name }
+
+    func name(ofRegion region: RegionID) -> String { self.topology.region(region).name }
+
+    func names(_ regions: [RegionID]) -> [String] { regions.map(self.name(ofRegion:)) }
+}
