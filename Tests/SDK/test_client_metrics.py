@@ -25,27 +25,33 @@ Call = collections.namedtuple("Call", "key start end is_ok")
 class Client:
     """Writes numbered items in the background and logs every call, in seconds."""
 
-    def __init__(self, cluster, region, prefix, timeout=60):
-        self.region, self.prefix, self.calls = region, prefix, []
-        self.sdk = cluster.client(region, retries=0, timeout=timeout)
+    pause = 0.01
+
+    def __init__(self, cluster, region, prefix, timeout=60, endpoint=None):
+        self.region, self.prefix, self.calls, self.errors = region, prefix, [], []
+        self.sdk = cluster.client(region, endpoint, retries=0, timeout=timeout)
         self.stopped = threading.Event()
         self.thread = threading.Thread(
             target=self.closed_loop if region == US else self.open_loop, daemon=True
         )
         self.thread.start()
 
+    def send(self, key):
+        self.sdk.put_item(TableName="things", Item=typed({"pk": key, "by": self.region}))
+
     def put(self, number):
         key, start, is_ok = f"{self.prefix}{number}", time.monotonic(), True
         try:
-            self.sdk.put_item(TableName="things", Item=typed({"pk": key, "by": self.region}))
-        except (BotoCoreError, ClientError):
+            self.send(key)
+        except (BotoCoreError, ClientError) as error:
+            self.errors.append(type(error).__name__)
             is_ok = False
         self.calls.append(Call(key, start, time.monotonic(), is_ok))
 
     def closed_loop(self):
         for number in itertools.count():
             self.put(number)
-            if self.stopped.wait(0.01):
+            if self.stopped.wait(self.pause):
                 return
 
     def open_loop(self):
@@ -80,8 +86,8 @@ def clients():
     """Starts clients, and stops them even if the test fails."""
     started = []
 
-    def start(*arguments, **options):
-        started.append(Client(*arguments, **options))
+    def start(*arguments, kind=Client, **options):
+        started.append(kind(*arguments, **options))
         return started[-1]
 
     yield start
