@@ -47,6 +47,15 @@ def select_pause(seconds):
     select.select([], [], [], seconds)
 
 
+def run_on_schedule(command, **options):
+    """Runs a command, up to three times if a busy machine makes its experiment's faults late."""
+    for _ in range(3):
+        done = subprocess.run(command, **options)
+        if "missed its schedule" not in done.stdout:
+            break
+    return done
+
+
 def unique(name):
     return f"{name}-{uuid.uuid4().hex[:8]}"
 

@@ -73,7 +73,8 @@ def test_held_writes_execute_after_the_heal(cluster, kind, shape):
     with Connection(cluster.region_port(US), timeout=60) as connection:
         connection.send(put(waiting))
         wait_until(lambda: gateway_status(cluster)["lateRequests"] == 2, what="two held writes")
-        assert events_of(cluster, waiting) == ["invoke", "unheard"]
+        # The gateway can respond before it has flushed its history.
+        wait_until(lambda: events_of(cluster, waiting) == ["invoke", "unheard"], what="the events")
         cluster.heal(fault)
         assert connection.answer() is None
     for key in (gone, waiting):

@@ -49,9 +49,13 @@ def test_a_fault_repeats_until_it_is_healed(healthy):
     # The dashboard heals a fault by the name of an occurrence.
     healthy.atoll("heal", f"{fault['id']}.2")
     assert listed(healthy) == [] and get(port).status == 200
-    bands = get(healthy.state["controlPort"], "/v1/film").json["faults"]
-    bands = [band for band in bands if band["id"].partition(".")[0] == fault["id"]]
-    assert len(bands) >= 3 and bands[0]["id"] == fault["id"]
+
+    def bands():
+        film = get(healthy.state["controlPort"], "/v1/film").json
+        return [band["id"] for band in film["faults"] if band["id"].split(".")[0] == fault["id"]]
+
+    wait_until(lambda: len(bands()) >= 3, what="three occurrences on the timeline")
+    assert bands()[0] == fault["id"]
 
 
 def test_a_node_that_is_killed_and_frozen_during_startup_recovers(healthy):
@@ -135,7 +139,8 @@ STALL = """
 import json, os, pathlib, signal, subprocess, time
 def faults():
     return json.loads(subprocess.check_output(["atoll", "faults", "--json"]))["faults"]
-while not (active := faults()):
+# A fault is listed before its start is confirmed.
+while not (active := [fault for fault in faults() if fault["startDelayMs"] is not None]):
     pass
 pid = json.loads(next(pathlib.Path().rglob("cluster.json")).read_text())["pid"]
 os.kill(pid, signal.SIGSTOP)

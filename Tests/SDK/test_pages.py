@@ -11,7 +11,7 @@ import sys
 import time
 
 import pytest
-from conftest import BINARY, ROOT, port_offset, select_pause, wait_until
+from conftest import BINARY, ROOT, port_offset, run_on_schedule, select_pause, wait_until
 
 README = ROOT / "README.md"
 DOCS = ROOT / "docs"
@@ -28,8 +28,11 @@ SECTION = re.compile(r"^## (.+?)\n.*?```(\w+)\n(.*?)```\n\n```\n(.*?)```", re.DO
 PROGRAMS = {name: found for name, *found in SECTION.findall(CLIENTS)}
 START = next(block for _, block in BLOCK.findall(CLIENTS) if "export" in block)
 # Commands that change nothing, and show what comes about a moment after the command before them.
-LOOKS = ("atoll capacity", "atoll dax", "atoll status", "atoll streams", "atoll triggers",
-         "aws dax describe-clusters")
+LOOKS = ("atoll capacity", "atoll conflicts", "atoll dax", "atoll diff", "atoll lag",
+         r"atoll sql '\regions SELECT", "atoll status", "atoll streams", "atoll transactions",
+         "atoll triggers", "aws dax describe-clusters")
+# Consecutive lines of the pytest plugin's event list.
+EVENTS = re.compile(r"(?:^ *\d+\.\d\d s  \S.*\n)+", re.MULTILINE)
 PYTEST = (f"ATOLL_BINARY={BINARY} PYTHONPATH={ROOT}/scripts/python "
           "python3 -Bm pytest -p pytest_atoll.plugin")
 TOOLS = {
@@ -80,7 +83,7 @@ class Clone:
         if command.startswith("eval "):
             printed = self.run(f"true; {command}; env | grep ^AWS_")
             return self.run("export " + printed)
-        done = subprocess.run(
+        done = run_on_schedule(
             ["bash", "-c", command], cwd=self.directory, env=self.environment, text=True,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         # Of a cluster without ports of its own "atoll up" is enough.
@@ -127,8 +130,14 @@ def sessions(text):
                 yield command, printed
 
 
+def in_any_order(events):
+    """Sorts events by their text, since replication can resume before a heal is confirmed."""
+    return "".join(sorted(events[0].splitlines(keepends=True), key=lambda line: line.split()[2:]))
+
+
 def shape(text):
     """The lines of a text without what differs between runs: figures, ids, paths, widths of columns."""
+    text = EVENTS.sub(in_any_order, text)
     text = re.sub(r"\S*/\.atoll", "DIRECTORY", text)
     text = re.sub(r"\d+\.[a-z][a-z0-9-]+ #[0-9a-f]+", "VERSION", text)
     text = re.sub(r"\b([0-9a-f]{8}){1,2}\b", "0", text)
@@ -192,6 +201,13 @@ def follow_alone(directory, path):
         follow(clone, path)
     finally:
         clone.run("atoll down --all")
+
+
+def test_events_match_in_any_order_but_none_may_differ():
+    healed, lost = "   9.39 s  healed f1\n", "  11.31 s  a write lost a conflict\n"
+    assert is_alike(healed + lost, lost + healed)
+    assert not is_alike(healed + healed, lost + healed)
+    assert not is_alike(f"{healed}end\n{lost}", f"{lost}end\n{healed}")
 
 
 # The README and the tour

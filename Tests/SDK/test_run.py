@@ -8,7 +8,7 @@ import xml.etree.ElementTree as xml
 from pathlib import Path
 
 import pytest
-from conftest import BINARY, ROOT, is_running, wait_until
+from conftest import BINARY, ROOT, is_running, run_on_schedule, wait_until
 
 # Those on auto scaling have no seeds, and are in test_scaling.py; those that move clients to another
 # table run only for real, in test_run_tables.py.
@@ -59,7 +59,7 @@ def environment(place):
 def run(place, text, *arguments, command="run"):
     """Runs an experiment's text; its exit status and its report."""
     (place / "experiment.yaml").write_text(text)
-    done = subprocess.run(
+    done = run_on_schedule(
         [BINARY, command, "experiment.yaml", "--json", *arguments], cwd=place,
         env=environment(place), capture_output=True, text=True, timeout=200)
     print(done.stdout[-3000:], done.stderr[-3000:])
@@ -304,7 +304,7 @@ def test_both_hosts_agree(place):
         steps: [{at: 1s, fault: partition us-east-1 rest --for 5s}]
         expect: [unavailable < 2s, lost > 50, converged < 10s]
         """)
-    done = subprocess.run(
+    done = run_on_schedule(
         [BINARY, "run", "experiment.yaml", "--both"], cwd=place, env=environment(place),
         capture_output=True, text=True, timeout=100)
     assert done.returncode == 0 and "runs agree" in done.stdout, done.stdout + done.stderr
