@@ -1,0 +1,65 @@
+import ControlAPI
+import HTTP
+import JSON
+import Testing
+
+@Suite struct RouteTests {
+    struct Filter: Message, Equatable {
+        var name = ""
+        @Omitted var limit: Int?
+        @Omitted var verbose: Bool?
+        @Omitted var prefix: String?
+    }
+
+    private let get = Route<Filter, Acknowledgment>(.get, "/tables/{name}", "")
+    private let post = Route<Filter, Acknowledgment>(.post, "/tables", "")
+
+    private func error(in body: String) -> APIError? {
+        #expect(throws: APIError.self) {
+            try self.post.decode(path: "/tables", query: [], body: Array(body.utf8))
+        }
+    }
+
+    @Test func getCarriesMembersInPathAndQuery() throws {
+        let filter = Filter { ($0.name, $0.limit, $0.verbose, $0.prefix) = ("t", 5, true, "1&2") }
+        let (target, body) = self.get.encode(filter)
+        #expect(target == "/tables/t?limit=5&verbose=1&prefix=1%262" && body == nil)
+        #expect(self.get.matches(.get, "/tables/t") && !self.get.matches(.post, "/tables/t"))
+        let query = PercentCoding.parameters(in: Array(target.utf8.drop { $0 != 63 })[1...])
+        #expect(try self.get.decode(path: "/tables/t", query: query, body: []) == filter)
+    }
+
+    @Test func postCarriesMembersInItsBody() throws {
+        let filter = Filter { ($0.name, $0.limit) = ("t", 5) }
+        #expect(self.post.encode(filter).body == ["name": "t", "limit": 5])
+        let later = Array(#"{"name": "t", "limit": 5, "addedLater": 1}"#.utf8)
+        #expect(try self.post.decode(path: "/tables", query: [], body: later) == filter)
+    }
+
+    @Test func invalidRequestsNameTheirMember() {
+        let typo = #"unknown field "limt"; did you mean "limit"?"#
+        #expect(self.error(in: #"{"name": "t", "limt": 5}"#) == APIError(400, typo))
+        #expect(self.error(in: #"{"name": 5}"#)?.message == #""name" must be a string"#)
+        #expect(self.error(in: "{}")?.message == #""name" is missing"#)
+        #expect(self.error(in: "[")?.status == 400)
+        #expect(throws: APIError(400, #""verbose" must be true or false"#)) {
+            try self.get.decode(path: "/tables/t", query: [("verbose", "maybe")], body: [])
+        }
+    }
+
+    @Test(arguments: [("/tables", #"{"name": "t"}"#, 200), ("/tables", "{}", 400), ("/x", "", 404)])
+    func dispatcherRespondsOnce(path: String, body: String, status: Int) {
+        var statuses: [Int] = []
+        var routes = RouteDispatcher(.post, path, query: [], body: Array(body.utf8)) { status, _ in
+            statuses.append(status)
+        }
+        for route in [self.get, self.post, self.post] { routes.serve(route) { _ in .init() } }
+        routes.finish()
+        #expect(statuses == [status])
+    }
+
+    @Test func nullAndAbsenceStayDistinct() throws {
+        let json: JSONValue = ["items": [["item": .null], ["stamp": "1.0"], .null]]
+        #expect(JSONValue(encoding: try json.decoded(as: NodeAPI.Peek.self)) == json)
+    }
+}

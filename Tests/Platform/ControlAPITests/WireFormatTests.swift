@@ -1,0 +1,68 @@
+import ControlAPI
+import Foundation
+import JSON
+import Testing
+
+@Suite struct WireFormatTests {
+    private static let types: [String: any Message.Type] = [
+        "node.status": NodeAPI.Status.self, "node.lag": NodeAPI.Lag.self,
+        "node.changes": NodeAPI.Changes.self, "node.conflicts": NodeAPI.Conflicts.self,
+        "node.transactions": NodeAPI.Transactions.self, "node.triggers": NodeAPI.Triggers.self,
+        "node.streams": NodeAPI.Streams.self, "node.digests": NodeAPI.Digests.self,
+        "node.digestKeys": NodeAPI.DigestKeys.self, "node.copies": NodeAPI.Copies.self,
+        "node.ring": NodeAPI.Ring.self, "node.partitions": NodeAPI.Partitions.self,
+        "node.survey": Acknowledgment.self, "node.probe": NodeAPI.Probe.self,
+        "node.load": NodeAPI.Load.self, "node.arrivals": NodeAPI.Arrivals.self,
+        "node.setClock": NodeAPI.WallClock.self, "node.setReplication": NodeAPI.Paused.self,
+        "node.relief": NodeAPI.Relief.self, "node.reload": NodeAPI.Reloaded.self,
+        "node.usage": NodeAPI.Usage.self, "node.resources": NodeAPI.Resources.self,
+        "node.access": NodeAPI.Access.self, "node.peek": NodeAPI.Peek.self,
+        "gateway.status": GatewayAPI.Status.self, "gateway.usage": GatewayAPI.Usage.self,
+        "gateway.drain": GatewayAPI.Drain.self, "gateway.setEndpoint": GatewayAPI.Region.self,
+    ]
+
+    private func text(of path: String) throws -> String {
+        var root = URL(fileURLWithPath: #filePath)
+        for _ in 0..<4 { root.deleteLastPathComponent() }
+        return try String(contentsOf: root.appendingPathComponent(path), encoding: .utf8)
+    }
+
+    /// The path and the value of every scalar that is not null.
+    private func leaves(_ json: JSONValue, at path: String = "") -> [String] {
+        if let members = json.members {
+            return members.flatMap { self.leaves($0.value, at: "\(path).\($0.name)") }
+        }
+        if let array = json.array {
+            return array.indices.flatMap { self.leaves(array[$0], at: "\(path)[\($0)]") }
+        }
+        let fraction = json.numberText.flatMap { $0.contains(".") ? Double($0) : nil }
+        return json == .null ? [] : ["\(path) = \(fraction?.description ?? json.pretty())"]
+    }
+
+    @Test func responsesOfEarlierBinariesDecodeWithoutLoss() throws {
+        var seen: Set<String> = []
+        for line in try self.text(of: "Tests/Formats/control-responses.txt").split(separator: "\n")
+        where !line.hasPrefix("#") {
+            let name = String(line.prefix { $0 != " " })
+            let json = try JSONValue(parsing: Array(line.utf8.dropFirst(name.count + 1)))
+            let type = try #require(Self.types[name])
+            let copy = JSONValue(encoding: try json.decoded(as: type))
+            #expect(Set(self.leaves(copy)).symmetricDifference(self.leaves(json)) == [], "\(name)")
+            seen.insert(name)
+        }
+        #expect(seen == Set(Self.types.keys))
+    }
+
+    /// Nodes write this response without its type, for speed.
+    @Test func usageWriterNamesTheMembersOfItsType() throws {
+        func names(_ shape: JSONShape) -> [String] {
+            if case .array(let element) = shape { return names(element) }
+            return shape.members.flatMap { [$0.name] + names($0.shape.nonNull) }
+        }
+        let source = try self.text(of: "Sources/Processes/NodeHost/UsagePages.swift")
+        let written = source.components(separatedBy: "(\"").dropFirst().map {
+            String($0.prefix { $0 != "\"" })
+        }
+        #expect(Set(written) == Set(names(JSONShape(of: NodeAPI.Usage.self))))
+    }
+}
